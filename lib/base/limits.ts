@@ -20,3 +20,5 @@ export const SIGNAL_FRAME_BYTES_MAX = 64 * 1024;
 export const LINK_MESSAGE_BYTES_MAX = 1024 * 1024;
 /** What a peer says of itself, as JSON. Higher: lists of workers grow; lower: mounts are cut. */
 export const METADATA_BYTES_MAX = 8 * 1024;
+/** Slots of one worker, one for each GPU. Higher: entries grow; lower: large machines need two workers. */
+export const SLOTS_MAX = 16;

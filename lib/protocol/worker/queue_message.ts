@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { SLOTS_MAX } from "../../base/limits.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
 
@@ -22,6 +23,8 @@ export const needsSchema = z.object({
   min_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1),
   /** GPU memory in MB that must be free, where others use the GPU, too. */
   free_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1).optional(),
+  /** GPUs of one worker that it takes at once; 1 where left out. */
+  gpus: z.int().min(1).max(SLOTS_MAX).optional(),
   /** The one worker that may run it; null where any may. */
   worker: peerIdSchema.nullable(),
   /** Those that may run it, where others have refused it: they do not find its videos. */

@@ -1,7 +1,7 @@
 /** What a worker says of itself. Knows the words and their limits, not who believes them. */
 
 import { z } from "zod";
-import { METADATA_BYTES_MAX } from "../../base/limits.ts";
+import { METADATA_BYTES_MAX, SLOTS_MAX } from "../../base/limits.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
@@ -29,10 +29,14 @@ export const propertySchema = z.union([
 /** One fact about a peer. */
 export type Property = z.infer<typeof propertySchema>;
 
+const propertiesSchema = z.record(z.string().min(1).max(64), propertySchema);
+/** Facts about a peer or a GPU, by name. */
+export type Properties = z.infer<typeof propertiesSchema>;
+
 /** Tags and properties: what a peer can be found by. */
 export const metadataSchema = z.object({
   tags: z.array(z.string().min(1).max(64)).max(32).default([]),
-  properties: z.record(z.string().min(1).max(64), propertySchema).default({}),
+  properties: propertiesSchema.default({}),
 }).refine(
   (metadata) => utf8Length(JSON.stringify(metadata)) <= METADATA_BYTES_MAX,
   `Expected at most ${METADATA_BYTES_MAX} bytes of metadata`,
@@ -50,6 +54,24 @@ export const currentJobSchema = z.object({
 /** The job that a worker is held by. */
 export type CurrentJob = z.infer<typeof currentJobSchema>;
 
+/** The properties of one slot, as JSON. Higher: lists of workers grow; lower: a GPU's fault does not fit. */
+const SLOT_BYTES_MAX = 2 * 1024;
+
+/** One GPU of a worker that has several. A job on several GPUs appears in each of its slots. */
+export const slotEntrySchema = z.object({
+  status: workerStatusSchema,
+  current_job: currentJobSchema.nullable(),
+  /** `gpu_index`, `gpu_memory_mb`, `free_at_ms` and so on, named as a worker with one GPU names them. */
+  properties: propertiesSchema.refine(
+    (properties) => utf8Length(JSON.stringify(properties)) <= SLOT_BYTES_MAX,
+    `Expected at most ${SLOT_BYTES_MAX} bytes of properties for a slot`,
+  ),
+});
+/** One GPU of a worker that has several. */
+export type SlotEntry = z.infer<typeof slotEntrySchema>;
+/** What one slot is doing. */
+export type SlotWork = Pick<SlotEntry, "status" | "current_job">;
+
 /** A worker's row in the room state. */
 export const workerEntrySchema = z.object({
   peer_id: peerIdSchema,
@@ -57,6 +79,11 @@ export const workerEntrySchema = z.object({
   status: workerStatusSchema,
   current_job: currentJobSchema.nullable(),
   metadata: metadataSchema,
+  /**
+   * Only where it has several GPUs; `status` and `current_job` are then those of one slot, a free one if
+   * possible. Read it with `slotsOf`, which handles both cases.
+   */
+  slots: z.array(slotEntrySchema).min(1).max(SLOTS_MAX).exactOptional(),
 });
 /** A worker's row in the room state. */
 export type WorkerEntry = z.infer<typeof workerEntrySchema>;
