@@ -6,6 +6,8 @@ export type FailureKind =
   | "server_unreachable"
   /** The server does not let us in: room, token or identity. */
   | "room_refused"
+  /** The room has no place left for another worker, or another client. */
+  | "room_full"
   /** No worker fits, or none is free. */
   | "no_worker"
   /** The worker does not take the job. */

@@ -3,10 +3,14 @@
  * that one file alone holds stands in that file.
  */
 
-/** Workers in a room. Higher: a full mesh of n grows as n², 45 links at 10. Lower: labs run out. */
-export const WORKERS_MAX = 10;
-/** Workers in a room from which on the server warns. */
-export const WORKERS_WARNING = 8;
+/** Workers in a room whose owner asked for no other number. */
+export const WORKERS_DEFAULT = 10;
+/** Workers in any room. Higher: a full mesh of n grows as n², 496 links at 32. Lower: clusters run out. */
+export const WORKERS_MAX = 32;
+/** Workers that a peer tracks and a message names: a full room, and all those that it has just replaced. */
+export const KNOWN_WORKERS_MAX = 2 * WORKERS_MAX;
+/** The share of a room's places from which on server and workers warn that it is filling up. */
+export const NEARLY_FULL_SHARE = 0.8;
 /** Clients in a room at once. Higher: more sockets a room; lower: a class of students is refused. */
 export const CLIENTS_MAX = 100;
 /** Rooms that one owner has at once. Higher: one stranger takes more of a server's place; lower: labs run out. */

@@ -1,11 +1,12 @@
 /** The command `create-room`: makes a room, and the secret that the server never sees. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
+import { message, text } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { string } from "@optique/core/valueparser";
+import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { WORKERS_DEFAULT, WORKERS_MAX } from "../base/limits.ts";
 import { MINUTE_MS, parseDuration, SECOND_MS } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
 import { shellWord } from "./command/room_hint.ts";
@@ -25,6 +26,15 @@ const parser = merge(
       description:
         message`How long the room stays while nobody is in it: 2h, 30d, or never (the server's default is 2h)`,
     })),
+    maxWorkers: optional(
+      option("--max-workers", integer({ metavar: "N", min: 1, max: WORKERS_MAX }), {
+        description: [
+          text(
+            `How many workers may be in the room at once: ${WORKERS_DEFAULT} by default, up to ${WORKERS_MAX}`,
+          ),
+        ],
+      }),
+    ),
     inviteFile: optional(option("--invite-file", path({ metavar: "FILE" }), {
       description: message`Put the invite into this new file, which only you can read`,
     })),
@@ -38,12 +48,12 @@ export const createRoomCommand = defineCommand({
   purpose: "Make a room and the invite to it",
   examples: [
     "sleap-rtc create-room --server http://127.0.0.1:8080 --invite-file lab.invite",
-    "sleap-rtc create-room --name 'Behaviour lab' --ttl never",
+    "sleap-rtc create-room --name 'Behaviour lab' --ttl never --max-workers 32",
     "sleap-rtc create-room --json | jq -r .invite",
   ],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
-  async run({ name, ttl, inviteFile, json, ...at }, io) {
+  async run({ name, ttl, maxWorkers, inviteFile, json, ...at }, io) {
     const { installationFolder, loadConfig } = await import("../runtime/config/config.ts");
     const { newRoomSecret } = await import("../runtime/config/credentials.ts");
     const { readAuthority } = await import("../runtime/config/server_trust.ts");
@@ -65,7 +75,7 @@ export const createRoomCommand = defineCommand({
     const ca = config.get("ca");
     const authority = ca === undefined ? undefined : readAuthority(ca);
     const signal = io.interruption();
-    const room = await createRoom(address, { name, ttlSeconds, signal, authority });
+    const room = await createRoom(address, { name, ttlSeconds, maxWorkers, signal, authority });
     // The room is made: that its maker cannot be remembered must not lose it.
     await keepSignIn(installationFolder(io.env), address, room.idToken).catch((error: unknown) =>
       io.err(`The sign-in was not kept, so peers of this machine join without one: ${error}`)

@@ -120,7 +120,7 @@ export const workerCommand = defineCommand({
     "sleap-rtc worker --leave-jobs",
     "sleap-rtc worker --mount lab=/mnt/lab --map /home/ann/videos=lab:videos",
   ],
-  exits: ["serverUnreachable", "refused", "protocol"],
+  exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser,
   async run(given, io) {
     const { installationFolder, loadConfig, roomAccessOf } = await import(

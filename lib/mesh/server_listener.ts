@@ -1,6 +1,6 @@
 /** What the signaling server's words mean to a worker. Records facts; decides nothing. */
 
-import { WORKERS_MAX, WORKERS_WARNING } from "../base/limits.ts";
+import { NEARLY_FULL_SHARE, WORKERS_DEFAULT } from "../base/limits.ts";
 import type { Instant } from "../base/time.ts";
 import { signalOf } from "../protocol/signal/link_signal.ts";
 import type { FromServer } from "../protocol/signal/signal_message.ts";
@@ -26,7 +26,8 @@ export interface ServerListenerParts {
 export class ServerListener {
   readonly #parts: ServerListenerParts;
   /** How many workers it last warned of; up to that many are nothing to be told of. */
-  #workersToldOf = WORKERS_WARNING - 1;
+  #workersToldOf = 0;
+  #workersMax = WORKERS_DEFAULT;
 
   constructor(parts: ServerListenerParts) {
     this.#parts = parts;
@@ -44,6 +45,7 @@ export class ServerListener {
         election.told(message.term, message.admin_peer_id ?? undefined);
         election.arrive(peerIds, now);
         for (const peer of workers) roster.present(peer, now);
+        this.#workersMax = message.max_workers ?? WORKERS_DEFAULT;
         return this.#count();
       }
       case "peer_joined":
@@ -94,10 +96,10 @@ export class ServerListener {
   /** Warns of a room that fills up, once at each worker more. */
   #count(): void {
     const { workers } = this.#parts.server;
-    if (workers <= this.#workersToldOf) return;
+    if (workers <= this.#workersToldOf || workers < NEARLY_FULL_SHARE * this.#workersMax) return;
     this.#workersToldOf = workers;
-    const message = `${workers} of at most ${WORKERS_MAX} workers are in the room`;
-    const facts = { workers, workers_max: WORKERS_MAX };
+    const message = `${workers} of at most ${this.#workersMax} workers are in the room`;
+    const facts = { workers, workers_max: this.#workersMax };
     this.#parts.outbox.log("warning", "room_nearly_full", message, facts);
   }
 

@@ -125,7 +125,7 @@ class FuzzServer {
     const store = new MemoryStore();
     const token_key = roomKeyOf(TOKEN).publicKey;
     const stored = { name: "fuzz", owner: "fuzz", token_key, created_at: 0, expires_at: null };
-    await store.createRoom({ ...stored, room_id: ROOM, members: "" }, 0);
+    await store.createRoom({ ...stored, room_id: ROOM, members: "", max_workers: 10 }, 0);
     const server = new FuzzServer(store);
     for (let index = 0; index < PEERS; index++) await server.#seat(index);
     return server;

@@ -67,10 +67,18 @@ export async function admit(
   const newcomer = { memberKey: registration.member_key, machineKey: public_key, atSeconds };
   const entered = found !== undefined && isMember ? await enter(found, newcomer, store) : undefined;
   if (entered !== undefined) {
-    const { entry, room: { name, expires_at, token_key: roomKey } } = entered;
+    const { entry, room: { name, expires_at, max_workers, token_key: roomKey } } = entered;
     if (!entry.ok) return { ok: false, code: "ROOM_REFUSED", reason: entry.reason };
     const { pass, list: { removals } } = entry;
-    const room = { room_id, name, expires_at, removals, linkHelp, ...(pass && { pass, roomKey }) };
+    const room = {
+      room_id,
+      name,
+      expires_at,
+      max_workers,
+      removals,
+      linkHelp,
+      ...(pass && { pass, roomKey }),
+    };
     const admitted = { ok: true, room } as const;
     const { id_token: idToken, ...others } = registration;
     if (idToken === undefined) return admitted;

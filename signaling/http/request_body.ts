@@ -1,6 +1,7 @@
 /** What requests over HTTP may say. Unknown fields are refused: a misspelt one would do nothing (defect k). */
 
 import { z } from "zod";
+import { WORKERS_DEFAULT, WORKERS_MAX } from "../../lib/base/limits.ts";
 import { passSchema, publicKeySchema } from "../../lib/protocol/member/pass.ts";
 import { removalSchema } from "../../lib/protocol/member/removal.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
@@ -16,6 +17,8 @@ export const createRoomSchema = z.strictObject({
   name: z.string().trim().min(1).max(100).optional(),
   /** How long the empty room stays; null for ever. */
   ttl_seconds: z.int().min(SECONDS_MIN).nullable().optional(),
+  /** How many workers may be in the room at once. */
+  max_workers: z.int().min(1).max(WORKERS_MAX).default(WORKERS_DEFAULT),
   /** The public half of the key that the room's token is, where the asker has made the token. */
   token_key: publicKeySchema.optional(),
 });

@@ -62,6 +62,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
         created_at: now,
         expires_at: ttlSeconds === null ? null : now + ttlSeconds,
         members: "",
+        max_workers: wanted.max_workers,
       };
       if (!await answered(store.createRoom(room, now))) continue;
       meter.count({ kind: "room_created" });

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
-import { CLIENTS_MAX, WORKERS_MAX, WORKERS_WARNING } from "../../lib/base/limits.ts";
+import { CLIENTS_MAX, NEARLY_FULL_SHARE } from "../../lib/base/limits.ts";
 import type { Instant } from "../../lib/base/time.ts";
 import type { PublicKey } from "../../lib/protocol/name/identity.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
@@ -91,14 +91,14 @@ export class Room {
   }
 
   /** Why `member` cannot come in, or `undefined` where it can. */
-  objection(member: Member): string | undefined {
-    const max = member.role === "worker" ? WORKERS_MAX : CLIENTS_MAX;
+  objection(member: Member, stored: AdmittedRoom): string | undefined {
+    const max = member.role === "worker" ? stored.max_workers : CLIENTS_MAX;
     const others = this.members.filter((other) =>
       other.role === member.role && other.peer_id !== member.peer_id
     );
     return others.length < max
       ? undefined
-      : `Expected at most ${max} ${member.role}s in a room, and they are all here; wait for one to leave or use another room`;
+      : `Expected at most ${max} ${member.role}s in this room, and they are all here; wait for one to leave or use another room`;
   }
 
   /** Takes `member` in; where its peer is here already, the newer socket wins (invariant 1). */
@@ -127,12 +127,12 @@ export class Room {
     const workers = this.workerCount;
     if (member.role === "worker") this.#adminPlace.candidateCame(now);
     const isOneMore = member.role === "worker" && old?.role !== "worker";
-    if (isOneMore && workers >= WORKERS_WARNING) {
+    if (isOneMore && workers >= NEARLY_FULL_SHARE * stored.max_workers) {
       effects.push({
         kind: "log",
         level: "warning",
         message: "A room is nearly full of workers",
-        fields: { room_id: this.id, workers, workers_max: WORKERS_MAX },
+        fields: { room_id: this.id, workers, workers_max: stored.max_workers },
       });
     }
     return effects;
@@ -203,7 +203,7 @@ export class Room {
 
   #welcome(
     member: Member,
-    { name, expires_at, pass, roomKey, removals = [], linkHelp }: AdmittedRoom,
+    { name, expires_at, max_workers, pass, roomKey, removals = [], linkHelp }: AdmittedRoom,
     pingIntervalMs: number,
   ): RoomsEffect {
     const others = this.visibleTo(member);
@@ -219,6 +219,7 @@ export class Room {
       peer_list: workers.map(({ peer_id }) => peer_id),
       peer_metadata: Object.fromEntries(workers.map((other) => [other.peer_id, other.metadata])),
       expires_at,
+      max_workers,
       ping_interval_ms: pingIntervalMs,
       registry: this.keepsRegistry,
       version: SOFTWARE_VERSION,

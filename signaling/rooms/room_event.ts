@@ -28,6 +28,8 @@ export interface AdmittedRoom {
   readonly name: string;
   /** Seconds since 1970; null for never. */
   readonly expires_at: number | null;
+  /** How many workers may be in it at once. */
+  readonly max_workers: number;
   /** What the peer's invite is to the room's owner, and who is out. */
   readonly pass?: Pass;
   readonly roomKey?: PublicKey;

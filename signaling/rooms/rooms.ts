@@ -152,7 +152,7 @@ export class Rooms {
     };
     const room = this.#rooms.get(input.room.room_id) ?? this.#newRoom(input.room.room_id);
     const about = asked(registration.request_id);
-    const full = room.objection(member);
+    const full = room.objection(member, input.room);
     if (full !== undefined) return refuseEntry(socket, refusal("ROOM_FULL", full, about));
     const tooBig = metadataObjection(metadata, member);
     if (tooBig !== undefined) return refuseEntry(socket, refusal("INVALID_MESSAGE", tooBig, about));

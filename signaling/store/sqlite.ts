@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
+import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
 import { SetupError } from "./setup_error.ts";
 import { type Store, type StoredRoom, storedRoomSchema, StoreUnavailable } from "./store.ts";
 
 /** Version of the tables, kept in the file's `user_version`. */
-const SCHEMA_VERSION = 3;
+const SCHEMA_VERSION = 4;
 const FILE_NAME = "signaling.sqlite";
 /** How long opening waits for another process's write, in milliseconds; nobody is served yet. */
 const OPEN_MS_MAX = 1_000;
@@ -20,6 +21,7 @@ const LOCKED_POLL_MS = 20;
 /** The lower byte of SQLite's result code where another connection is in the way. */
 const SQLITE_BUSY = 5;
 
+/** The tables of version 2. */
 const SCHEMA = `
   CREATE TABLE rooms (
     room_id    TEXT PRIMARY KEY,
@@ -27,13 +29,15 @@ const SCHEMA = `
     owner      TEXT NOT NULL,
     token_key  TEXT NOT NULL,
     created_at INTEGER NOT NULL,
-    expires_at INTEGER,
-    members    TEXT NOT NULL DEFAULT ''
+    expires_at INTEGER
   ) STRICT, WITHOUT ROWID;
   CREATE INDEX rooms_by_expiry ON rooms (expires_at);
 `;
-/** From version 2 to 3. */
-const ADD_MEMBERS = "ALTER TABLE rooms ADD COLUMN members TEXT NOT NULL DEFAULT ''";
+/** From version 2 to 3, from 3 to 4, and so on. */
+const MIGRATIONS = [
+  "ALTER TABLE rooms ADD COLUMN members TEXT NOT NULL DEFAULT '';",
+  `ALTER TABLE rooms ADD COLUMN max_workers INTEGER NOT NULL DEFAULT ${WORKERS_DEFAULT};`,
+];
 const LIVES = "(expires_at IS NULL OR expires_at > :now)";
 const EXPIRED = "expires_at <= :now";
 
@@ -41,7 +45,7 @@ const EXPIRED = "expires_at <= :now";
 const FIND = `
   SELECT *, 1 AS is_there FROM rooms WHERE room_id = :room_id AND ${LIVES}
   UNION ALL
-  SELECT :room_id, 'a room', '', '${"A".repeat(43)}', 0, :now, '', 0
+  SELECT :room_id, 'a room', '', '${"A".repeat(43)}', 0, :now, '', ${WORKERS_DEFAULT}, 0
   LIMIT 1
 `;
 const foundRoomSchema = storedRoomSchema.extend({ is_there: z.int() });
@@ -77,16 +81,16 @@ export class SqliteStore implements Store {
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
     return this.#answer(() => {
-      const { room_id, name, owner, token_key, created_at, expires_at, members } = room;
+      const { room_id } = room;
       this.#run(`DELETE FROM rooms WHERE room_id = :room_id AND ${EXPIRED}`, {
         room_id,
         now: nowSeconds,
       });
       const written = this.#run(
-        `INSERT INTO rooms (room_id, name, owner, token_key, created_at, expires_at, members)
-         VALUES (:room_id, :name, :owner, :token_key, :created_at, :expires_at, :members)
+        `INSERT INTO rooms (room_id, name, owner, token_key, created_at, expires_at, members, max_workers)
+         VALUES (:room_id, :name, :owner, :token_key, :created_at, :expires_at, :members, :max_workers)
          ON CONFLICT DO NOTHING`,
-        { room_id, name, owner, token_key, created_at, expires_at, members },
+        room,
       );
       return written === 1;
     });
@@ -187,16 +191,13 @@ export class SqliteStore implements Store {
         `Expected rooms of version ${SCHEMA_VERSION} in ${path}, got those of a test version, whose tokens cannot be taken over; move the file away, and make the rooms anew`,
       );
     }
-    if (version === 2) {
-      this.#database.exec(`BEGIN; ${ADD_MEMBERS}; PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
-      return;
-    }
-    if (version !== 0) {
+    if (version > SCHEMA_VERSION) {
       throw new SetupError(
         `Expected rooms of version ${SCHEMA_VERSION} in ${path}, got version ${version}; use the newer program or another data folder`,
       );
     }
-    this.#database.exec(`BEGIN; ${SCHEMA} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
+    const steps = version === 0 ? [SCHEMA, ...MIGRATIONS] : MIGRATIONS.slice(version - 2);
+    this.#database.exec(`BEGIN; ${steps.join("")} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
   }
 }
 

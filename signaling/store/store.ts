@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
+import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
 import { publicKeySchema } from "../../lib/protocol/member/pass.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 
@@ -19,6 +20,8 @@ export const storedRoomSchema = z.object({
   expires_at: z.int().nullable(),
   /** Whom its owner has let in and put out, as `signaling/guard/member_list.ts` writes it. */
   members: z.string().default(""),
+  /** How many workers may be in it at once. */
+  max_workers: z.int().min(1).default(WORKERS_DEFAULT),
 });
 /** A room as it is kept. */
 export type StoredRoom = z.infer<typeof storedRoomSchema>;

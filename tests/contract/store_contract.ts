@@ -14,6 +14,7 @@ function room(changes: Partial<StoredRoom> = {}): StoredRoom {
     owner: "anonymous-x",
     token_key: "A".repeat(43),
     members: "",
+    max_workers: 32,
     created_at: 100,
     expires_at: 200,
     ...changes,

@@ -108,17 +108,17 @@ Deno.test("a later life that a third speaks of is met when the link to the one w
 Deno.test("of too many that were told of, one that nobody heard makes room for one that links", () => {
   using subject = new LoneNode();
   subject.meets("w2");
-  const peers = Array.from({ length: 40 }, (_, index) => ({
+  const peers = Array.from({ length: 64 }, (_, index) => ({
     peer_id: peer(`x${index}`),
     incarnation: 1,
     metadata: metadataOf(1),
   }));
   subject.hears("w2", { type: "mesh_peer_list", peer_ids: [], peer_metadata: {}, peers });
-  assert.equal(subject.view.liveness.size, 40);
+  assert.equal(subject.view.liveness.size, 64);
   const [first] = subject.view.liveness.keys();
   subject.meets("w3");
   const { liveness, retries } = subject.view;
-  assert.deepEqual([liveness.size, liveness.get(peer("w3"))], [40, "alive"]);
+  assert.deepEqual([liveness.size, liveness.get(peer("w3"))], [64, "alive"]);
   assert.equal(first, "w2");
   assert.ok(!liveness.has(peer("x0")) && !retries.has(peer("x0")));
 });

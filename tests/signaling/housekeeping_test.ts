@@ -10,6 +10,7 @@ const ROOM = {
   owner: "ann",
   token_key: "A".repeat(43),
   members: "",
+  max_workers: 10,
   created_at: 100,
   expires_at: 200,
 };

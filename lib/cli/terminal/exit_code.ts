@@ -13,6 +13,7 @@ export const EXIT = {
   noWorker: 6,
   workerLost: 7,
   protocol: 8,
+  roomFull: 9,
   fault: 70,
   interrupted: 130,
   terminated: 143,
@@ -32,6 +33,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitName, string>> = {
   noWorker: "no worker fits, is free, or takes the job",
   workerLost: "the worker went away, or bytes arrived damaged",
   protocol: "the other side does not follow the protocol",
+  roomFull: "the room is full",
   fault: "a bug in sleap-rtc itself",
   interrupted: "interrupted with Ctrl-C",
   terminated: "ended by SIGTERM",
@@ -49,6 +51,8 @@ export function exitCodeOf(kind: FailureKind): number {
       return EXIT.serverUnreachable;
     case "room_refused":
       return EXIT.refused;
+    case "room_full":
+      return EXIT.roomFull;
     case "no_worker":
     case "job_refused":
       return EXIT.noWorker;

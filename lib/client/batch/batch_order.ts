@@ -70,6 +70,7 @@ export function decideRetry(
       // Machines restart at night, and a laptop that wakes has no network yet.
       return hasBegun && absences < ABSENCES_MAX ? "later" : "ends";
     case "room_refused":
+    case "room_full":
     case "no_place":
       return "ends";
     case "job_failed":

@@ -68,18 +68,21 @@ export async function createRoom(
   options: {
     readonly name?: string | undefined;
     readonly ttlSeconds?: number | null | undefined;
+    /** How many workers may be in the room at once; the server's default if left out. */
+    readonly maxWorkers?: number | undefined;
     readonly idToken?: string;
     readonly signal?: AbortSignal;
     /** An authority that the server's certificate may be of, besides the known ones, as PEM. */
     readonly authority?: string | undefined;
   },
 ): Promise<CreatedRoom> {
-  const { name, ttlSeconds, signal, authority } = options;
+  const { name, ttlSeconds, maxWorkers, signal, authority } = options;
   const bearer = options.idToken ?? await signIn(server, signal, authority);
   const token = newRoomSecret();
   const body = {
     ...(name === undefined ? {} : { name }),
     ...(ttlSeconds === undefined ? {} : { ttl_seconds: ttlSeconds }),
+    ...(maxWorkers === undefined ? {} : { max_workers: maxWorkers }),
     token_key: roomKeyOf(token).publicKey,
   };
   const answer = await post({ server, authority, path: "/create-room", body, bearer, signal });

@@ -10,6 +10,7 @@ import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { FromServer, Presence } from "../../protocol/signal/signal_message.ts";
 import type { IceServer, LinkBackend } from "../../rtc/link/link.ts";
 import { signalled } from "../../mesh/links/signal_router.ts";
+import { registrationFailure } from "../../runtime/network/registration.ts";
 import { randomName } from "../../runtime/system/chance.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
 import type { RoomAccess } from "../../runtime/config/config.ts";
@@ -103,8 +104,8 @@ export class Session {
               `Expected a signaling server at ${room.server}, got: ${reason}; ${next}`,
             ),
           ),
-        refused: (_code, message) => {
-          this.#refusal = new Failure("room_refused", message);
+        refused: (code, message) => {
+          this.#refusal = registrationFailure(code, message);
           this.#registered.reject(this.#refusal);
         },
       },

@@ -13,10 +13,10 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 
 /** Members that are noted, as many as a heartbeat can name: names that a liar makes up must not be more. */
-const NOTED_MAX = 4 * WORKERS_MAX;
+const NOTED_MAX = KNOWN_WORKERS_MAX;
 
 /** Those who count in a majority, as one worker sees it. */
 export class VoterSet {

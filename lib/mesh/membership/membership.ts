@@ -12,7 +12,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import type { Instant } from "../../base/time.ts";
 import type { PeerInfo } from "../../protocol/link/mesh_message.ts";
 import { linkSilenceMs, type MeshTiming } from "../step/timing.ts";
@@ -22,7 +22,7 @@ import { type KnownWorker, type Liveness, newMember, type SignOfLife } from "./m
  * Workers that are remembered, the dead and the announced among them. Higher: a member that invents
  * others makes us remember more; lower: a room whose workers come and go quickly meets some later.
  */
-const MEMBERS_MAX = 4 * WORKERS_MAX;
+const MEMBERS_MAX = KNOWN_WORKERS_MAX;
 
 /** The other workers of a room, and the signs of their life. */
 export class Membership {

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import { peerIdSchema } from "../name/name.ts";
 
 /**
@@ -16,7 +16,7 @@ export const HEADS_TOLD_MAX = 64;
 export const headsSchema = z.array(z.string().regex(/^[0-9a-f]{16}$/)).max(HEADS_TOLD_MAX);
 
 /** Workers that a report names in one place. */
-const NAMED_MAX = 4 * WORKERS_MAX;
+const NAMED_MAX = KNOWN_WORKERS_MAX;
 const peerIds = z.array(peerIdSchema).max(NAMED_MAX);
 
 /** Another worker of whom there are signs of life. */

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import { linkIdSchema, peerIdSchema, requestIdSchema } from "../name/name.ts";
 import { answerSchema, candidateSchema, offerSchema } from "../signal/link_signal.ts";
 import { metadataSchema } from "../worker/worker.ts";
@@ -51,7 +51,7 @@ export const peerInfoSchema = z.object({
 export type PeerInfo = z.infer<typeof peerInfoSchema>;
 
 const route = { from_peer_id: peerIdSchema, to_peer_id: peerIdSchema, link_id: linkIdSchema };
-const peerInfos = z.array(peerInfoSchema).max(4 * WORKERS_MAX);
+const peerInfos = z.array(peerInfoSchema).max(KNOWN_WORKERS_MAX);
 
 /** Changes to the room state; a late joiner gets those that it lacks, and so does a client that watches. */
 export const stateBroadcastSchema = z.object({
@@ -69,7 +69,7 @@ export const liarProofSchema = z.object({
 /** Somebody who knows says that they are gone for good. A client says it to one worker, and that one to the others. */
 export const forgetWorkersSchema = z.object({
   type: z.literal("forget_workers"),
-  peer_ids: z.array(peerIdSchema).min(1).max(4 * WORKERS_MAX),
+  peer_ids: z.array(peerIdSchema).min(1).max(KNOWN_WORKERS_MAX),
 });
 /** That workers are gone for good. */
 export type ForgetWorkers = z.infer<typeof forgetWorkersSchema>;
@@ -79,7 +79,7 @@ export const meshMessageSchema = z.discriminatedUnion("type", [
   /** Admin to a newcomer: who else there is, so that it can dial them. */
   z.object({
     type: z.literal("mesh_peer_list"),
-    peer_ids: z.array(peerIdSchema).max(4 * WORKERS_MAX),
+    peer_ids: z.array(peerIdSchema).max(KNOWN_WORKERS_MAX),
     peer_metadata: z.record(z.string(), metadataSchema),
     peers: peerInfos,
   }),

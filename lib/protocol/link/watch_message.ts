@@ -5,7 +5,7 @@
  */
 
 import { z } from "zod";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { peerIdSchema } from "../name/name.ts";
 import { workerListSchema, WORKERS_LISTED_MAX } from "../worker/query.ts";
@@ -21,7 +21,7 @@ export const LINK_QUERY_MS = SECOND_MS;
 const lifeSchema = workerViewSchema.pick({ peer_id: true, alive: true, last_heard_ms: true });
 
 /** Links that a report lists. Higher: longer answers; a full room and its clients fit. */
-export const LINKS_REPORTED_MAX = 4 * WORKERS_MAX;
+export const LINKS_REPORTED_MAX = KNOWN_WORKERS_MAX;
 
 /** One link of the watched worker, as it measures it. Bytes count from the link's beginning. */
 export const linkRowSchema = z.object({

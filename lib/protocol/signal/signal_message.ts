@@ -170,12 +170,11 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     peer_metadata: z.record(z.string(), metadataSchema),
     /** Seconds since 1970 at which the empty room ends; null for never. */
     expires_at: z.int().nullable(),
+    /** How many workers may be in the room at once; ten on a server that does not say. */
+    max_workers: z.int().min(1).optional(),
     /** How often either side may expect a sign of life, in milliseconds. */
     ping_interval_ms: z.int().min(100),
-    /**
-     * Whether the room keeps a registry of its own: a mesh and an admin. Where not, workers are found
-     * through the server alone. A server that does not say means yes.
-     */
+    /** Whether the room keeps a mesh and an admin (the default), or the server alone lists workers. */
     registry: z.boolean().optional(),
     /** What people call the room; left out where nobody named it. */
     room_name: z.string().max(200).optional(),

@@ -1,7 +1,7 @@
 /** What a query asks, and what answers it (seeds 002 and 004). Matching is `lib/mesh/view/directory.ts`. */
 
 import { z } from "zod";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import { peerIdSchema } from "../name/name.ts";
 import { WAITING_LISTED_MAX, waitingSchema } from "./queue_message.ts";
 import { propertySchema, workerStatusSchema, workerViewSchema } from "./worker.ts";
@@ -37,7 +37,7 @@ export const filtersSchema = z.object({
 export type Filters = z.infer<typeof filtersSchema>;
 
 /** Workers in an answer: those who left a while ago, too. */
-export const WORKERS_LISTED_MAX = 4 * WORKERS_MAX;
+export const WORKERS_LISTED_MAX = KNOWN_WORKERS_MAX;
 
 /** The answer to a query, whoever gives it. */
 export const workerListSchema = z.object({

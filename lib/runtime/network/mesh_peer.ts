@@ -30,6 +30,7 @@ import { LinkStats } from "./link_stats.ts";
 import { LinkHub } from "./link_hub.ts";
 import { LinkReader } from "./link_reader.ts";
 import { tellPeer } from "./link_speech.ts";
+import { registrationFailure } from "./registration.ts";
 import { spreadRemovals } from "./removal_spread.ts";
 import { RoomMembership } from "./room_membership.ts";
 import type { DirectPort } from "../path/direct_port.ts";
@@ -280,6 +281,6 @@ export class MeshPeer {
     if (code === "REPLACED") return this.#runner.push({ type: "replaced" });
     const facts = { event: "server_refused", code };
     this.#options.log.write("error", `The server does not let us in: ${message}`, facts);
-    this.#options.handlers.failed(new Failure("room_refused", message));
+    this.#options.handlers.failed(registrationFailure(code, message));
   }
 }

@@ -2,13 +2,13 @@
 
 import { createHash } from "node:crypto";
 import type { PeerId } from "../../base/id.ts";
-import { WORKERS_MAX } from "../../base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import type { Signer } from "../../mesh/replica/signer.ts";
 import { ownsPeerId, verifierOf } from "../../protocol/name/identity.ts";
 import type { PeerIdentity } from "../config/credentials.ts";
 
 /** Workers whose key stays read. Higher: memory; lower: keys are read anew, at twice a check's cost. */
-const AUTHORS_MAX = 4 * WORKERS_MAX;
+const AUTHORS_MAX = KNOWN_WORKERS_MAX;
 
 /** A worker whose key was seen to own its id. */
 interface KnownAuthor {

@@ -3,6 +3,7 @@
  * socket, and not when a registration is tried again.
  */
 
+import { Failure } from "../../base/failure.ts";
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { PROTOCOL_VERSION } from "../../protocol/name/version.ts";
 import { registrationBytes, type ToServer } from "../../protocol/signal/signal_message.ts";
@@ -86,4 +87,9 @@ const FINAL: ReadonlySet<RefusalCode> = new Set(
 export function isFinal(code: RefusalCode, isRegistered: boolean, wasIn: boolean): boolean {
   if (isRegistered) return code === "REPLACED";
   return FINAL.has(code) && !(code === "ROOM_FULL" && wasIn);
+}
+
+/** The failure for a final refusal. A full room has a kind of its own: trying later may help. */
+export function registrationFailure(code: RefusalCode, message: string): Failure {
+  return new Failure(code === "ROOM_FULL" ? "room_full" : "room_refused", message);
 }

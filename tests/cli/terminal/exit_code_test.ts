@@ -18,6 +18,7 @@ const CODES: readonly [FailureKind, number][] = [
   ["job_cancelled", 1],
   ["server_unreachable", 4],
   ["room_refused", 5],
+  ["room_full", 9],
   ["no_worker", 6],
   ["job_refused", 6],
   ["worker_lost", 7],

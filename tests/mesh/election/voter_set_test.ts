@@ -78,11 +78,11 @@ Deno.test("whoever comes to a room is a newcomer, and whoever finds nobody is th
 
 Deno.test("no more are counted than a heartbeat can name, whatever is made up", () => {
   const voters = new VoterSet(peer("w1"));
-  const invented = Array.from({ length: 60 }, (_, index) => peer(`x${index}`));
+  const invented = Array.from({ length: 90 }, (_, index) => peer(`x${index}`));
   for (const peerId of invented) voters.note(peerId);
-  assert.equal(voters.joining.size, 39);
-  voters.adopt(invented.slice(0, 40), invented.slice(20));
-  assert.ok(voters.settled.size + voters.joining.size <= 40);
+  assert.equal(voters.joining.size, 63);
+  voters.adopt(invented.slice(0, 64), invented.slice(20));
+  assert.ok(voters.settled.size + voters.joining.size <= 64);
 });
 
 Deno.test("of two parts of a cut room at most one is a majority, whichever of them settled whom", () => {

@@ -4,8 +4,9 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { once } from "node:events";
 // @ts-types="@types/ws"
 import { WebSocketServer } from "ws";
-import { WORKERS_MAX } from "../../../lib/base/limits.ts";
+import { WORKERS_DEFAULT } from "../../../lib/base/limits.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { createRoom } from "../../../lib/client/room/room_api.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { RoomAccess } from "../../../lib/runtime/config/config.ts";
 import {
@@ -215,15 +216,19 @@ Deno.test("signal client: replaced by a newer process of its name, it gives way 
     await Promise.all([older.client.stop(), newer.client.stop()]);
   }));
 
-Deno.test("signal client: an eleventh worker is refused for good, with the reason", () =>
-  SignalingLab.with(async ({ room }) => {
-    const workers = Array.from({ length: WORKERS_MAX }, () => new Registration(room));
-    for (const worker of workers) await worker.registered();
-    const eleventh = new Registration(room);
-    await until("the refusal", () => eleventh.refused.length > 0);
-    deepEqual([eleventh.refused, eleventh.lost], [["ROOM_FULL"], []]);
-    await Promise.all([eleventh, ...workers].map(({ client }) => client.stop()));
-  }));
+for (const maxWorkers of [undefined, 32]) {
+  const length = maxWorkers ?? WORKERS_DEFAULT;
+  Deno.test(`signal client: a room for ${length} workers refuses one more for good, with the reason`, () =>
+    SignalingLab.with(async (lab) => {
+      const room = { ...lab.room, ...await createRoom(lab.room.server, { maxWorkers }) };
+      const workers = Array.from({ length }, () => new Registration(room));
+      for (const worker of workers) await worker.registered();
+      const extra = new Registration(room);
+      await until("the refusal", () => extra.refused.length > 0);
+      deepEqual([extra.refused, extra.lost], [["ROOM_FULL"], []]);
+      await Promise.all([extra, ...workers].map(({ client }) => client.stop()));
+    }));
+}
 
 Deno.test("signal client: whose place another took while the server was away comes again until it is free", async () => {
   await using server = await FullServer.start();

@@ -31,6 +31,7 @@ Deno.test("whoever is put out while its sign-in is looked at is not let in", asy
     name: "lab",
     owner: "somebody",
     token_key: roomKey.publicKey,
+    max_workers: 10,
     created_at: 1,
     members: writeMembers(before),
     expires_at: null,

@@ -1,7 +1,7 @@
 /** Who comes into a room and goes, who is told of it, and when a room ends. */
 
 import assert from "node:assert/strict";
-import { CLIENTS_MAX, WORKERS_MAX, WORKERS_WARNING } from "../../../lib/base/limits.ts";
+import { CLIENTS_MAX, WORKERS_DEFAULT } from "../../../lib/base/limits.ts";
 import { closedBy, only, peerId, ROOM, RoomsWorld, sentTo } from "./rooms_world.ts";
 
 Deno.test("rooms: a newcomer hears who is there, and the others hear of it", () => {
@@ -61,13 +61,13 @@ Deno.test("rooms, defect a: the newest socket of a peer wins, and the old one's 
 Deno.test("rooms: one worker or client more than fits is refused with the reason", () => {
   const world = new RoomsWorld();
   const warnings: number[] = [];
-  for (let count = 1; count <= WORKERS_MAX; count++) {
+  for (let count = 1; count <= WORKERS_DEFAULT; count++) {
     const { effects } = world.join(`w${count}`);
     if (effects.some((effect) => effect.kind === "log" && effect.level === "warning")) {
       warnings.push(count);
     }
   }
-  assert.deepEqual(warnings, [WORKERS_WARNING, 9, WORKERS_MAX]);
+  assert.deepEqual(warnings, [8, 9, WORKERS_DEFAULT]);
   const extra = world.join("w11");
   const refused = only("error", extra.socket, extra.effects);
   assert.equal(refused.code, "ROOM_FULL");
@@ -87,7 +87,7 @@ Deno.test("rooms: one worker or client more than fits is refused with the reason
   assert(last !== undefined);
   assert.equal(only("error", last.socket, last.effects).code, "ROOM_FULL");
   const counts = world.rooms.counts();
-  assert.deepEqual([counts.workers, counts.clients], [WORKERS_MAX, CLIENTS_MAX]);
+  assert.deepEqual([counts.workers, counts.clients], [WORKERS_DEFAULT, CLIENTS_MAX]);
 });
 
 Deno.test("rooms: everybody is pinged, and whoever stays silent is gone", () => {

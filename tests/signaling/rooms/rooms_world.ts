@@ -51,7 +51,7 @@ export class RoomsWorld {
       },
     });
     assert(registration.type === "register");
-    const room = { room_id: ROOM, name: "Behaviour lab", expires_at: 7_200 };
+    const room = { room_id: ROOM, name: "Behaviour lab", expires_at: 7_200, max_workers: 10 };
     return {
       socket,
       effects: this.step({ kind: "admitted", socket, connectedAt: 0, room, registration }),

@@ -18,7 +18,14 @@ const ROOM = { room_id: roomIdSchema.parse("lab2room0001"), token: "t" };
 /** A socket hub whose identity provider answers as a test wants. */
 async function world(verify: (idToken: string) => Promise<TokenCheck>) {
   const store = new MemoryStore();
-  const stored = { name: "lab", owner: "ann", created_at: 0, expires_at: null, members: "" };
+  const stored = {
+    name: "lab",
+    owner: "ann",
+    created_at: 0,
+    expires_at: null,
+    members: "",
+    max_workers: 10,
+  };
   await store.createRoom(
     { ...stored, room_id: ROOM.room_id, token_key: roomKeyOf("t").publicKey },
     0,

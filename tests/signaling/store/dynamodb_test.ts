@@ -14,6 +14,7 @@ const ROOM = {
   owner: "anonymous-x",
   token_key: "A".repeat(43),
   members: "",
+  max_workers: 10,
   created_at: 100,
   expires_at: 200,
 };

@@ -12,6 +12,7 @@ const ROOM = {
   owner: "anonymous-x",
   token_key: "A".repeat(43),
   members: "",
+  max_workers: 10,
   created_at: 100,
   expires_at: 200,
 };
@@ -44,7 +45,7 @@ Deno.test("store sqlite: a file of another version is left alone", async () => {
     await new SqliteStore(folder).close();
     const database = new DatabaseSync(join(folder, "signaling.sqlite"));
     for (
-      const [version, reason] of [[99, /version 3 in .*99/], [1, /make the rooms anew/]] as const
+      const [version, reason] of [[99, /version 4 in .*99/], [1, /make the rooms anew/]] as const
     ) {
       database.exec(`PRAGMA user_version = ${version}`);
       assert.throws(() => new SqliteStore(folder), reason);
@@ -62,6 +63,7 @@ Deno.test("store sqlite: rooms of before there were members are taken over", asy
     await first.createRoom(ROOM, 100);
     await first.close();
     const database = new DatabaseSync(join(folder, "signaling.sqlite"));
+    database.exec("ALTER TABLE rooms DROP COLUMN max_workers");
     database.exec("ALTER TABLE rooms DROP COLUMN members; PRAGMA user_version = 2");
     database.close();
     const store = new SqliteStore(folder);

@@ -4,6 +4,7 @@
  */
 
 import type { RoomId } from "../../../lib/base/id.ts";
+import { WORKERS_MAX } from "../../../lib/base/limits.ts";
 import type { Instant } from "../../../lib/base/time.ts";
 import type { FromServer, ToServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { Registration, RoomsEffect, RoomsInput } from "../../../signaling/rooms/room_event.ts";
@@ -109,7 +110,12 @@ export class SignalServer {
       down: this.#network.path(SERVER, user.name, arrive),
     };
     this.#lines.set(id, line);
-    const room = { room_id: this.#roomId, name: this.#roomId, expires_at: null };
+    const room = {
+      room_id: this.#roomId,
+      name: this.#roomId,
+      expires_at: null,
+      max_workers: WORKERS_MAX,
+    };
     const admitted = { kind: "admitted", socket: id, connectedAt: 0, room, registration } as const;
     line.up.send(() => this.#step(admitted));
     return {

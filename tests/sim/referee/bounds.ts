@@ -6,8 +6,8 @@ import type { WorkerLife } from "../world/worker_life.ts";
 const TIMERS_MAX = 24;
 /** Changes that may wait for one they build on. */
 const WAITING_MAX = 256;
-/** Other workers that are remembered, and dialled again: four rooms of ten. */
-const MEMBERS_MAX = 40;
+/** Other workers that are remembered, and dialled again: two full rooms. */
+const MEMBERS_MAX = 64;
 
 /**
  * What a worker holds too much of, in words; `undefined` where nothing is. `written` is how many changes

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
-import { WORKERS_MAX } from "../../../lib/base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../../lib/base/limits.ts";
 import { peer } from "../../mesh/peers.ts";
 import { automergeReady } from "../base/automerge.ts";
 import { pending } from "../referee/convergence.ts";
@@ -63,7 +63,7 @@ Deno.test("whoever names many workers that there never were gets each worker to 
   lab.pass(10_000);
   const usual = messages() - quiet;
   const invented = (set: string) =>
-    Array.from({ length: 4 * WORKERS_MAX }, (_, index) => peer(`${set}${index}`));
+    Array.from({ length: KNOWN_WORKERS_MAX }, (_, index) => peer(`${set}${index}`));
   for (const set of ["a", "b", "c"]) {
     lab.worker("w0").take({ type: "forget_asked", peerIds: invented(set) });
   }

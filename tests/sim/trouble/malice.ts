@@ -5,7 +5,7 @@
 
 import * as automerge from "@automerge/automerge/slim";
 import { isLinkId, isPeerId, isRequestId, type PeerId, type RoomId } from "../../../lib/base/id.ts";
-import { WORKERS_MAX } from "../../../lib/base/limits.ts";
+import { KNOWN_WORKERS_MAX } from "../../../lib/base/limits.ts";
 import { below, type Random } from "../../../lib/base/random.ts";
 import { changeBytes } from "../../../lib/mesh/replica/author.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
@@ -183,7 +183,7 @@ function laterRoom({ term, ...scene }: Scene): MeshMessage {
 
 /** More workers than anybody can remember. */
 function inventedWorkers({ random }: Scene): MeshMessage {
-  const peers = Array.from({ length: 4 * WORKERS_MAX }, () => {
+  const peers = Array.from({ length: KNOWN_WORKERS_MAX }, () => {
     const name = `nobody${below(1e6, random)}`;
     if (!isPeerId(name)) throw new Error(`Expected a peer id, got ${name}`);
     return invented(name);
