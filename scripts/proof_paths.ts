@@ -23,6 +23,7 @@ Each trains on a worker of the lab from a laptop, and has doctor say what lies b
 given). Needs root, ip, nft, a C compiler and ../shared/tools:
   ${Object.keys(TOPOLOGIES).join(" ")}
   moving      the laptop changes its network in the middle of an upload
+  dial-back   no connection gets into the lab: the worker connects to the laptop
   mesh-tcp    three workers on networks without UDP, of which the server then dies
   mesh-apart  the same, two of which do not reach each other: the third carries their link`;
 
@@ -70,6 +71,16 @@ async function move(): Promise<Measured> {
   });
 }
 
+/** The worker's port is behind a firewall, and the upload goes by TCP all the same. */
+async function dialBack(): Promise<Measured> {
+  return await inLab("wan", MOVING.bytes, async (job) => {
+    await succeeded(job);
+    const link = job.lines.findLast(({ event }) => event === "linked");
+    assert.equal(link?.["rtc"], "tls");
+    return { direct_after_ms: Math.round(Number(link["took_ms"])) };
+  }, (topology) => topology.firewallLab());
+}
+
 /** Three workers, in networks of their own, make a mesh whatever `play` does to those. */
 async function form(play: typeof formWithoutUdp): Promise<Measured> {
   await using net = await Netlab.open(3);
@@ -82,8 +93,10 @@ async function inLab(
   name: keyof typeof TOPOLOGIES,
   ballastBytes: number,
   watch: (job: Program, topology: Topology, lab: Lab) => Promise<Measured>,
+  prepare?: (topology: Topology) => Promise<void>,
 ): Promise<Measured> {
   await using topology = await Topology.open(name);
+  await prepare?.(topology);
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-paths-" });
   try {
     const lab = await Lab.open(folder, "auto", undefined, { site: topology });
@@ -129,6 +142,7 @@ const topologies = z.enum(["lan", "wan", "lab-open", "two-nats", "hard-nats", "t
 const PROOFS: Readonly<Record<string, () => Promise<Measured>>> = {
   ...Object.fromEntries(topologies.options.map((name) => [name, () => train(name)])),
   moving: move,
+  "dial-back": dialBack,
   "mesh-tcp": () => form(formWithoutUdp),
   "mesh-apart": () => form(relayByWorker),
 };

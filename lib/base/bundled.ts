@@ -6,6 +6,8 @@ export const BUNDLED = {
   automerge: "automerge.bin",
   /** libdatachannel as an addon of Node. */
   webrtc: "node_datachannel.node",
+  /** The thread that digests a large file. */
+  digestThread: "digest_thread.js",
   /** The thread that reads labels of others. */
   labelThread: "label_thread.js",
 } as const;

@@ -105,9 +105,11 @@ export const trackCommand = defineCommand({
   ],
   parser,
   async run(given, io) {
-    const { prepareTracking } = await import("./job/tracking_request.ts");
     const { namedFiles } = await import("./batch/named_files.ts");
-    const prepare: Prepare = (file, maps) => prepareTracking({ ...given, file }, maps);
+    const prepare: Prepare = async (file, maps) => {
+      const { prepareTracking } = await import("./job/tracking_request.ts");
+      return await prepareTracking({ ...given, file }, maps);
+    };
     const { files, isOne } = await namedFiles(given.files);
     const [file = ""] = files;
     if (!isOne) {

@@ -88,7 +88,9 @@ export const trainCommand = defineCommand({
   ],
   parser,
   async run(given, io) {
-    const { prepareTraining } = await import("./job/training_request.ts");
-    return await sendJob(given, io, (maps) => prepareTraining(given, maps));
+    return await sendJob(given, io, async (maps) => {
+      const { prepareTraining } = await import("./job/training_request.ts");
+      return await prepareTraining(given, maps);
+    });
   },
 });

@@ -3,16 +3,20 @@
  * slow disk slows the sender down. Pure arithmetic.
  */
 
+import type { Instant } from "../base/time.ts";
 import { WINDOW_BYTES } from "./credit_window.ts";
 
 /** Bytes after which a receiver tells the sender. Higher: a slow link looks dead; lower: more messages. */
 const CREDIT_EVERY_BYTES = 256 * 1024;
+/** Between two credits, unless a quarter of the window waits for one: a fast path would get thousands a second. */
+const CREDIT_PAUSE_MS = 10;
 
 /** The bytes of one transfer, as its receiver counts them. */
 export class CreditAccount {
   #arrivedBytes = 0;
   #heldBytes = 0;
   #creditedBytes = 0;
+  #creditedAt: Instant = -Infinity;
 
   /**
    * So many bytes arrived.
@@ -37,9 +41,13 @@ export class CreditAccount {
   }
 
   /** What to tell the sender: all that was taken so far; `undefined` where that can wait. */
-  credit(isDue: boolean): number | undefined {
+  credit(isDue: boolean, now: Instant): number | undefined {
     const takenBytes = this.#arrivedBytes - this.#heldBytes;
-    if (!isDue && takenBytes - this.#creditedBytes < CREDIT_EVERY_BYTES) return undefined;
+    const bytesMin = now - this.#creditedAt < CREDIT_PAUSE_MS
+      ? WINDOW_BYTES / 4
+      : CREDIT_EVERY_BYTES;
+    if (!isDue && takenBytes - this.#creditedBytes < bytesMin) return undefined;
+    this.#creditedAt = now;
     this.#creditedBytes = Math.max(this.#creditedBytes, takenBytes);
     return this.#creditedBytes;
   }

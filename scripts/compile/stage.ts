@@ -69,7 +69,11 @@ async function bundle(folder: string, root: string): Promise<void> {
     await denoOutput(["install", "--node-modules-dir=auto"], packages);
     await build({
       absWorkingDir: root,
-      entryPoints: { main: "main.ts", label_thread: "lib/runtime/inputs/label_thread.ts" },
+      entryPoints: {
+        main: "main.ts",
+        digest_thread: "lib/runtime/transfer/digest_thread.ts",
+        label_thread: "lib/runtime/inputs/label_thread.ts",
+      },
       outdir: folder,
       bundle: true,
       splitting: true,

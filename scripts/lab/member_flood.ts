@@ -34,7 +34,7 @@ export class MemberFlood implements AsyncDisposable {
       const session = await Session.open({ room, identity, log: SILENT_LOG, signal });
       const lost = Promise.withResolvers<void>();
       const handlers = { message: () => {}, data: () => {}, lost: () => lost.resolve() };
-      const options = { room, identity, iceServers: [], signal };
+      const options = { room, identity, iceServers: [], log: SILENT_LOG, signal };
       const link = await WorkerLink.open(worker, backend, session, handlers, options);
       this.counts.links++;
       const ask = async () => {

@@ -62,6 +62,13 @@ export class Topology implements Site, AsyncDisposable {
     await run("ip", ["-n", laptop, "route", "replace", "default", "via", "10.77.0.1"]);
   }
 
+  /** Lets no TCP connection into the lab, as a cluster's firewall does. */
+  async firewallLab(): Promise<void> {
+    const chain = "type filter hook input priority 0; iifname eth0 tcp flags == syn drop;";
+    const rules = `table inet cluster { chain input { ${chain} }; }`;
+    await run("ip", ["netns", "exec", this.#namespaceOf("lab"), "nft", rules]);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await run("bash", [PATHS, "down", this.#prefix]);
   }

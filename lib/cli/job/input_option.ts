@@ -152,3 +152,21 @@ export function checkedSpec(spec: Readonly<Record<string, unknown>>): JobSpec {
   if (decoded.ok && fault === undefined) return decoded.value;
   throw new Mistake(`Expected a job that workers take, got one they refuse: ${fault}`);
 }
+
+/** A run name made of the package's: `fly labels.pkg.slp` is `fly-labels`. */
+export function runNameOf(file: string): string {
+  const stem = basename(file).replace(/(\.pkg)?\.(slp|zip)$/i, "");
+  const name = stem.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9_]+/, "").slice(0, 64);
+  return name === "" ? "training" : name;
+}
+
+/** How many videos stay outside of the labels, in a sentence; none where all frames are inside. */
+export function videosFact(videos: number, sent: number): string[] {
+  if (videos === 0) return [];
+  const where = sent === videos
+    ? "sent along"
+    : `to be found on the worker, but ${sent} sent along`;
+  return [
+    `Videos outside of the labels: ${videos}, ${sent === 0 ? "to be found on the worker" : where}`,
+  ];
+}

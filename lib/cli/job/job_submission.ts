@@ -3,6 +3,7 @@
 import type { JobRequest } from "../../client/job/job_request.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { MountTable } from "../../runtime/inputs/mount_table.ts";
+import type { ThreadedDigest } from "../../runtime/transfer/threaded_digest.ts";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
@@ -100,6 +101,7 @@ export async function sendJob(
   io: Io,
   prepare: (maps: readonly PathMap[]) => Promise<PreparedJob>,
 ): Promise<number> {
+  await using earlyDigest = await earlyDigestOf(given.file);
   const settings = await submissionSettings(given, io);
   await using job = await prepare(settings.maps);
   const place = given.output === undefined
@@ -107,7 +109,8 @@ export async function sendJob(
     : { outputFolder: given.output };
   const { mounts } = settings;
   const { unpacked } = job;
-  const requestFor = (sent: SentJob) => requestOf(given, sent, { mounts, unpacked, ...place });
+  const requestFor = (sent: SentJob) =>
+    requestOf(given, sent, { mounts, unpacked, earlyDigest, ...place });
   return await withJobs(given, io, async (options) => {
     if (!given.dryRun && given.output !== undefined) await requireNewFolder(given.output);
     const facts = [...job.facts, ...await littleRoomFact(place.outputFolder)];
@@ -121,6 +124,15 @@ export async function sendJob(
         verbose: given.verbose || job.isOutputShown === true,
       }, io);
   });
+}
+
+/** Starts digesting a large input at once: the rest of the program loads, and finds a worker, meanwhile. */
+async function earlyDigestOf(file: string | undefined): Promise<ThreadedDigest | undefined> {
+  // What is sent of an archive are the files in it.
+  if (file === undefined || /\.zip$/i.test(file)) return undefined;
+  const { ThreadedDigest } = await import("../../runtime/transfer/threaded_digest.ts");
+  // Preparing the job comes next, and says what is wrong with a file that cannot be read.
+  return await ThreadedDigest.ifLarge(file).catch(() => undefined);
 }
 
 /** What the settings add to the command line. */
@@ -155,7 +167,7 @@ export async function submissionSettings(
 export function requestOf(
   given: SubmissionFlags,
   { spec, packagePath, others, madeOf }: SentJob,
-  place: Pick<JobRequest, "mounts" | "unpacked" | "outputFolder" | "layout">,
+  place: Pick<JobRequest, "mounts" | "unpacked" | "earlyDigest" | "outputFolder" | "layout">,
 ): JobRequest {
   return {
     packagePath,

@@ -4,10 +4,9 @@ import type { ExportFormat } from "../../job/runner/prediction_export.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import type { ModelFiles, Runner } from "../../job/runner/runner.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
-import { inspectPackage } from "../../runtime/inputs/training_package.ts";
 import { isLabels } from "../../runtime/inputs/input_bundle.ts";
 import { findModels, modelInputs } from "../../runtime/inputs/model_folder.ts";
-import { readVideos } from "../../runtime/inputs/training_package/video_list.ts";
+import type { ListedVideo } from "../../runtime/inputs/training_package/video_list.ts";
 import type { EmbeddedFrames } from "../../runtime/trainer/frame_embedding.ts";
 import { count } from "../view/amount.ts";
 import { videoBringer } from "./brought_videos.ts";
@@ -17,12 +16,13 @@ import {
   outsideOf,
   type PreparedJob,
   restoredOf,
+  runNameOf,
+  videosFact,
   videosOf,
   withBundle,
 } from "./input_option.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { mapsOf } from "../option/mount_option.ts";
-import { runNameOf, videosFact } from "./training_request.ts";
 
 /** What the command line says of predictions. */
 export interface TrackingFlags {
@@ -62,12 +62,15 @@ export async function prepareTracking(
   }
   return await withBundle(flags.file, async (bundle) => {
     const { local, path } = bundle.labels;
-    const listed = await isLabels(local) ? await readVideos(local) : [];
+    const listed = await videosListedIn(local);
     const outside = outsideOf(listed);
     const videos = outside.map(({ files: [first] }) => first);
     // Who reads no videos predicts on the frames that are labelled and inside.
     const runner = trackerCalled(flags.runner);
-    if (!runner.readsVideos) await inspectPackage(local);
+    if (!runner.readsVideos) {
+      const { inspectPackage } = await import("../../runtime/inputs/training_package.ts");
+      await inspectPackage(local);
+    }
     const found = (await Promise.all(flags.models.map((folder) =>
       findModels(folder, runner.modelFiles)
     ))).flat();
@@ -107,6 +110,13 @@ export async function prepareTracking(
       ],
     };
   });
+}
+
+/** None where the file is a video itself: then HDF5, a fifth of a second, is not even loaded. */
+async function videosListedIn(file: string): Promise<ListedVideo[]> {
+  if (!await isLabels(file)) return [];
+  const { readVideos } = await import("../../runtime/inputs/training_package/video_list.ts");
+  return await readVideos(file);
 }
 
 /** The frames to predict on, where they can be told without the videos. */

@@ -1,6 +1,5 @@
 /** From the arguments of `train` to what is sent: files looked into, limits checked. Sends nothing. */
 
-import { basename } from "node:path";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import { isReported } from "../../job/config/wandb.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
@@ -16,6 +15,8 @@ import {
   outsideOf,
   type PreparedJob,
   restoredOf,
+  runNameOf,
+  videosFact,
   videosOf,
   withBundle,
 } from "./input_option.ts";
@@ -168,13 +169,6 @@ export async function prepareTraining(
   });
 }
 
-/** A run name made of the package's: `fly labels.pkg.slp` is `fly-labels`. */
-export function runNameOf(file: string): string {
-  const stem = basename(file).replace(/(\.pkg)?\.(slp|zip)$/i, "");
-  const name = stem.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9_]+/, "").slice(0, 64);
-  return name === "" ? "training" : name;
-}
-
 function refuse(flag: string, value: string | undefined, runner: string): void {
   if (value === undefined) return;
   throw new Mistake(`Expected no ${flag} with --runner ${runner}, which reads none; leave it out`);
@@ -188,17 +182,6 @@ function packageFact(
   return `${what} ${file}: ${count(labelledFrames, "labelled frame")}, ${
     count(nodes.length, "keypoint")
   }, ${formatBytes(bytes)}`;
-}
-
-/** How many videos stay outside of the labels, in a sentence; none where all frames are inside. */
-export function videosFact(videos: number, sent: number): string[] {
-  if (videos === 0) return [];
-  const where = sent === videos
-    ? "sent along"
-    : `to be found on the worker, but ${sent} sent along`;
-  return [
-    `Videos outside of the labels: ${videos}, ${sent === 0 ? "to be found on the worker" : where}`,
-  ];
 }
 
 /** As sleap-nn's own quickstart names them, beside the configuration. */

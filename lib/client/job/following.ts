@@ -7,6 +7,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import type { JobOutcome } from "../../job/client/job_state.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
+import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
@@ -51,7 +52,13 @@ export async function followToEnd(
     if (isOurs) recordWriter.heard(systemClock.now());
   };
   try {
-    const end = await driveJob(worker, { ...job, options: { ...options, watch }, settled });
+    const earlier = new EarlierResults(records, record);
+    const end = await driveJob(worker, {
+      ...job,
+      options: { ...options, watch },
+      settled,
+      earlier,
+    });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
     const { home, results } = broughtBy(end);
     recordWriter.broughtHome(results);

@@ -13,6 +13,7 @@ import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import type { Session } from "../room/session.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { followToEnd, type JobResult } from "./following.ts";
+import { EarlierResults } from "./earlier_results.ts";
 import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { holderOf, waitingJob } from "./queue_status.ts";
@@ -179,7 +180,9 @@ export async function fetchResults(
   const { brought, worker } = await askHolder(jobId, known, linked, options, async (worker) => {
     const aim = { type: "fetch" } as const;
     const state = new JobState();
-    const end = await driveJob(worker, { session, backend, options, jobId, aim, state, folder });
+    const earlier = new EarlierResults(options.records, known);
+    const job = { jobId, aim, state, folder, earlier };
+    const end = await driveJob(worker, { session, backend, options, ...job });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
     return { worker, brought: broughtBy(end) };
   });

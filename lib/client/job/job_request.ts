@@ -11,6 +11,7 @@ import type { FileEntry, Manifest, Origin } from "../../protocol/job/manifest.ts
 import type { InputFile, UnpackedArchive } from "../../runtime/inputs/input_bundle.ts";
 import type { MountTable } from "../../runtime/inputs/mount_table.ts";
 import { digestFile, sha256OfBytes } from "../../runtime/transfer/file_digest.ts";
+import type { ThreadedDigest } from "../../runtime/transfer/threaded_digest.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
 import type { ResultLayout } from "./result_layout.ts";
@@ -25,6 +26,8 @@ export interface JobRequest {
   readonly madeOf?: ReadonlyMap<string, string> | undefined;
   /** Where these files were in an archive. */
   readonly unpacked?: UnpackedArchive | undefined;
+  /** The digest of one of these files, where it is under way already. */
+  readonly earlyDigest?: ThreadedDigest | undefined;
   /** Folders that workers may see, too: what lies there is named by its place. None where left out. */
   readonly mounts?: MountTable;
   readonly spec: JobSpec;
@@ -86,9 +89,10 @@ export async function describeInputs(
   for (const { path, local } of inputFiles(request)) {
     origins.push({ path, place: placeHere(request.madeOf?.get(local) ?? local, request.unpacked) });
     const shared = await request.mounts?.placeOf(local);
+    const early = request.earlyDigest?.path === local ? request.earlyDigest : undefined;
     files.push({
       path,
-      ...await digestFile(local, beat),
+      ...await (early?.result(beat) ?? digestFile(local, beat)),
       ...(shared === undefined ? {} : { shared }),
     });
   }

@@ -12,6 +12,7 @@ import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import type { LinkBackend } from "../../rtc/link/link.ts";
 import { ForeignResults } from "../../runtime/inputs/foreign_results.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
+import type { ChunkSource } from "../../runtime/transfer/chunk_reuse.ts";
 import { FileReceiver } from "../../runtime/transfer/file_receiver.ts";
 import { FileSender } from "../../runtime/transfer/file_sender.ts";
 import { delay } from "../room/delay.ts";
@@ -30,6 +31,8 @@ export interface WorkerSessionParts {
   readonly session: Session;
   readonly backend: LinkBackend;
   readonly options: WorkerLinkOptions & { watch(event: SubmissionEvent): void };
+  /** Files here that may have parts in common with the results. */
+  readonly earlier?: ChunkSource;
 }
 
 /** What a session tells its owner. */
@@ -51,6 +54,7 @@ export interface SentInputs {
 export class WorkerSession {
   readonly #jobId: JobId;
   readonly #options: WorkerSessionParts["options"];
+  readonly #earlier: ChunkSource | undefined;
   readonly #closed = Promise.withResolvers<void>();
   /** Why the link is over. */
   #failure: Failure | undefined;
@@ -62,9 +66,10 @@ export class WorkerSession {
   /** Keeps other clients of the job from its folder. */
   #held: AsyncDisposable | undefined;
 
-  private constructor(jobId: JobId, options: WorkerSessionParts["options"]) {
+  private constructor(jobId: JobId, { options, earlier }: WorkerSessionParts) {
     this.#jobId = jobId;
     this.#options = options;
+    this.#earlier = earlier;
   }
 
   /**
@@ -76,11 +81,12 @@ export class WorkerSession {
   static async open(
     worker: PeerId,
     jobId: JobId,
-    { backend, options, session }: WorkerSessionParts,
+    parts: WorkerSessionParts,
     handlers: WorkerSessionHandlers,
   ): Promise<WorkerSession> {
+    const { backend, options, session } = parts;
     options.signal.throwIfAborted();
-    const workerSession = new WorkerSession(jobId, options);
+    const workerSession = new WorkerSession(jobId, parts);
     const startedAt = systemClock.now();
     const tellLink = () => {
       const { link, backend: by } = workerSession.#open();
@@ -130,8 +136,10 @@ export class WorkerSession {
       manifest,
       pathOf,
       isFresh,
-      progress: (bytes, bytesMax, bytesHad) =>
-        watch({ type: "uploaded", bytes, bytesMax, bytesHad }),
+      progress: (bytes, bytesMax, bytesHad) => {
+        this.#open().dialBack.expect(bytesMax - bytes);
+        watch({ type: "uploaded", bytes, bytesMax, bytesHad });
+      },
     });
     await asFailure(this.#sender.done, "job_refused", "The worker did not get the inputs");
   }
@@ -188,8 +196,13 @@ export class WorkerSession {
       manifest,
       folder: folder.files,
       partsFolder: folder.parts,
+      hasChunks: true,
+      chunkSource: this.#earlier,
       diskWords: folder.diskWords,
-      progress: (bytes, bytesMax) => watch({ type: "downloaded", bytes, bytesMax }),
+      progress: (bytes, bytesMax) => {
+        this.#open().dialBack.expect(bytesMax - bytes);
+        watch({ type: "downloaded", bytes, bytesMax });
+      },
     });
     this.#receiver = receiver;
     // The link may have ended while the folder was looked into.

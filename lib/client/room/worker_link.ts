@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId, RequestId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFromWorker } from "../../protocol/link/job_message.ts";
 import {
@@ -23,6 +24,7 @@ import type { BackendName, IceServer, LinkBackend } from "../../rtc/link/link.ts
 import { PeerLink } from "../../rtc/peer_link.ts";
 import type { RoomAccess } from "../../runtime/config/config.ts";
 import type { PeerIdentity } from "../../runtime/config/credentials.ts";
+import { DialBack } from "../../runtime/path/dial_back.ts";
 import { dialPort } from "../../runtime/path/direct_dial.ts";
 import { tellPeer } from "../../runtime/network/link_speech.ts";
 import { newLinkId, newRequestId } from "../../runtime/system/chance.ts";
@@ -48,6 +50,7 @@ export interface WorkerLinkOptions {
   readonly room: RoomAccess;
   readonly identity: PeerIdentity;
   readonly iceServers: readonly IceServer[];
+  readonly log: Log;
   readonly signal: AbortSignal;
   /** For each attempt to connect, in milliseconds; as many as usual where left out. */
   readonly dialMs?: readonly number[];
@@ -77,6 +80,7 @@ export interface WorkerLinkHandlers {
 export class WorkerLink {
   readonly worker: PeerId;
   readonly link: PeerLink;
+  readonly dialBack: DialBack;
   readonly #stopListening: () => void;
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #questions = new Map<RequestId, PromiseWithResolvers<WorkerList>>();
@@ -86,9 +90,14 @@ export class WorkerLink {
   /** This machine's, at the last look. */
   #addresses = hostAddresses().join();
 
-  private constructor(worker: PeerId, link: PeerLink, session: Session) {
+  private constructor(worker: PeerId, link: PeerLink, session: Session, log: Log) {
     this.worker = worker;
     this.link = link;
+    this.dialBack = new DialBack(link, {
+      timers: systemTimers,
+      log,
+      say: (port) => this.say(port),
+    });
     this.#session = session;
     this.#stopListening = session.onLeft((peerId) => this.#missed ||= peerId === worker);
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
@@ -205,7 +214,7 @@ export class WorkerLink {
         },
         opened: () => {
           abortSignal.removeEventListener("abort", abort);
-          open = new WorkerLink(worker, link, session);
+          open = new WorkerLink(worker, link, session, options.log);
           dialled.resolve(open);
         },
         message: (text) => {
@@ -248,6 +257,7 @@ export class WorkerLink {
     }
     const { message } = heard;
     if (message.type === "direct_port") {
+      if (this.link.hello !== undefined) this.dialBack.offered(this.link.hello.metadata);
       return handlers.invited === undefined
         ? void this.link.invited(() => dialPort(message))
         : handlers.invited(message);
@@ -293,6 +303,7 @@ export class WorkerLink {
   #end(failure: Failure): void {
     for (const answer of this.#questions.values()) answer.reject(failure);
     clearInterval(this.#timer);
+    this.dialBack[Symbol.dispose]();
     this.#stopListening();
   }
 }

@@ -43,6 +43,7 @@ export const fromClientSchema = z.discriminatedUnion("type", [
   transferMessageSchema,
   forgetWorkersSchema,
   memberMessageSchema,
+  directPortSchema,
   diskQuerySchema,
 ]);
 /** From a client to a worker. */

@@ -8,11 +8,14 @@ import type { Metadata, Property } from "./worker.ts";
 /** The property that names them. */
 const CAPABILITIES = "capabilities";
 
-/** `queue`: reads in the room state who waits for a worker, and goes by it. */
-export type Capability = "queue";
+/**
+ * - `queue`: reads in the room state who waits for a worker, and goes by it.
+ * - `dial_back`: connects to a port that a client tells of.
+ */
+export type Capability = "queue" | "dial_back";
 
 /** What workers of this version know. */
-const KNOWN: readonly Capability[] = ["queue"];
+const KNOWN: readonly Capability[] = ["queue", "dial_back"];
 
 /** The properties of a worker of this version. */
 export function capabilityProperties(): Readonly<Record<string, Property>> {

@@ -22,6 +22,7 @@ const COSTS: Readonly<Partial<Record<LinkMessage["type"], number>>> = {
   watch: 50,
   disk_query: 50,
   transfer_credit: 0.1,
+  direct_port: 50,
   relay_link: 50,
   relay_credit: 0.1,
 };

@@ -164,8 +164,10 @@ export class LinkHub {
 
   /** The other end of a link says something of paths. */
   hearOfPath(link: PeerLink, message: PathMessage): void {
-    if (message.type === "direct_port") void link.invited(() => dialPort(message));
-    else this.#workerRelay.hear(link, message);
+    if (message.type !== "direct_port") return this.#workerRelay.hear(link, message);
+    // A worker that opens no port for clients connects to none of theirs.
+    if (link.hello?.role === "client" && this.#port === undefined) return;
+    void link.invited(() => dialPort(message));
   }
 
   /** Another worker sends bytes of a link that goes by way of it, or of this one. */

@@ -236,6 +236,7 @@ export class MeshPeer {
     if (isClientMessage(message)) {
       return this.#options.handlers.clientSaid(hello.peer_id, message);
     }
+    if (message.type === "direct_port") return this.#hub.hearOfPath(link, message);
     if (message.type === "disk_query") return this.#options.handlers.disksAsked?.(link);
     if (message.type !== "link_query") {
       const speaker = { linkId: link.id, hello };

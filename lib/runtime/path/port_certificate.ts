@@ -4,11 +4,6 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import {
-  BasicConstraintsExtension,
-  SubjectAlternativeNameExtension,
-  X509CertificateGenerator,
-} from "@peculiar/x509";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
 
@@ -35,6 +30,9 @@ export interface PortCertificate {
 
 /** Makes one that is valid from now on. */
 export async function makePortCertificate(nowMs: number): Promise<PortCertificate> {
+  // Takes 150 ms to load, and who only dials ports needs none of it.
+  const { BasicConstraintsExtension, SubjectAlternativeNameExtension, X509CertificateGenerator } =
+    await import("@peculiar/x509");
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.createSelfSigned({
     name: "CN=sleap-rtc",

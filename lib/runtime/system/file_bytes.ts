@@ -63,6 +63,17 @@ export async function readFully(
   return length;
 }
 
+/** Fills `into` from byte `at` of the file at `path`. Where that has gone or is too short, `into` keeps what it had. */
+export async function readIfPresent(path: string, at: number, into: Uint8Array): Promise<void> {
+  try {
+    using file = await Deno.open(path);
+    await file.seek(at, Deno.SeekMode.Start);
+    await readFully(file, into);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+}
+
 /** Writes all of `bytes` to where `file` stands. */
 export async function writeFully(
   file: Pick<Deno.FsFile, "write">,

@@ -49,11 +49,15 @@ export class ChunkList {
   }
 }
 
-/** The chunks of the file at `path`, as many at once as a message may name. */
-export async function* chunksOf(path: string): AsyncGenerator<Chunk[]> {
+/** The chunks of the file at `path`, as many at once as a message may name. `beat` follows each read. */
+export async function* chunksOf(
+  path: string,
+  beat: () => void = () => {},
+): AsyncGenerator<Chunk[]> {
   const list = new ChunkList();
   for await (const part of readParts(path)) {
     list.read(part);
+    beat();
     // What one part adds is far less than the other half.
     if (list.length > CHUNKS_TOLD_MAX / 2) yield list.take();
   }

@@ -1,11 +1,12 @@
 /**
- * What a transfer takes from files of the cache that are others, but have parts in common with those that
+ * What a transfer takes from files on this machine that are others, but have parts in common with those that
  * come: a package of yesterday with five more frames. Knows nothing of links.
  *
  * Nothing is trusted, neither what the sender says of its chunks nor what the cache has of them: a block
  * that is made of copies is checked like one that was sent, and where it is wrong, all of it is sent.
  */
 
+import type { Sha256 } from "../../base/id.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Chunk } from "../../protocol/link/transfer_message.ts";
 import { bytesOfBlock } from "../../transfer/block.ts";
@@ -14,28 +15,42 @@ import { ChunkSearch } from "../../transfer/chunk_search.ts";
 import type { ReceiveState } from "../../transfer/receive_state.ts";
 import { CHUNKED_BYTES_MAX, mayBeRevision } from "../../transfer/revision.ts";
 import type { Block } from "./block_assembly.ts";
-import type { FileCache } from "./file_cache.ts";
+
+/** Files on this machine from which chunks may be copied: a worker's cache, a laptop's earlier results. */
+export interface ChunkSource {
+  /** Whether there are any. */
+  hasChunks(): Promise<boolean>;
+  /**
+   * Each file's chunks: CRC-32 and length in turn.
+   *
+   * @param beat Called now and then where files have to be read for it.
+   */
+  chunks(
+    beat: () => void,
+  ): AsyncIterable<{ readonly sha256: Sha256; readonly chunks: Uint32Array }>;
+  /** Fills `into` from byte `at` of a file, as far as that is still there. */
+  read(sha256: Sha256, at: number, into: Uint8Array): Promise<void>;
+}
 
 /** The copies of one transfer. */
 export class ChunkReuse {
   readonly #files: Manifest["files"];
   readonly #state: ReceiveState;
-  readonly #cache: FileCache | undefined;
+  readonly #source: ChunkSource | undefined;
   readonly #copies = new Map<number, BlockCopies>();
   /** While the sender says of which chunks its files are. */
   #search: ChunkSearch | undefined;
   /** The block that is made; one at a time. */
   #buffer = new Uint8Array();
 
-  constructor({ files }: Manifest, state: ReceiveState, cache: FileCache | undefined) {
+  constructor({ files }: Manifest, state: ReceiveState, source: ChunkSource | undefined) {
     this.#files = files;
     this.#state = state;
-    this.#cache = cache;
+    this.#source = source;
   }
 
   /** The files whose chunks the sender is to tell; none where that is not worth its time. */
   async begin(): Promise<readonly number[]> {
-    if (await this.#cache?.hasChunks() !== true) return [];
     const files = new Map<number, number>();
     let bytes = 0;
     for (const [index, entry] of this.#files.entries()) {
@@ -44,7 +59,8 @@ export class ChunkReuse {
       files.set(index, entry.bytes);
       bytes += entry.bytes;
     }
-    if (files.size > 0) this.#search = new ChunkSearch(files);
+    if (files.size === 0 || await this.#source?.hasChunks() !== true) return [];
+    this.#search = new ChunkSearch(files);
     return [...files.keys()];
   }
 
@@ -59,12 +75,14 @@ export class ChunkReuse {
     return this.#search.isTold;
   }
 
-  /** Looks through the cache, once all chunks are told. */
-  async find(): Promise<void> {
+  /** Looks through the source, once all chunks are told. */
+  async find(beat: () => void): Promise<void> {
     const search = this.#search;
     this.#search = undefined;
     if (search === undefined) return;
-    for await (const { sha256, chunks } of this.#cache?.chunks() ?? []) search.look(sha256, chunks);
+    for await (const { sha256, chunks } of this.#source?.chunks(beat) ?? []) {
+      search.look(sha256, chunks);
+    }
     for (const index of this.#files.keys()) {
       const copies = search.found(index);
       if (copies === undefined) continue;
@@ -83,7 +101,7 @@ export class ChunkReuse {
     if (this.#buffer.length < blockBytes) this.#buffer = new Uint8Array(blockBytes);
     const whole = this.#buffer.subarray(0, blockBytes);
     for (const { at, bytes, source, sourceAt } of this.#copies.get(index)?.of(block) ?? []) {
-      await this.#cache?.read(source, sourceAt, whole.subarray(at, at + bytes));
+      await this.#source?.read(source, sourceAt, whole.subarray(at, at + bytes));
     }
     let from = 0;
     for (const [at, length] of pieces) {

@@ -14,7 +14,7 @@ import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { mayBeRevision } from "../../transfer/revision.ts";
 import { freeBytes } from "../system/disk_room.ts";
-import { readFully } from "../system/file_bytes.ts";
+import { readIfPresent } from "../system/file_bytes.ts";
 import { removeIfPresent } from "../system/file_removal.ts";
 import { ChunkList, readChunks, writeChunks } from "./chunk_list.ts";
 import { copyFile } from "./file_digest.ts";
@@ -101,14 +101,7 @@ export class FileCache {
    * the file has gone or has become shorter, `into` keeps what it had.
    */
   async read(sha256: Sha256, at: number, into: Uint8Array): Promise<void> {
-    try {
-      using file = await Deno.open(join(this.#folder, sha256));
-      await file.seek(at, Deno.SeekMode.Start);
-      await readFully(file, into);
-    } catch (error) {
-      // Another transfer has just made room.
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
+    await readIfPresent(join(this.#folder, sha256), at, into);
   }
 
   /**

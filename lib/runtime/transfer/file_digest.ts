@@ -16,18 +16,13 @@ import {
   TRANSFER_BYTES_MAX,
 } from "../../protocol/job/manifest.ts";
 import { readParts, writeFully } from "../system/file_bytes.ts";
+import { type FileDigest, ThreadedDigest } from "./threaded_digest.ts";
 
 /** A list of files that fits into a message, and leaves room for what else the message says. */
 const MANIFEST_BYTES_MAX = LINK_MESSAGE_BYTES_MAX - 16 * 1024;
 
-/** Size and SHA-256 of a file. */
-export interface FileDigest {
-  readonly bytes: number;
-  readonly sha256: Sha256;
-}
-
 /**
- * The SHA-256 of the file at `path`, and its size in bytes.
+ * The SHA-256 of the file at `path`, and its size in bytes. A large one is read on another thread.
  *
  * @param beat Called after each read, with its bytes: a large file takes its time. What it throws ends this.
  */
@@ -35,6 +30,8 @@ export async function digestFile(
   path: string,
   beat: (bytes: number) => void = () => {},
 ): Promise<FileDigest> {
+  await using threaded = await ThreadedDigest.ifLarge(path);
+  if (threaded !== undefined) return await threaded.result(beat);
   return await digestEach(path, ({ length }) => Promise.resolve(beat(length)));
 }
 

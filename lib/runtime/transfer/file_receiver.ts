@@ -16,7 +16,7 @@ import { ReceiveState } from "../../transfer/receive_state.ts";
 import { tellPeer } from "../network/link_speech.ts";
 import { nameDiskFault } from "../system/disk_room.ts";
 import { type Block, BlockAssembly } from "./block_assembly.ts";
-import { ChunkReuse } from "./chunk_reuse.ts";
+import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
 import { ReceivedFiles } from "./received_files.ts";
@@ -32,6 +32,8 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly manifest: Manifest;
   /** Whether the sender can say of which chunks its files are. */
   readonly hasChunks?: boolean;
+  /** Files that may share chunks with those that come; the cache where left out. */
+  readonly chunkSource?: ChunkSource | undefined;
   /** Resolves when the folders are ours; where it rejects, nothing can be received. */
   readonly ready?: Promise<unknown>;
   /** Bytes that are written, of all there are. */
@@ -77,7 +79,11 @@ export class FileReceiver {
       state: this.#state,
       beat: () => this.#beat(),
     });
-    this.#reuse = new ChunkReuse(options.manifest, this.#state, options.cache);
+    this.#reuse = new ChunkReuse(
+      options.manifest,
+      this.#state,
+      options.chunkSource ?? options.cache,
+    );
     this.#watch = new StallWatch(
       () => this.#credit(true),
       // Its owner hears of the link's end, and may come again over another one.
@@ -166,7 +172,7 @@ export class FileReceiver {
     this.#watch.progress();
     if (!isTold) return;
     this.#then(async () => {
-      await this.#reuse.find();
+      await this.#reuse.find(() => this.#beat());
       if (!this.#over) this.#want();
     });
   }
@@ -207,7 +213,7 @@ export class FileReceiver {
     const bytes = await this.#reuse.whole(block);
     const isSent = block.file.bytes > BLOCK_BYTES && block.pieces === undefined;
     const got = isSent ? crc32OfBytes(bytes) : sha256OfBytes(bytes);
-    if (got === promised) await this.#files.write({ ...block, bytes });
+    if (got === promised) await this.#files.write({ ...block, bytes }, isSent ? got : undefined);
     else this.#state.refuse(block.index, block.block, { promised, got });
     this.#assembly.release(block);
     this.#account.release(block.bytes.length);
@@ -239,8 +245,8 @@ export class FileReceiver {
     this.#credit(true);
   }
 
-  #credit(now: boolean): void {
-    const received_bytes = this.#over ? undefined : this.#account.credit(now);
+  #credit(isDue: boolean): void {
+    const received_bytes = this.#over ? undefined : this.#account.credit(isDue, performance.now());
     if (received_bytes === undefined) return;
     tellPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
   }

@@ -79,20 +79,28 @@ export class PartFile {
       const noted = digests.toString("hex", block * DIGEST_BYTES, (block + 1) * DIGEST_BYTES);
       if (noted === "" || noted === ABSENT) continue;
       const bytes = await this.#readBlock(part, block, buffer);
-      if (bytes !== undefined && crc32OfBytes(bytes) === noted) this.#take(block, bytes);
+      if (bytes !== undefined && crc32OfBytes(bytes) === noted) {
+        this.#map.add(block);
+        this.#digest(block, bytes);
+      }
       if (block % BEAT_BLOCKS === 0) beat();
     }
     this.close();
   }
 
-  /** Writes a block, and then notes that it is here. */
-  async write(block: number, bytes: Uint8Array): Promise<void> {
+  /** Writes a block, and notes that it is here by `crc`, its CRC-32. */
+  async write(block: number, bytes: Uint8Array, crc = crc32OfBytes(bytes)): Promise<void> {
     const { part, record } = await this.#files();
-    await part.seek(block * BLOCK_BYTES, Deno.SeekMode.Start);
-    await writeFully(part, bytes);
-    await record.seek(HEADER.length + block * DIGEST_BYTES, Deno.SeekMode.Start);
-    await writeFully(record, Buffer.from(crc32OfBytes(bytes), "hex"));
-    this.#take(block, bytes);
+    // Seeking touches no disk.
+    part.seekSync(block * BLOCK_BYTES, Deno.SeekMode.Start);
+    record.seekSync(HEADER.length + block * DIGEST_BYTES, Deno.SeekMode.Start);
+    const writes = [writeFully(part, bytes), writeFully(record, Buffer.from(crc, "hex"))];
+    // While other threads write.
+    this.#digest(block, bytes);
+    // Neither file is closed under a write.
+    await Promise.allSettled(writes);
+    await Promise.all(writes);
+    this.#map.add(block);
   }
 
   /**
@@ -151,8 +159,7 @@ export class PartFile {
     return this.path.replace(/\.part$/, ".blocks");
   }
 
-  #take(block: number, bytes: Uint8Array): void {
-    this.#map.add(block);
+  #digest(block: number, bytes: Uint8Array): void {
     if (block !== this.#next) return;
     this.#whole.update(bytes);
     this.#next++;

@@ -60,9 +60,10 @@ export class ReceivedFiles {
   /**
    * Writes a block that is right; with its last one, the file comes to its place.
    *
+   * @param crc Its CRC-32, where that has been computed already.
    * @throws {Failure} Where the digest of the whole file is not that of the manifest.
    */
-  async write({ index, file, block, bytes }: Block): Promise<void> {
+  async write({ index, file, block, bytes }: Block, crc: string | undefined): Promise<void> {
     if (file.bytes <= BLOCK_BYTES) {
       await this.#destination.write(file, bytes);
       this.#sent.push(file);
@@ -71,7 +72,7 @@ export class ReceivedFiles {
     const part = this.#partOf(index, file);
     if (this.#part !== part) this.#part?.close();
     this.#part = part;
-    await part.write(block, bytes);
+    await part.write(block, bytes, crc);
     if (this.#state.accept(index, block)) await this.#complete(index, file, part);
   }
 

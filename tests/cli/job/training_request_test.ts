@@ -3,11 +3,8 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import {
-  prepareTraining,
-  runNameOf,
-  type TrainingFlags,
-} from "../../../lib/cli/job/training_request.ts";
+import { prepareTraining, type TrainingFlags } from "../../../lib/cli/job/training_request.ts";
+import { runNameOf } from "../../../lib/cli/job/input_option.ts";
 import { withFolder } from "../../runtime/condition.ts";
 import { makeZip } from "../../runtime/inputs/archive/zip_maker.ts";
 import { writeOutsideLabels } from "../../runtime/outside_labels.ts";

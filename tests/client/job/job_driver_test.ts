@@ -76,7 +76,13 @@ function test(what: string, body: (scene: Scene) => Promise<void>): void {
       withFolder(async (folder) => {
         const controller = new AbortController();
         const { signal } = controller;
-        const options = { room, identity: temporaryIdentity(), iceServers: [], signal };
+        const options = {
+          room,
+          identity: temporaryIdentity(),
+          iceServers: [],
+          log: SILENT_LOG,
+          signal,
+        };
         const session = await Session.open({ ...options, log: SILENT_LOG });
         const { roomId, secret } = room;
         const membership = new RoomMembership(room);

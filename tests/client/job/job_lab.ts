@@ -149,6 +149,8 @@ interface LabParts {
 /** One submission. */
 export interface LabRequest {
   readonly folder: string;
+  /** The folder in it where the results are to stand; `results` where left out. */
+  readonly output?: string;
   readonly packagePath: string;
   readonly others?: JobRequest["others"];
   /** The client's own mounts; none where left out. */
@@ -176,7 +178,7 @@ export function submit(signaling: SignalingLab, request: LabRequest): Promise<Jo
   const { folder, packagePath, others = [], spec, signal = new AbortController().signal } = request;
   const { identity = temporaryIdentity(), reattachMs = 0, isFresh = false } = request;
   const { mounts = MountTable.none, mayWait = false } = request;
-  const outputFolder = join(folder, "results");
+  const outputFolder = join(folder, request.output ?? "results");
   const where = { outputFolder, reattachMs, isFresh, mayWait };
   return submitJob({ packagePath, others, mounts, spec, ...where }, {
     room: signaling.room,

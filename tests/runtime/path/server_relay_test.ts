@@ -32,7 +32,13 @@ Deno.test("relay: a client asks a worker by way of the server", () =>
     const identity = temporaryIdentity();
     const worker = new Process(room, new OfferingBackend(), identity, "gpu", 1);
     await until("the worker", () => worker.isRegistered);
-    const options = { room, identity: temporaryIdentity(), iceServers: [], signal };
+    const options = {
+      room,
+      identity: temporaryIdentity(),
+      iceServers: [],
+      log: SILENT_LOG,
+      signal,
+    };
     const session = await Session.open({ ...options, log: SILENT_LOG });
     const lost: string[] = [];
     const handlers = {

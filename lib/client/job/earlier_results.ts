@@ -1,0 +1,55 @@
+/**
+ * The results that the last job on the same package brought home: what the next one's have in common with them
+ * is copied, not sent. No other file of the laptop is offered, since a worker learns which chunks are here.
+ */
+
+import { access, constants } from "node:fs/promises";
+import { join } from "node:path";
+import type { Sha256 } from "../../base/id.ts";
+import { readIfPresent } from "../../runtime/system/file_bytes.ts";
+import { chunksOf } from "../../runtime/transfer/chunk_list.ts";
+import type { ChunkSource } from "../../runtime/transfer/chunk_reuse.ts";
+import { mayBeRevision } from "../../transfer/revision.ts";
+import type { JobRecord, JobRecords } from "./job_records.ts";
+import { placeOfResult } from "./result_layout.ts";
+
+/** Earlier results as a source of chunks. They may have been edited or removed since: every block is checked. */
+export class EarlierResults implements ChunkSource {
+  readonly #records: JobRecords;
+  readonly #job: JobRecord | undefined;
+  readonly #paths = new Map<Sha256, string>();
+
+  /** @param job The job whose results are to come; one that is not remembered has no earlier ones. */
+  constructor(records: JobRecords, job: JobRecord | undefined) {
+    this.#records = records;
+    this.#job = job;
+  }
+
+  async hasChunks(): Promise<boolean> {
+    const job = this.#job;
+    if (job?.package === undefined) return false;
+    // A record that cannot be read only costs bytes here; `jobs` reports it.
+    const earlier = (await this.#records.list(() => {})).find((other) =>
+      other.room_id === job.room_id && other.package === job.package && other.home !== undefined
+    );
+    if (earlier?.home === undefined) return false;
+    for (const { path, sha256 } of earlier.home.files.filter(mayBeRevision)) {
+      const place = join(earlier.output_folder, placeOfResult(path, earlier.layout ?? []));
+      const isReadable = await access(place, constants.R_OK).then(() => true, () => false);
+      if (isReadable) this.#paths.set(sha256, place);
+    }
+    return this.#paths.size > 0;
+  }
+
+  async *chunks(beat: () => void): ReturnType<ChunkSource["chunks"]> {
+    for (const [sha256, path] of this.#paths) {
+      const lists = await Array.fromAsync(chunksOf(path, beat));
+      yield { sha256, chunks: Uint32Array.from(lists.flat(2)) };
+    }
+  }
+
+  async read(sha256: Sha256, at: number, into: Uint8Array): Promise<void> {
+    const path = this.#paths.get(sha256);
+    if (path !== undefined) await readIfPresent(path, at, into);
+  }
+}

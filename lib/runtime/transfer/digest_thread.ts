@@ -1,0 +1,37 @@
+/** The thread that digests one large file. Imports next to nothing, so that it starts at once. */
+
+import { createHash } from "node:crypto";
+import { parentPort, workerData } from "node:worker_threads";
+
+/** One read. Small enough to be still in the processor's cache when it is digested. */
+const PART_BYTES = 256 * 1024;
+/** Reads between two reports. Higher: a slow disk looks dead; lower: more messages. */
+const PARTS_PER_REPORT = 16;
+
+/** What the thread tells: bytes read so far and, at the end, their SHA-256 in hex; or why it cannot. */
+export type DigestReport =
+  | { readonly bytes: number; readonly hex?: string }
+  | { readonly failure: string };
+
+function digest(path: string, report: (report: DigestReport) => void): void {
+  using file = Deno.openSync(path);
+  const hash = createHash("sha256");
+  const buffer = new Uint8Array(PART_BYTES);
+  for (let bytes = 0, parts = 1;; parts++) {
+    const read = file.readSync(buffer);
+    if (read === null) return report({ bytes, hex: hash.digest("hex") });
+    hash.update(buffer.subarray(0, read));
+    bytes += read;
+    if (parts % PARTS_PER_REPORT === 0) report({ bytes });
+  }
+}
+
+if (parentPort !== null) {
+  const port = parentPort;
+  const report = (report: DigestReport) => port.postMessage(report);
+  try {
+    digest(String(workerData), report);
+  } catch (error) {
+    report({ failure: error instanceof Error ? error.message : String(error) });
+  }
+}

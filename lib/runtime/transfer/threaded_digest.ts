@@ -1,0 +1,71 @@
+/** The digest of one large file, computed on a thread of its own while this one does other work. */
+
+import { Worker } from "node:worker_threads";
+import { BUNDLED } from "../../base/bundled.ts";
+import { isSha256, type Sha256 } from "../../base/id.ts";
+import type { DigestReport } from "./digest_thread.ts";
+
+/** The smallest file worth a thread, which costs as much to start as 50 MB cost to digest. */
+export const THREADED_BYTES_MIN = 100e6;
+
+/** Size and SHA-256 of a file. */
+export interface FileDigest {
+  readonly bytes: number;
+  readonly sha256: Sha256;
+}
+
+/** A digest under way. Disposing of it ends the thread. */
+export class ThreadedDigest implements AsyncDisposable {
+  readonly path: string;
+  readonly #thread: Worker;
+  #report: DigestReport = { bytes: 0 };
+  #reported = Promise.withResolvers<void>();
+
+  constructor(path: string) {
+    this.path = path;
+    const program = Deno.build.standalone ? BUNDLED.digestThread : "digest_thread.ts";
+    this.#thread = new Worker(new URL(program, import.meta.url), { workerData: path });
+    this.#thread.on("message", (report: DigestReport) => this.#hear(report));
+    this.#thread.once("error", ({ message }) => this.#hear({ failure: message }));
+  }
+
+  /**
+   * Starts on the file at `path`; `undefined` where it is too small to be worth a thread.
+   *
+   * @throws {Error} Where there is nothing at `path`.
+   */
+  static async ifLarge(path: string): Promise<ThreadedDigest | undefined> {
+    const { isFile, size } = await Deno.stat(path);
+    return isFile && size >= THREADED_BYTES_MIN ? new ThreadedDigest(path) : undefined;
+  }
+
+  /**
+   * Waits for the digest. May be called more than once; the file is read once.
+   *
+   * @param beat Called with the bytes read since its last call. What it throws ends the wait.
+   * @throws {Error} Where the file cannot be read.
+   */
+  async result(beat: (bytes: number) => void): Promise<FileDigest> {
+    for (let toldBytes = 0;; await this.#reported.promise) {
+      const report = this.#report;
+      if ("failure" in report) {
+        throw new Error(`Expected to read ${this.path}, got: ${report.failure}`);
+      }
+      const { bytes, hex = "" } = report;
+      beat(bytes - toldBytes);
+      toldBytes = bytes;
+      if (isSha256(hex)) return { bytes, sha256: hex };
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#thread.terminate();
+    this.#hear({ failure: "its digest is not needed any more" });
+  }
+
+  #hear(report: DigestReport): void {
+    this.#report = report;
+    this.#reported.resolve();
+    this.#reported = Promise.withResolvers();
+  }
+}
