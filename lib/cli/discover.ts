@@ -90,7 +90,7 @@ export const discoverCommand = defineCommand({
       const options = {
         room: roomAccessOf(config),
         identity: await loadIdentity(installationFolder(io.env)),
-        ...await linkSettings(config, log, given.watch || from !== undefined),
+        ...await linkSettings(config, log, { willLink: given.watch || from !== undefined }),
         log,
         signal: io.interruption(),
       };

@@ -114,7 +114,9 @@ export const trackCommand = defineCommand({
     const [file = ""] = files;
     if (!isOne) {
       const { sendBatch } = await import("./batch/batch_submission.ts");
-      return await sendBatch(files, given, io, prepare);
+      // Python may have to take those frames out of any of the files, up to the last.
+      const keepsRights = given.only !== undefined;
+      return await sendBatch(files, { ...given, keepsRights }, io, prepare);
     }
     if (given.resume) {
       throw new Mistake(

@@ -10,6 +10,8 @@ const SUBMISSION: Readonly<Record<SubmissionEvent["type"], true>> = {
   waiting: true,
   worker_chosen: true,
   linking: true,
+  stalled: true,
+  answering: true,
   linked: true,
   leased: true,
   uploaded: true,

@@ -4,18 +4,22 @@
  */
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { compileForTests } from "../../scripts/compile_for_tests.ts";
 import type { Line, Program } from "../../lib/lab/program.ts";
 import { digestFile } from "../../lib/runtime/transfer/file_digest.ts";
 import { writeSamplePackage } from "../../lib/runtime/inputs/training_package/label_writer.ts";
+import { THREADED_BYTES_MIN } from "../../lib/runtime/transfer/threaded_digest.ts";
+import { SAMPLE_CONFIG } from "../job/config/sample_config.ts";
 import { eventually } from "./stage/condition.ts";
 import { InstalledProgram } from "./stage/installed_program.ts";
 import { BIN } from "./stage/tested_program.ts";
 import { endsWith } from "./stage/stage.ts";
 import { trained } from "./stage/training_outcome.ts";
 
+const LABELS_OF_VIDEO = new URL("../../../shared/data/slp/minimal_instance.slp", import.meta.url);
 const START_MS = 30_000;
 /** Detection of a dead admin (2.5 s, or 3 s of silence) and the next one's claim, on a busy machine. */
 const ELECTION_MS = 20_000;
@@ -159,6 +163,35 @@ async function trainAndFollow(program: InstalledProgram, labels: string): Promis
   }
 }
 
+/** A client gives up running programs, but not before Python could take frames out of a large video. */
+async function bringVideo(program: InstalledProgram): Promise<void> {
+  const programs = program.path("../home/.local/bin");
+  await Deno.mkdir(programs, { recursive: true });
+  for (
+    const [name, line] of [["sleap-nn", "echo sleap-nn 0.3.5"], [
+      "python",
+      '[ "$5" ] && : >"$0.ran"; exit 3',
+    ]]
+  ) {
+    await Deno.writeTextFile(`${programs}/${name}`, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  }
+  await Deno.copyFile(LABELS_OF_VIDEO, program.path("flies.slp"));
+  await Deno.writeTextFile(program.path("flies.yaml"), SAMPLE_CONFIG);
+  // So large that it is digested by the thread that the binary carries for that.
+  await Deno.writeFile(
+    program.path("centered_pair_low_quality.mp4"),
+    new Uint8Array(THREADED_BYTES_MIN),
+  );
+  const room = ["--invite-file", "invite", "--json"];
+  const worker = program.start("worker", "--name", "real", "--gpu-memory", "0", ...room);
+  await worker.line(isReady, "that the worker is ready", START_MS);
+  await adminOf(program, WORKERS.length);
+  await program.run("train", "flies.slp", "--config", "flies.yaml", "--dry-run", ...room);
+  assert.ok(existsSync(join(programs, "python.ran")), "Python was not started");
+  worker.signal("SIGTERM");
+  await endsWith(worker, 0);
+}
+
 Deno.test("binary: server, room, workers, train, follow, a dead admin, track, top, demo, a dead server", () =>
   withProgram(async (program) => {
     const { server, url } = await startServer(program);
@@ -192,6 +225,7 @@ Deno.test("binary: server, room, workers, train, follow, a dead admin, track, to
 
     const { server: restarted } = await startServer(program, new URL(url).port);
     assert.equal(await adminOf(program, WORKERS.length - 1), next);
+    if (existsSync(LABELS_OF_VIDEO)) await bringVideo(program);
 
     for (const [id, worker] of workers) {
       worker.signal("SIGTERM");

@@ -12,6 +12,8 @@ import type { Io } from "../terminal/io.ts";
 /** What commands about jobs are given. */
 export interface JobSessionFlags extends RoomFlags {
   readonly rtc: Parameters<typeof rtcLayer>[0];
+  /** Whether a program may still have to be run here; see {@linkcode linkSettings}. */
+  readonly keepsRights?: boolean;
   readonly verbose: boolean;
   readonly logLevel: Parameters<typeof openLog>[0]["logLevel"];
 }
@@ -47,7 +49,7 @@ export async function withJobs<T>(
     return await work({
       room,
       identity,
-      ...await linkSettings(config, log),
+      ...await linkSettings(config, log, given),
       records: new JobRecords(join(home, "jobs")),
       log,
       signal: io.interruption(),

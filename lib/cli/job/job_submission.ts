@@ -4,6 +4,7 @@ import type { JobRequest } from "../../client/job/job_request.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { MountTable } from "../../runtime/inputs/mount_table.ts";
 import type { ThreadedDigest } from "../../runtime/transfer/threaded_digest.ts";
+import { giveUpRights } from "../../runtime/system/rights.ts";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
@@ -111,11 +112,14 @@ export async function sendJob(
   const { unpacked } = job;
   const requestFor = (sent: SentJob) =>
     requestOf(given, sent, { mounts, unpacked, earlyDigest, ...place });
-  return await withJobs(given, io, async (options) => {
+  // Python takes frames out of videos, but only once the workers have said that they lack them.
+  const keepsRights = job.bringVideos !== undefined;
+  return await withJobs({ ...given, keepsRights }, io, async (options) => {
     if (!given.dryRun && given.output !== undefined) await requireNewFolder(given.output);
     const facts = [...job.facts, ...await littleRoomFact(place.outputFolder)];
     for (const fact of facts) io.err(cleanText(fact));
     await using seen = await jobAsSeen(job, requestFor, options, io);
+    await giveUpRights();
     const request = requestFor(seen);
     return given.dryRun
       ? await dryRunJob(request, options, given.json, io)

@@ -8,18 +8,19 @@ import type { Config } from "../../runtime/config/config.ts";
  * The settings of links. What native code they want is loaded, and then the right to load any, or to
  * run programs, is given up: what workers and the server say is a stranger's word.
  *
- * @param willLink Whether there will be any: else nothing is loaded for them.
+ * @param options.willLink Whether there will be any: else nothing is loaded for them.
+ * @param options.keepsRights Whether the caller still has a program to run, and gives the rights up after that.
  */
 export async function linkSettings(
   config: Config,
   log: Log,
-  willLink = true,
+  { willLink = true, keepsRights = false } = {},
 ): Promise<Pick<LinkedOptions, "rtc" | "iceServers">> {
   const { loadNativeCode } = await import("../../rtc/webrtc/backend.ts");
   const { giveUpRights, logRights } = await import("../../runtime/system/rights.ts");
   const rtc = config.get("rtc")?.value ?? "auto";
   if (willLink) await loadNativeCode(rtc);
-  await giveUpRights();
+  if (!keepsRights) await giveUpRights();
   await logRights(log);
   return { rtc, iceServers: config.get("ice_servers")?.value ?? [] };
 }

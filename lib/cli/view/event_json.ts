@@ -15,6 +15,8 @@ export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unkno
     case "worker_chosen":
       return { event: event.type, worker: event.worker, available: event.available };
     case "linking":
+    case "stalled":
+    case "answering":
       return { event: event.type, worker: event.worker };
     case "linked":
       return { event: event.type, rtc: event.backend, path: event.path, took_ms: event.tookMs };

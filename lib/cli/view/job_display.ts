@@ -12,7 +12,7 @@ import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { cleanText, fitText, paint } from "../terminal/terminal_text.ts";
 import { count, formatBytes, formatLoss, formatMemory } from "./amount.ts";
 import { hasLosses, type JobView } from "./job_view.ts";
-import { linkingText, linkText } from "./link_text.ts";
+import { linkingText, linkText, stallText } from "./link_text.ts";
 import { plotLines } from "./plot.ts";
 import {
   framesLines,
@@ -70,7 +70,8 @@ export function liveLines(view: JobView, screen: LiveScreen, now: Instant): stri
   if (view.worker !== undefined) lines.push(label("worker", workerText(view)));
   if (view.isLinking === true && view.worker !== undefined) {
     lines.push(label("link", linkingText(view.worker.peer_id)));
-  } else if (view.link !== undefined) lines.push(label("link", linkText(view.link)));
+  } else if (view.stalled !== undefined) lines.push(label("link", stallText(view.stalled)));
+  else if (view.link !== undefined) lines.push(label("link", linkText(view.link)));
   if (view.lostForMs !== undefined) {
     lines.push(label("lost", `the link to the worker; ${lostText(view, view.lostForMs)}`));
   }
@@ -127,6 +128,10 @@ export function plainLines(
       return [`Chose ${workerText(after)}`];
     case "linking":
       return [linkingText(event.worker)];
+    case "stalled":
+      return [stallText(event.worker)];
+    case "answering":
+      return ["The worker answers again"];
     case "linked": {
       // That it goes on by a better path is no news where people have one word for both.
       const isKnown = before.link?.path === event.path && before.lostForMs === undefined;

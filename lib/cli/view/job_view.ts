@@ -3,7 +3,7 @@
  * looks is `job_display.ts`.
  */
 
-import type { JobId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { LinkedEvent, SubmissionEvent } from "../../client/job/event.ts";
 import type { QueueStatus } from "../../client/job/queue_status.ts";
@@ -36,6 +36,8 @@ export interface JobView {
   readonly link?: LinkedEvent;
   /** Whether a link is long in coming. */
   readonly isLinking?: boolean;
+  /** The worker, while it does not answer on an open link. */
+  readonly stalled?: PeerId | undefined;
   /** For how long the worker will be looked for, while it is lost. */
   readonly lostForMs?: number | undefined;
   readonly jobId?: JobId;
@@ -99,11 +101,16 @@ export function advance(view: JobView, event: SubmissionEvent, now: Instant): Jo
       return { ...view, lostForMs: event.leftMs };
     case "linking":
       return { ...view, isLinking: true };
+    case "stalled":
+      return { ...view, stalled: event.worker };
+    case "answering":
+      return { ...view, stalled: undefined };
     case "linked":
       return {
         ...view,
         lostForMs: undefined,
         isLinking: false,
+        stalled: undefined,
         link: event,
       };
     case "leased":

@@ -35,3 +35,9 @@ export function linkingText(worker: PeerId): string {
   const name = cleanText(workerName(worker));
   return `no way to ${name} yet, still trying; why, says \`sleap-rtc doctor ${name}\``;
 }
+
+/** What somebody reads whose worker has stopped answering. */
+export function stallText(worker: PeerId): string {
+  const name = cleanText(workerName(worker));
+  return `${name} does not answer, still trying; check your network, or \`sleap-rtc doctor ${name}\``;
+}

@@ -27,6 +27,8 @@ export type SubmissionEvent =
   /** There is no link to the worker yet; it is still tried. */
   | { readonly type: "linking"; readonly worker: PeerId }
   | LinkedEvent
+  /** The worker has stopped answering on an open link, or answers again. */
+  | { readonly type: "stalled" | "answering"; readonly worker: PeerId }
   /** What becomes of the job at its worker. */
   | JobNews
   /** Bytes of the inputs that the worker has written, of all it lacked; and how many it had. */

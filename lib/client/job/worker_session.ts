@@ -105,6 +105,8 @@ export class WorkerSession {
         unknown: (request) => handlers.message(request),
         data: (index, offset, bytes) => workerSession.#receiver?.data(index, offset, bytes),
         moved: tellLink,
+        stalled: (isStalled) =>
+          options.watch({ type: isStalled ? "stalled" : "answering", worker }),
         lost: (failure) => {
           workerSession.#end(failure);
           workerSession.#closed.resolve();

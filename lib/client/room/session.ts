@@ -23,6 +23,7 @@ import { SignalClient } from "../../runtime/network/signal_client.ts";
 import { Failure } from "../../base/failure.ts";
 import { AdminQuestions } from "./admin_questions.ts";
 import { fetchWorkers } from "./room_api.ts";
+import { warnIfSlow } from "./slow_server.ts";
 
 /** Who enters which room. */
 export interface SessionOptions {
@@ -119,6 +120,7 @@ export class Session {
    */
   static async open(options: SessionOptions): Promise<Session> {
     const session = new Session(options);
+    using _warning = warnIfSlow(options);
     const abort = () => session.#registered.reject(options.signal.reason);
     options.signal.addEventListener("abort", abort, { once: true });
     try {
@@ -160,6 +162,7 @@ export class Session {
     signal.throwIfAborted();
     if (this.#refusal !== undefined) throw this.#refusal;
     const { roomName, serverVersion } = this;
+    using _warning = warnIfSlow(this.#options);
     const startedAt = systemClock.now();
     const answer = this.#keepsRegistry
       ? await this.#questions.ask(filters, signal)

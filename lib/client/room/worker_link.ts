@@ -45,6 +45,9 @@ const SILENT_LOOKS_MAX = 10;
 /** The same where the server misses the worker too. */
 const MISSED_SILENT_LOOKS_MAX = 3;
 
+/** Silent looks until people are told: after two to three seconds. */
+const STALLED_LOOKS = 3;
+
 /** How to reach a worker. */
 export interface WorkerLinkOptions {
   readonly room: RoomAccess;
@@ -68,6 +71,8 @@ export interface WorkerLinkHandlers {
   published?(message: SubscriberMessage): void;
   /** The link goes by another path from now on. */
   moved?(): void;
+  /** The worker has been silent for some seconds, or is heard again after that. */
+  stalled?(isStalled: boolean): void;
   /** The worker has a port for direct paths. It is dialled where this is left out. */
   invited?(port: DirectPortMessage): void;
   /** The worker says how its disks are. */
@@ -85,12 +90,17 @@ export class WorkerLink {
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #questions = new Map<RequestId, PromiseWithResolvers<WorkerList>>();
   readonly #session: Session;
+  readonly #stalled: WorkerLinkHandlers["stalled"];
   #silentLooks = 0;
   #missed = false;
   /** This machine's, at the last look. */
   #addresses = hostAddresses().join();
 
-  private constructor(worker: PeerId, link: PeerLink, session: Session, log: Log) {
+  private constructor(
+    worker: PeerId,
+    link: PeerLink,
+    { session, log, handlers }: { session: Session; log: Log; handlers: WorkerLinkHandlers },
+  ) {
     this.worker = worker;
     this.link = link;
     this.dialBack = new DialBack(link, {
@@ -99,6 +109,7 @@ export class WorkerLink {
       say: (port) => this.say(port),
     });
     this.#session = session;
+    this.#stalled = handlers.stalled;
     this.#stopListening = session.onLeft((peerId) => this.#missed ||= peerId === worker);
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
   }
@@ -214,7 +225,7 @@ export class WorkerLink {
         },
         opened: () => {
           abortSignal.removeEventListener("abort", abort);
-          open = new WorkerLink(worker, link, session, options.log);
+          open = new WorkerLink(worker, link, { session, log: options.log, handlers });
           dialled.resolve(open);
         },
         message: (text) => {
@@ -278,6 +289,7 @@ export class WorkerLink {
   }
 
   #hear(): void {
+    if (this.#silentLooks >= STALLED_LOOKS) this.#stalled?.(false);
     this.#silentLooks = 0;
     this.#missed = false;
   }
@@ -292,7 +304,7 @@ export class WorkerLink {
       this.#missed = true;
       this.#session.doubt();
     }
-    this.#silentLooks++;
+    if (++this.#silentLooks === STALLED_LOOKS) this.#stalled?.(true);
     if (this.#silentLooks > (this.#missed ? MISSED_SILENT_LOOKS_MAX : SILENT_LOOKS_MAX)) {
       const silentMs = this.#silentLooks * LOOK_EVERY_MS;
       return this.close(`The worker was silent for ${silentMs} ms`);

@@ -13,7 +13,7 @@ import type { LinkBackend } from "../../rtc/link/link.ts";
 import { reasonOf } from "../../rtc/link/link_life.ts";
 import { readFully } from "../system/file_bytes.ts";
 import { randomName } from "../system/chance.ts";
-import { certificateDigest, makePortCertificate, NO_CERTIFICATE } from "./port_certificate.ts";
+import { certificateDigest, NO_CERTIFICATE } from "./port_certificate.ts";
 import { backendOf, closeConnection, wayTo } from "./stream_link.ts";
 
 /** Characters of a ticket: 160 bits. */
@@ -69,6 +69,8 @@ export class DirectPort implements Disposable {
    * @throws {Failure} Where it is taken, or not ours to open.
    */
   static async open(options: DirectPortOptions): Promise<DirectPort> {
+    // Takes 150 ms to load, and most clients never open a port.
+    const { makePortCertificate } = await import("./self_signing.ts");
     const certificate = await makePortCertificate(options.clock.wallMs());
     const at = { hostname: "::", port: options.port, ...certificate };
     try {

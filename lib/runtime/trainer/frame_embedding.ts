@@ -107,6 +107,8 @@ async function run(
       detached: true,
     }).spawn();
   } catch (error) {
+    // Our own fault, and no reason to tell people that they lack SLEAP.
+    if (error instanceof Deno.errors.NotCapable) throw error;
     return { code: WITHOUT_SLEAP_IO, complaint: await startFault(python, error) };
   }
   const end = () => signalGroup(child.pid, "SIGKILL");

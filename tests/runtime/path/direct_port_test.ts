@@ -8,7 +8,7 @@ import { dialPort } from "../../../lib/runtime/path/direct_dial.ts";
 import { DirectPort } from "../../../lib/runtime/path/direct_port.ts";
 import { wayTo } from "../../../lib/runtime/path/stream_link.ts";
 import { outwardAddresses } from "../../../lib/rtc/webrtc/host_address.ts";
-import { makePortCertificate } from "../../../lib/runtime/path/port_certificate.ts";
+import { makePortCertificate } from "../../../lib/runtime/path/self_signing.ts";
 import { systemClock } from "../../../lib/runtime/system/clock.ts";
 import { systemTimers } from "../../../lib/runtime/system/timers.ts";
 import { linkOf, selfOf } from "../../rtc/hello_self.ts";

@@ -1,0 +1,20 @@
+/** Tells people that a command waits for the signaling server, long before it gives up. */
+
+import type { Log } from "../../base/log.ts";
+import type { RoomAccess } from "../../runtime/config/config.ts";
+
+/** Without an answer of the server until people are told. Lower: a fallback that works is reported. */
+const SLOW_SERVER_MS = 2_500;
+
+/** Logs a warning soon, unless it is disposed of first. */
+export function warnIfSlow(
+  { room, log }: { readonly room: RoomAccess; readonly log: Log },
+): Disposable {
+  const text =
+    `No answer from ${room.server} yet, still trying; check your network or VPN, or \`sleap-rtc doctor\``;
+  const timer = setTimeout(
+    () => log.write("warning", text, { event: "server_slow" }),
+    SLOW_SERVER_MS,
+  );
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
+}
