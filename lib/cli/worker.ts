@@ -164,6 +164,7 @@ export const workerCommand = defineCommand({
         rtc: config.get("rtc")?.value ?? "auto",
         name,
         folder,
+        home,
         sandbox,
         ...gpu,
         tags: config.get("worker.tags")?.value ?? [],

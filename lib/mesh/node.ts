@@ -131,6 +131,9 @@ export class MeshNode {
       }
       case "queue_left":
         return queue.leave(input.linkId, input.peerId, input.jobId);
+      case "shares_changed":
+        this.#parts.sharing.shares = input.shares;
+        return;
       case "members_removed":
         queue.putOut(input.removals);
         return input.peerIds.forEach((peerId) => roster.forget(peerId));

@@ -19,6 +19,7 @@ import { ServerView } from "./membership/server_view.ts";
 import { MeshTally } from "./mesh_tally.ts";
 import { PeerListener } from "./peer_listener.ts";
 import { Queue } from "./queue.ts";
+import { Sharing } from "./queue/sharing.ts";
 import { OwnEntry } from "./replica/own_entry.ts";
 import { RoomState } from "./replica/room_state.ts";
 import type { Signer } from "./replica/signer.ts";
@@ -61,6 +62,7 @@ export interface Parts {
   readonly dials: DialTable;
   readonly election: Election;
   readonly state: RoomState;
+  readonly sharing: Sharing;
   readonly sync: StateSync;
   readonly signalRouter: SignalRouter;
   readonly silentLinks: SilentLinks;
@@ -98,6 +100,7 @@ export function createParts(options: NodeOptions): Parts {
       askMs: timing.heartbeatMs,
     }),
     outbox: new Outbox(),
+    sharing: new Sharing(),
     membership: new Membership(timing),
     dials: new DialTable(self, timing, options.random),
     election: new Election(self, timing),

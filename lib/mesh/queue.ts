@@ -8,9 +8,11 @@ import type { Instant } from "../base/time.ts";
 import type { Removal } from "../protocol/member/removal.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
+import { holdAgainst } from "../protocol/worker/hold.ts";
 import type { CurrentJob, WorkerEntry } from "../protocol/worker/worker.ts";
 import type { Membership } from "./membership/membership.ts";
 import { QueueBook, type Visitor } from "./queue/queue_book.ts";
+import type { Sharing } from "./queue/sharing.ts";
 import { SlotHold } from "./queue/slot_hold.ts";
 import { type QueuedRequest, requestsIn } from "./queue/waiting_list.ts";
 import type { OwnEntry } from "./replica/own_entry.ts";
@@ -32,6 +34,7 @@ export interface QueueParts {
   readonly subscribers: Subscribers;
   readonly outbox: Outbox;
   readonly state: RoomState;
+  readonly sharing: Sharing;
   readonly sync: StateSync;
 }
 
@@ -108,11 +111,12 @@ export class Queue {
     const facts = {
       slot,
       others: this.#livingOthers(now),
-      requests: this.#requests(now),
+      requests: this.#requests(now).filter((one) => holdAgainst(own.entry, one) === undefined),
     };
     for (const change of this.#slotHold.reconcile(facts, now)) {
       if (change.type === "held") {
         const { job_id } = change.job;
+        this.#parts.sharing.noteTurn(job_id, facts.requests);
         outbox.log("info", "held", `It is the turn of ${job_id}: the slot is held for it`, {
           job_id,
         });
@@ -143,6 +147,7 @@ export class Queue {
     const entries = new Map(state.entries).set(self, own.slot);
     return requestsIn({
       rows: state.rows,
+      shares: this.#parts.sharing.shares,
       entries,
       isLiving: (peerId) => peerId === self || roomView.isLiving(peerId, now),
     });

@@ -25,6 +25,7 @@ import { DiskLook } from "./inputs/disk_look.ts";
 import { tellPeer } from "./network/link_speech.ts";
 import { MeshPeer } from "./network/mesh_peer.ts";
 import { DirectPort } from "./path/direct_port.ts";
+import { WorkerBooks } from "./record/worker_books.ts";
 import { loadAutomerge } from "./system/automerge_module.ts";
 import { systemClock } from "./system/clock.ts";
 import { selfCommand } from "./system/self_command.ts";
@@ -39,6 +40,8 @@ export interface WorkerOptions extends WorkerFacts {
   readonly rtc: RtcChoice;
   /** What it keeps across its lives: one worker at a time. */
   readonly folder: string;
+  /** The installation's folder, for the room's ledger and the worker's timeline. */
+  readonly home: string;
   /** Whether its trainer is tried before the worker takes jobs. */
   readonly isTrainerTried: boolean;
   /** Prefixes of paths in labels, and what stands there on this worker. */
@@ -77,8 +80,10 @@ export interface WorkerReady {
  * @throws {Failure} Where its folder is held.
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
-  const { room, identity, log, signal } = options;
+  const { room, identity, signal } = options;
   using folder = await holdWorkerFolder(options.folder, systemClock.wallMs());
+  await using books = await WorkerBooks.open(options);
+  const { log } = books;
   await loadAutomerge();
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);
@@ -120,7 +125,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       const fault = runner === tried?.runner.name ? machineFaultOf(reason) : undefined;
       if (fault !== undefined) trainerWatch?.doubt(fault);
     },
-    queueObjection: (client, jobId) => peer.objectionTo(client, jobId),
+    observe: (effect) => books.observe(effect),
+    queueObjection: (client, jobId) => books.objectionTo(client) ?? peer.objectionTo(client, jobId),
     status: (status, currentJob) => {
       doing = { status, currentJob };
       tellRoom(doing);
@@ -203,6 +209,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     log,
     doing,
     handlers: {
+      records: books,
       registered: (roomName) => {
         const named = roomName === undefined ? {} : { room_name: roomName };
         const facts = { peer_id: peerId, room_id: room.roomId, ...named, rtc: backend.name };
@@ -224,6 +231,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   describe = () => peer.describe(describeWorker(options, backend.name, news));
   tellRoom = ({ status, currentJob }) => peer.tell(status, currentJob);
+  books.enter(peer, (hold) => {
+    news = { ...news, hold };
+    describe();
+  });
   const left = new AbortController();
   const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason) => {
     log.write("info", reason ?? "The worker takes jobs again", { event: "maintenance" });

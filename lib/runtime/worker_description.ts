@@ -5,6 +5,7 @@ import type { Executables } from "../job/runner/runner_command.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import { capabilityProperties } from "../protocol/worker/capability.ts";
 import { freeProperties, type ToldFreeTime } from "../protocol/worker/free_time.ts";
+import { holdProperties, type WorkerHold } from "../protocol/worker/hold.ts";
 import type { Metadata } from "../protocol/worker/worker.ts";
 import type { BackendName } from "../rtc/link/link.ts";
 import type { RoomAccess } from "./config/config.ts";
@@ -40,6 +41,7 @@ export interface WorkerNews {
   readonly gpu: GpuStatus | undefined;
   /** When the running job is expected to be over. */
   readonly freeTime: ToldFreeTime;
+  readonly hold?: WorkerHold | undefined;
   /** What was learnt by trying the trainer. */
   readonly trainer: Metadata["properties"];
 }
@@ -48,7 +50,7 @@ export interface WorkerNews {
 export function describeWorker(
   facts: WorkerFacts,
   rtc: BackendName,
-  { gpu: gpuStatus, freeTime: { freeAtMs }, trainer }: WorkerNews,
+  { gpu: gpuStatus, freeTime: { freeAtMs }, trainer, hold }: WorkerNews,
 ): Metadata {
   const { name, gpuMemoryMb, gpuModel, gpuSlot, tags, runners, mounts, executables, sandbox } =
     facts;
@@ -65,6 +67,7 @@ export function describeWorker(
       ...(isSeen ? gpuProperties(gpuSlot.gpu, gpuStatus) : {}),
       ...freeProperties(freeAtMs),
       ...trainer,
+      ...holdProperties(hold),
       sleap_rtc_version: SOFTWARE_VERSION,
       ...capabilityProperties(),
       supported_job_types: ["training", "inference"],

@@ -9,6 +9,7 @@ import type { Fault } from "./rule.ts";
 export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "lib/cli": {
     room: ["command", "option", "view", "terminal"],
+    record: ["job", "option", "view", "terminal"],
     demo: ["job", "view", "terminal"],
     watch: ["job", "view", "terminal"],
     batch: ["job", "command", "option", "view", "terminal"],
@@ -22,12 +23,14 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   "lib/client": {
     doctor: ["room"],
+    record: ["room"],
     batch: ["job", "room"],
     job: ["room"],
     room: [],
   },
   "lib/protocol": {
-    link: ["signal", "member", "job", "worker", "name"],
+    link: ["record", "signal", "member", "job", "worker", "name"],
+    record: ["member", "job", "name"],
     signal: ["member", "worker", "name"],
     job: ["name"],
     worker: ["member", "name"],
@@ -43,6 +46,8 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     config: [],
   },
   "lib/mesh": {
+    ledger: ["replica"],
+    timeline: [],
     view: ["queue", "replica", "links", "election", "membership", "step"],
     queue: ["election"],
     replica: ["links", "election", "step"],
@@ -57,6 +62,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   "lib/runtime": {
     jobs: ["trainer", "inputs", "transfer", "network", "gpu", "system"],
+    record: ["network", "config", "system"],
     trainer: ["inputs", "transfer", "system"],
     demo_trainer: ["inputs"],
     inputs: ["config", "system"],

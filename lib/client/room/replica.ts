@@ -14,6 +14,7 @@ import { listRoom, type RoomStatus } from "../../mesh/view/directory.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { WatchReport } from "../../protocol/link/watch_message.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
+import type { Shares } from "../../protocol/worker/shares.ts";
 
 /** Silence after which a replica calls itself stale. Reports come each second. Higher: it boasts. */
 export const REPLICA_SILENCE_MS = 3 * SECOND_MS;
@@ -29,6 +30,8 @@ const NOTHING: RoomStatus = {
 
 /** A replica of what one worker knows. */
 export class Replica {
+  /** By which the worker orders its queue; one of an earlier version tells none. */
+  shares: Shares | undefined;
   readonly #state: RoomState;
   #status: RoomStatus = NOTHING;
   #reportedHeads: readonly string[] = [];
@@ -88,7 +91,7 @@ export class Replica {
     const { rows, entries } = this.#state;
     const { lives } = this.#status;
     const isLiving = (peerId: PeerId) => lives.get(peerId)?.alive ?? false;
-    const waiting = waitingIn({ rows, entries, isLiving });
+    const waiting = waitingIn({ rows, entries, isLiving, shares: this.shares });
     const list = listRoom(entries.values(), this.#status, filters, waiting);
     const isSilent = this.#isOver || ageMs > REPLICA_SILENCE_MS;
     const stale = list.stale || isSilent;

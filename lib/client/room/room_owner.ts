@@ -8,6 +8,7 @@ import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { type Pass, signPass } from "../../protocol/member/pass.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
+import { EVERYONE } from "../../protocol/member/person.ts";
 import { isOut, type Removal, signRemoval } from "../../protocol/member/removal.ts";
 import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
@@ -21,7 +22,7 @@ import { addPass, fetchMembers, removeMembers } from "./member_api.ts";
 export type Invitation = Pick<Pass, "name" | "uses" | "expires_at">;
 
 /** The invite for a lab's machines and people alike: as many as come, for ever. */
-export const FOR_EVERYONE: Invitation = { name: "everyone", uses: null, expires_at: null };
+export const FOR_EVERYONE: Invitation = { name: EVERYONE, uses: null, expires_at: null };
 
 /** Who was put out, as far as the server goes. */
 export interface PutOut {

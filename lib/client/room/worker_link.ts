@@ -1,19 +1,19 @@
 /** A client's link to one worker: dialled through the session, watched for life, closed in order. */
 
 import { Failure } from "../../base/failure.ts";
-import type { PeerId, RequestId } from "../../base/id.ts";
+import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFromWorker } from "../../protocol/link/job_message.ts";
 import {
   type FromClient,
   isClientMessage,
+  isRecordMessage,
   isSubscriberMessage,
   readFromWorker,
 } from "../../protocol/link/link_message.ts";
 import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
-import type { WorkerQueryMessage } from "../../protocol/link/directory_message.ts";
 import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { SubscriberMessage } from "../../protocol/link/watch_message.ts";
@@ -29,14 +29,13 @@ import { dialPort } from "../../runtime/path/direct_dial.ts";
 import { tellPeer } from "../../runtime/network/link_speech.ts";
 import { newLinkId, newRequestId } from "../../runtime/system/chance.ts";
 import { systemTimers } from "../../runtime/system/timers.ts";
+import { LinkRequests } from "./link_requests.ts";
 import type { Session } from "./session.ts";
 
 /** For each attempt to connect; a fresh link each time (decision 000, 10). */
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
 /** Between two looks at the worker, each of which also gives it a sign of life. */
 const LOOK_EVERY_MS = SECOND_MS;
-/** For an answer to a query. */
-const ANSWER_MS = 5 * SECOND_MS;
 /**
  * Looks in a row without a word since the last one, after which the worker is lost. Looks, and not
  * time: a laptop that was asleep has not listened.
@@ -85,10 +84,10 @@ export interface WorkerLinkHandlers {
 export class WorkerLink {
   readonly worker: PeerId;
   readonly link: PeerLink;
+  readonly requests: LinkRequests;
   readonly dialBack: DialBack;
   readonly #stopListening: () => void;
   readonly #timer: ReturnType<typeof setInterval>;
-  readonly #questions = new Map<RequestId, PromiseWithResolvers<WorkerList>>();
   readonly #session: Session;
   readonly #stalled: WorkerLinkHandlers["stalled"];
   #silentLooks = 0;
@@ -103,6 +102,7 @@ export class WorkerLink {
   ) {
     this.worker = worker;
     this.link = link;
+    this.requests = new LinkRequests(worker, link);
     this.dialBack = new DialBack(link, {
       timers: systemTimers,
       log,
@@ -112,6 +112,11 @@ export class WorkerLink {
     this.#stalled = handlers.stalled;
     this.#stopListening = session.onLeft((peerId) => this.#missed ||= peerId === worker);
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+  }
+
+  /** The public half of the room's own key. */
+  get roomKey(): string {
+    return this.#session.membership.roomKey;
   }
 
   get backend(): BackendName {
@@ -166,23 +171,8 @@ export class WorkerLink {
    * @throws {Failure} Where no answer comes in time, or the worker is lost.
    */
   async discover(filters: Filters): Promise<WorkerList> {
-    const request_id = newRequestId();
-    const answer = Promise.withResolvers<WorkerList>();
-    const timer = setTimeout(
-      () => answer.reject(new Failure("worker_lost", `${this.worker} did not answer a query`)),
-      ANSWER_MS,
-    );
-    this.#questions.set(request_id, answer);
-    const question: WorkerQueryMessage = { type: "query_workers", request_id, filters };
-    if (!tellPeer(this.link, question)) {
-      answer.reject(new Failure("worker_lost", `The link to ${this.worker} is closed`));
-    }
-    try {
-      return await answer.promise;
-    } finally {
-      clearTimeout(timer);
-      this.#questions.delete(request_id);
-    }
+    const query = { type: "query_workers", request_id: newRequestId(), filters } as const;
+    return (await this.requests.ask(query, "worker_list")).list;
   }
 
   /** Closes the link; `lost` follows. */
@@ -277,9 +267,9 @@ export class WorkerLink {
     if (message.type === "members_removed") {
       return void this.#session.membership.learn(message.removals);
     }
-    if (message.type === "worker_list") {
-      return this.#questions.get(message.request_id)?.resolve(message.list);
-    }
+    if (this.requests.take(message)) return;
+    // An answer that came too late.
+    if (message.type === "worker_list" || isRecordMessage(message)) return;
     if (handlers.published !== undefined && isSubscriberMessage(message)) {
       return handlers.published(message);
     }
@@ -313,7 +303,7 @@ export class WorkerLink {
   }
 
   #end(failure: Failure): void {
-    for (const answer of this.#questions.values()) answer.reject(failure);
+    this.requests.end(failure);
     clearInterval(this.#timer);
     this.dialBack[Symbol.dispose]();
     this.#stopListening();

@@ -171,6 +171,9 @@ export class WorkerWatch {
         if (this.replica.isLevel) this.#level.resolve(undefined);
         else if (!this.#isPaging) this.#ask();
         break;
+      case "watch_shares":
+        this.replica.shares = message.shares;
+        break;
       case "link_report":
         return this.#options.measured?.({
           at: systemClock.now(),

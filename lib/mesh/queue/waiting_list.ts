@@ -9,7 +9,9 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { type QueueRow, TICKET_MAX, type Waiting } from "../../protocol/worker/queue_message.ts";
+import type { Shares } from "../../protocol/worker/shares.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
+import { fairOrder } from "./fair_order.ts";
 
 /** Rows of one author that count. Higher: a member can make the others hold more; lower: labs run out. */
 export const ROWS_MAX = 64;
@@ -34,12 +36,23 @@ export interface QueuedRequest extends Waiting {
 export interface QueueFacts {
   readonly rows: QueueRows;
   readonly entries: ReadonlyMap<PeerId, WorkerEntry>;
+  /** Where people stand. Without them, as at a worker of an earlier version, tickets alone decide. */
+  readonly shares?: Shares | undefined;
   /** Whether an author lives: nobody vouches for the clients of one that does not. */
   isLiving(author: PeerId): boolean;
 }
 
-/** All requests in the order of the queue, those that are over too. */
-export function requestsIn({ rows, entries, isLiving }: QueueFacts): readonly QueuedRequest[] {
+/** All requests: those that wait in the order of the queue, and those that are over. */
+export function requestsIn(facts: QueueFacts): readonly QueuedRequest[] {
+  const { entries, isLiving, shares } = facts;
+  const requests = byTicket(facts);
+  if (shares === undefined) return requests;
+  const living = [...entries.values()].filter(({ peer_id }) => isLiving(peer_id));
+  const open = requests.filter(({ isOver }) => !isOver);
+  return [...fairOrder(open, living, shares), ...requests.filter(({ isOver }) => isOver)];
+}
+
+function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedRequest[] {
   const byJob = new Map<JobId, { jobId: JobId; rows: AuthoredRow[] }[]>();
   for (const [author, written] of rows) {
     for (const [jobId, row] of counted(written)) {

@@ -9,6 +9,7 @@ import type { Removal } from "../../protocol/member/removal.ts";
 import type { Filters } from "../../protocol/worker/query.ts";
 import type { FromServer } from "../../protocol/signal/signal_message.ts";
 import type { Role } from "../../protocol/name/name.ts";
+import type { Shares } from "../../protocol/worker/shares.ts";
 import type { CurrentJob, Metadata, WorkerStatus } from "../../protocol/worker/worker.ts";
 
 /** Who asks a question, and so which way the answer goes. */
@@ -86,6 +87,8 @@ export type Input =
     readonly peerId: PeerId;
     readonly jobId: JobId;
   }
+  /** The queue is to be ordered by these from now on. */
+  | { readonly type: "shares_changed"; readonly shares: Shares }
   /** A client says that these workers are gone for good. */
   | { readonly type: "forget_asked"; readonly peerIds: readonly PeerId[] }
   /**

@@ -5,6 +5,7 @@ import type { Instant } from "../../base/time.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { Election } from "../election/election.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Sharing } from "../queue/sharing.ts";
 import { waitingIn } from "../queue/waiting_list.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { Life, RoomStatus } from "./directory.ts";
@@ -15,6 +16,7 @@ export interface RoomViewParts {
   readonly membership: Membership;
   readonly election: Election;
   readonly state: RoomState;
+  readonly sharing: Sharing;
 }
 
 /** One worker's view of its room. */
@@ -47,7 +49,8 @@ export class RoomView {
   waiting(now: Instant): readonly Waiting[] {
     const { rows, entries } = this.#parts.state;
     if (rows.size === 0) return [];
-    return waitingIn({ rows, entries, isLiving: (peerId) => this.isLiving(peerId, now) });
+    const { shares } = this.#parts.sharing;
+    return waitingIn({ rows, entries, shares, isLiving: (peerId) => this.isLiving(peerId, now) });
   }
 
   /** Whether a worker counts as living; this one does. */

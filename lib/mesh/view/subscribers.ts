@@ -10,6 +10,7 @@ import type { LinkId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import type { SubscriberMessage, WatchReport } from "../../protocol/link/watch_message.ts";
 import { WORKERS_LISTED_MAX } from "../../protocol/worker/query.ts";
+import type { Sharing } from "../queue/sharing.ts";
 import { answerOf, CHANGES_PER_MESSAGE, type StateBroadcast } from "../replica/change_batch.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { Outbox } from "../step/outbox.ts";
@@ -26,6 +27,7 @@ export interface SubscribersParts {
   readonly roomView: RoomView;
   readonly outbox: Outbox;
   readonly state: RoomState;
+  readonly sharing: Sharing;
   /** Between two reports while nothing changes, in milliseconds. */
   readonly heartbeatMs: number;
 }
@@ -41,6 +43,7 @@ interface Subscriber {
   proofs: number;
   /** What it was told last, but for the ages in it. */
   told: string | undefined;
+  shares?: Sharing["shares"];
 }
 
 /** The subscribers of one worker. */
@@ -147,6 +150,11 @@ export class Subscribers {
     lacked: Map<string, StateBroadcast>,
   ): void {
     const { outbox, state } = this.#parts;
+    const { shares } = this.#parts.sharing;
+    if (shares !== undefined && shares !== subscriber.shares) {
+      tell(outbox, linkId, { type: "watch_shares", shares });
+      subscriber.shares = shares;
+    }
     const { changes: size } = state.size;
     for (const proof of state.proofs.slice(subscriber.proofs)) {
       tell(outbox, linkId, { type: "equivocation", proof });

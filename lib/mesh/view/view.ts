@@ -9,6 +9,7 @@ import type { DialTable, Retry } from "../links/dial_table.ts";
 import type { LinkTable } from "../links/link_table.ts";
 import type { Liveness } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Sharing } from "../queue/sharing.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { RoomView } from "./room_view.ts";
 
@@ -22,6 +23,7 @@ export interface MeshViewParts {
   readonly queue: Pick<MeshView, "held">;
   readonly roomView: RoomView;
   readonly state: RoomState;
+  readonly sharing: Sharing;
 }
 
 /** What one worker knows of its room. */
@@ -43,6 +45,8 @@ export interface MeshView {
   readonly entries: ReadonlyMap<PeerId, WorkerEntry>;
   /** The requests that wait in the room, in order. */
   readonly waiting: readonly Waiting[];
+  /** The latest jobs that got their turn here with high priority. */
+  readonly highTurns: Sharing["highTurns"];
   /** The job whose turn it is at this worker, while its free slot is held for it. */
   readonly held: CurrentJob | undefined;
   readonly heads: readonly string[];
@@ -70,6 +74,7 @@ export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant):
     retries: new Map(dials.retries),
     dialling: dials.dialling,
     entries: state.entries,
+    highTurns: parts.sharing.highTurns,
     waiting: roomView.waiting(now),
     held: queue.held,
     heads: state.heads,

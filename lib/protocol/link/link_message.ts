@@ -8,6 +8,13 @@ import type { RequestId } from "../../base/id.ts";
 import { memberMessageSchema } from "../member/member_message.ts";
 import { decodeJson } from "../name/decode.ts";
 import { requestIdSchema } from "../name/name.ts";
+import {
+  recordBetweenWorkersSchema,
+  recordFromClientSchema,
+  recordFromWorkerSchema,
+  type RecordMessage,
+  recordMessageSchema,
+} from "../record/record_message.ts";
 import { queueFromClientSchema, queueFromWorkerSchema } from "../worker/queue_message.ts";
 import { workerListMessageSchema, workerQuerySchema } from "./directory_message.ts";
 import { diskQuerySchema, diskReportSchema } from "./disk_message.ts";
@@ -36,6 +43,7 @@ import {
 /** From a client to a worker. */
 export const fromClientSchema = z.discriminatedUnion("type", [
   workerQuerySchema,
+  recordFromClientSchema,
   watchFromClientSchema,
   queueFromClientSchema,
   jobFromClientSchema,
@@ -52,6 +60,7 @@ export type FromClient = z.infer<typeof fromClientSchema>;
 /** From a worker to a client. */
 export const fromWorkerSchema = z.discriminatedUnion("type", [
   workerListMessageSchema,
+  recordFromWorkerSchema,
   watchFromWorkerSchema,
   queueFromWorkerSchema,
   stateBroadcastSchema,
@@ -70,6 +79,7 @@ export type FromWorker = z.infer<typeof fromWorkerSchema>;
 /** From one worker to another. */
 export const betweenWorkersSchema = z.discriminatedUnion("type", [
   meshMessageSchema,
+  recordBetweenWorkersSchema,
   memberMessageSchema,
   pathMessageSchema,
 ]);
@@ -82,6 +92,7 @@ export type LinkMessage = FromClient | FromWorker | BetweenWorkers;
 /** Any message on a link. */
 export const linkMessageSchema: z.ZodType<LinkMessage> = z.discriminatedUnion("type", [
   meshMessageSchema,
+  recordMessageSchema,
   workerQuerySchema,
   workerListMessageSchema,
   watchFromClientSchema,
@@ -153,6 +164,7 @@ function read<Message>(
 }
 
 const MESH_TYPES = typesOf(meshMessageSchema);
+const RECORD_TYPES = typesOf(recordMessageSchema);
 const PATH_TYPES = typesOf(pathMessageSchema);
 const JOB_TYPES = new Set(
   [jobFromClientSchema, jobFromWorkerSchema, jobAliveSchema, transferMessageSchema]
@@ -166,6 +178,11 @@ const SUBSCRIBER_TYPES = new Set(
 /** Whether workers say it to each other. */
 export function isMeshMessage(message: LinkMessage): message is MeshMessage {
   return MESH_TYPES.has(message.type);
+}
+
+/** Whether it is about the ledger, a hold or a timeline. */
+export function isRecordMessage(message: LinkMessage): message is RecordMessage {
+  return RECORD_TYPES.has(message.type);
 }
 
 /** Whether it is about the paths of links. */

@@ -10,6 +10,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { peerIdSchema } from "../name/name.ts";
 import { workerListSchema, WORKERS_LISTED_MAX } from "../worker/query.ts";
 import type { QueueFromClient, QueueFromWorker } from "../worker/queue_message.ts";
+import { sharesSchema } from "../worker/shares.ts";
 import { workerViewSchema } from "../worker/worker.ts";
 import { headsSchema } from "./heartbeat.ts";
 import type { MeshMessage } from "./mesh_message.ts";
@@ -62,6 +63,8 @@ export const watchFromWorkerSchema = z.discriminatedUnion("type", [
     type: z.literal("link_report"),
     links: z.array(linkRowSchema).max(LINKS_REPORTED_MAX),
   }),
+  /** Order the queue by these from now on, as I do. */
+  z.object({ type: z.literal("watch_shares"), shares: sharesSchema }),
   /** I cannot be watched now; try another. */
   z.object({ type: z.literal("watch_refused"), reason: z.string().max(512) }),
 ]);

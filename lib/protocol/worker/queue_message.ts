@@ -7,6 +7,7 @@ import { z } from "zod";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+import { prioritySchema } from "./shares.ts";
 
 /** Requests that an answer lists. Higher: longer answers; lower: a busy lab does not see its own. */
 export const WAITING_LISTED_MAX = 64;
@@ -29,6 +30,8 @@ export const needsSchema = z.object({
   worker: peerIdSchema.nullable(),
   /** Those that may run it, where others have refused it: they do not find its videos. */
   workers: z.array(peerIdSchema).min(1).max(NAMED_WORKERS_MAX).optional(),
+  /** The priority that it asks for; normal where left out. */
+  priority: prioritySchema.optional(),
 });
 /** What a job wants of its worker. */
 export type Needs = z.infer<typeof needsSchema>;
@@ -39,9 +42,9 @@ export const queueRowSchema = z.object({
   /** As in a worker's `current_job`. */
   pass: shownPassSchema.optional(),
   needs: needsSchema,
-  /** Its place: lower is earlier, and equal ones go by job id. */
+  /** The order of arrival: lower is earlier, and equal ones go by job id. */
   ticket: z.int().min(1).max(TICKET_MAX),
-  /** When it began to wait, by the clock of the worker that wrote it first; for people to read. */
+  /** When it began to wait, by the clock of the worker that wrote it first. */
   queued_at_ms: z.int().min(0),
   /**
    * `waits`: its client watches the room through the author; `away`: it did; `over`: it waits no more,
@@ -57,6 +60,10 @@ export const waitingSchema = queueRowSchema.omit({ standing: true }).extend({
   job_id: jobIdSchema,
   /** Whether its client is there; else it keeps its place and is passed over. */
   is_present: z.boolean(),
+  /** The priority that counts: not high, if its person has no such hours left. */
+  priority: prioritySchema.optional(),
+  /** Whether it has waited so long that it goes first. */
+  is_overdue: z.boolean().optional(),
 });
 /** A request that waits. */
 export type Waiting = z.infer<typeof waitingSchema>;

@@ -58,6 +58,8 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly leftoverLookMs?: number | undefined;
   /** For clients to fetch their results from a worker that leaves; as `drain.ts` says where left out. */
   readonly serveMs?: number | undefined;
+  /** Sees each decision before it is carried out. */
+  readonly observe?: (effect: JobEffect) => void;
   /** Tells the room what this worker does. */
   readonly status: (status: WorkerStatus, currentJob: CurrentJob | null) => void;
   /** Is told when the running job is expected to be over, often and mostly with the same. */
@@ -225,6 +227,7 @@ export class JobService {
 
   #perform(effect: JobEffect): void {
     const { log, status } = this.#options;
+    this.#options.observe?.(effect);
     switch (effect.type) {
       case "tell":
         return this.#sessions.tell(effect.linkId, effect.message);

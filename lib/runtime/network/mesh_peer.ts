@@ -6,6 +6,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import type { Shares } from "../../protocol/worker/shares.ts";
 import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import { MeshRunner, type MeshTraffic } from "./mesh_runner.ts";
 import { MeshNode } from "../../mesh/node.ts";
@@ -14,6 +15,7 @@ import type { Hello } from "../../protocol/link/hello.ts";
 import {
   isClientMessage,
   isPathMessage,
+  isRecordMessage,
   readBetweenWorkers,
   readFromClient,
 } from "../../protocol/link/link_message.ts";
@@ -113,6 +115,7 @@ export class MeshPeer {
         },
         closed: (link, peerId, hello, reason) => {
           this.#runner.push({ type: "link_closed", linkId: link.id, peerId, reason });
+          options.handlers.records?.closed(link);
           if (hello?.role === "client") options.handlers.clientLeft(peerId, link);
         },
       },
@@ -165,6 +168,11 @@ export class MeshPeer {
     this.#runner.push({ type: "started" });
   }
 
+  /** The public half of the room's own key. */
+  get roomKey(): string {
+    return this.#membership.roomKey;
+  }
+
   /** What this worker knows of its room. */
   get view(): MeshView {
     return this.#node.view(systemClock.now());
@@ -195,6 +203,11 @@ export class MeshPeer {
     this.#runner.push({ type: "metadata_changed", metadata });
   }
 
+  /** Has the queue ordered by `shares`. */
+  share(shares: Shares): void {
+    this.#runner.push({ type: "shares_changed", shares });
+  }
+
   /** Leaves in order: first the mesh, the server last. */
   async leave(): Promise<void> {
     this.#runner.stop();
@@ -209,14 +222,9 @@ export class MeshPeer {
     const { removals } = this.#membership;
     // The server may not have told it, or may not want to.
     if (removals.length > 0) tellPeer(link, { type: "members_removed", removals: [...removals] });
-    this.#runner.push({
-      type: "link_opened",
-      linkId: link.id,
-      peerId,
-      role,
-      incarnation,
-      metadata,
-    });
+    const peer = { peerId, role, incarnation, metadata };
+    this.#runner.push({ type: "link_opened", linkId: link.id, ...peer });
+    if (link.hello !== undefined) this.#options.handlers.records?.opened(link, hello);
   }
 
   /** Workers speak of the mesh, clients of jobs; a question may come from either. */
@@ -225,6 +233,7 @@ export class MeshPeer {
     const message = this.#reader.read(link, hello, text, readBetweenWorkers);
     if (message === undefined) return;
     if (message.type === "members_removed") return this.#learn(message.removals);
+    if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
     if (isPathMessage(message)) return this.#hub.hearOfPath(link, message);
     this.#runner.push({ type: "peer_said", linkId: link.id, peerId: hello.peer_id, message });
   }
@@ -233,6 +242,7 @@ export class MeshPeer {
     const message = this.#reader.read(link, hello, text, readFromClient);
     if (message === undefined) return;
     if (message.type === "members_removed") return this.#learn(message.removals);
+    if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
     if (isClientMessage(message)) {
       return this.#options.handlers.clientSaid(hello.peer_id, message);
     }

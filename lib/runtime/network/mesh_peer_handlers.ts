@@ -2,13 +2,23 @@
 
 import type { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
+import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
+import type { RecordToWorker } from "../../protocol/record/record_message.ts";
 import type { PeerLink } from "../../rtc/peer_link.ts";
+
+/** Keeps the ledger and the timeline, over links to workers and clients alike. */
+export interface RecordListener {
+  opened(link: PeerLink, hello: Hello): void;
+  hear(link: PeerLink, hello: Hello, message: RecordToWorker): void;
+  closed(link: PeerLink): void;
+}
 
 /** What a mesh peer tells its owner. */
 export interface MeshPeerHandlers {
+  readonly records?: RecordListener;
   /** The server has let us in, for the first time. */
   registered(roomName: string | undefined): void;
   /** We are not in the room and shall not be. Nothing follows. */

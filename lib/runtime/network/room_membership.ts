@@ -51,6 +51,11 @@ export class RoomMembership implements MemberProof {
     return this.#pass;
   }
 
+  /** The public half of the room's own key. */
+  get roomKey(): PublicKey {
+    return this.#roomKey;
+  }
+
   /** All removals that are known. */
   get removals(): readonly Removal[] {
     return [...this.#removals.values()];

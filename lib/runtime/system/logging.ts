@@ -5,6 +5,7 @@
 
 import { configureSync, getLogger, type LogRecord, resetSync } from "@logtape/logtape";
 import type { Log, LogFields, LogLevel } from "../../base/log.ts";
+import { redactedFields, withoutInvites } from "./redaction.ts";
 
 /** One notice on its way to a line. */
 export interface Notice {
@@ -26,7 +27,6 @@ export interface LoggingOptions {
 }
 
 const CATEGORY = "sleap-rtc";
-const SECRET_FIELDS = /^(token|secret|invite|credential|private_key|id_token|signature)$/;
 const LEVELS: Readonly<Record<LogRecord["level"], LogLevel>> = {
   trace: "debug",
   debug: "debug",
@@ -60,26 +60,8 @@ function noticeOf(record: LogRecord): Notice {
     timeMs: record.timestamp,
     level: LEVELS[record.level],
     message: withoutInvites(record.message.map(String).join("")),
-    fields: fieldsOf(record.properties),
+    fields: redactedFields({ ...record.properties, notice: undefined }),
   };
-}
-
-function fieldsOf(properties: Readonly<Record<string, unknown>>): LogFields {
-  const fields: Record<string, LogFields[string]> = {};
-  for (const [name, value] of Object.entries(properties)) {
-    if (name === "notice" || value === undefined) continue;
-    if (SECRET_FIELDS.test(name)) fields[name] = "[withheld]";
-    else if (typeof value === "number" || typeof value === "boolean" || value === null) {
-      fields[name] = value;
-    } else if (Array.isArray(value)) {
-      fields[name] = value.map((part) => withoutInvites(String(part)));
-    } else fields[name] = withoutInvites(String(value));
-  }
-  return fields;
-}
-
-function withoutInvites(text: string): string {
-  return text.replace(/sleap1\.[A-Za-z0-9_-]+/g, "[invite withheld]");
 }
 
 /** A notice as one JSON object: `time`, `level`, `message`, and its fields. */

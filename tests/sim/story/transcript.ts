@@ -78,6 +78,8 @@ export class Transcript {
         return `${input.peerId} need not wait for ${input.jobId}`;
       case "forget_asked":
         return `is told that ${input.peerIds.join(" and ")} are gone for good`;
+      case "shares_changed":
+        return "hears where people stand";
       case "members_removed":
         return `hears that the owner has put ${input.peerIds.join(" and ")} out`;
       case "status_changed":

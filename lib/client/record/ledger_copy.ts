@@ -1,0 +1,53 @@
+/** A client's copy of its room's ledger, checked as workers check theirs. */
+
+import { Failure } from "../../base/failure.ts";
+import { Ledger, PAGES_MAX } from "../../mesh/ledger/ledger.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+import type { LedgerRecord } from "../../protocol/record/ledger_record.ts";
+import { nodeSigner } from "../../runtime/network/node_signer.ts";
+import { newRequestId } from "../../runtime/system/chance.ts";
+import { systemClock } from "../../runtime/system/clock.ts";
+import type { SessionOptions } from "../room/session.ts";
+import type { WorkerLink } from "../room/worker_link.ts";
+
+/** One copy, empty at first. */
+export class LedgerCopy {
+  readonly ledger: Ledger;
+  /** Known once we are in the room, which is before any record has to be checked. */
+  #roomKey = "";
+
+  constructor({ room: { roomId }, identity }: Pick<SessionOptions, "room" | "identity">) {
+    this.ledger = new Ledger({
+      roomId,
+      signer: nodeSigner(identity),
+      roomKey: () => this.#roomKey,
+    });
+  }
+
+  /** All records. The same array as long as nothing changes. */
+  get records(): readonly LedgerRecord[] {
+    return this.ledger.records;
+  }
+
+  /**
+   * Fetches what the worker has and this copy lacks: one round trip if there is nothing. Returns the
+   * days that changed, counted from 1970.
+   *
+   * @throws {Failure} If the worker is lost, or too old to keep a ledger.
+   */
+  async pull(link: WorkerLink): Promise<ReadonlySet<number>> {
+    const { digests } = this.ledger;
+    const days = new Set<number>();
+    this.#roomKey = link.roomKey;
+    let before: string | undefined;
+    for (let pages = 0; pages < PAGES_MAX; pages++) {
+      const query = { type: "ledger_query", request_id: newRequestId(), digests, before } as const;
+      const { records, next } = await link.requests.ask(query, "ledger_page");
+      for (const { day } of this.ledger.merge(records, systemClock.wallMs())) days.add(day);
+      if (next === undefined) return days;
+      before = next;
+    }
+    const name = workerName(link.worker);
+    throw new Failure("protocol", `Expected at most ${PAGES_MAX} pages from ${name}, got more`);
+  }
+}

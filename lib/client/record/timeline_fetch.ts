@@ -1,0 +1,58 @@
+/** Fetches the timelines of a room's workers. */
+
+import { Failure } from "../../base/failure.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+import { PAGE_LENGTH_MAX } from "../../protocol/record/record_message.ts";
+import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
+import { SHARED_ENTRIES_MAX } from "../../runtime/record/timeline_recorder.ts";
+import { newRequestId } from "../../runtime/system/chance.ts";
+import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
+import type { WorkerLink } from "../room/worker_link.ts";
+import { withWorker } from "../room/worker_question.ts";
+
+/** Links that are dialled at once. Higher: handshakes start to fail (decision 000, 10). */
+const DIALS_MAX = 3;
+
+/**
+ * The entries of the worker on `link` whose sequence number is above `after`.
+ *
+ * @throws {Failure} If the worker is lost, or too old to record a timeline.
+ */
+export async function fetchTimeline(link: WorkerLink, after = 0): Promise<TimelineEntry[]> {
+  const entries: TimelineEntry[] = [];
+  while (entries.length <= SHARED_ENTRIES_MAX) {
+    const query = { request_id: newRequestId(), after: entries.at(-1)?.sequence ?? after };
+    const page = await link.requests.ask({ type: "timeline_query", ...query }, "timeline_page");
+    entries.push(...page.entries);
+    if (page.entries.length < PAGE_LENGTH_MAX) break;
+  }
+  // A worker speaks only for itself.
+  return entries.filter(({ worker }) => worker === link.worker);
+}
+
+/**
+ * The entries of all living workers, and a sentence for each that could not be asked.
+ *
+ * @throws {Failure} If the server does not answer, or does not let us in.
+ */
+export async function fetchTimelines(
+  options: LinkedOptions,
+): Promise<{ entries: TimelineEntry[]; missing: string[] }> {
+  await using linked = await LinkedSession.open(options);
+  const workers = (await linked.session.discover({})).list.workers.values();
+  const entries: TimelineEntry[] = [];
+  const missing: string[] = [];
+  const askTheRest = async () => {
+    for (const { peer_id, alive } of workers) {
+      try {
+        if (!alive) throw new Failure("worker_lost", "it does not respond");
+        entries.push(...await withWorker(peer_id, linked, options, fetchTimeline));
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        missing.push(`Could not ask ${workerName(peer_id)}: ${error.message}`);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: DIALS_MAX }, askTheRest));
+  return { entries, missing };
+}

@@ -1,0 +1,209 @@
+/**
+ * One worker's part in the ledger, behind one door: `step(input, time): AccountingEffect[]`. It records
+ * its own runs and holds, copies everybody else's, and tells the queue where each person stands.
+ */
+
+import type { JobId, LinkId, PeerId, RoomId } from "../../base/id.ts";
+import { formatDuration, type Instant, MINUTE_MS } from "../../base/time.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import {
+  type HoldRecord,
+  type LedgerRecord,
+  type RunRecord,
+  type SignedRecord,
+  signRecord,
+} from "../../protocol/record/ledger_record.ts";
+import type { LedgerMessage, RecordMessage } from "../../protocol/record/record_message.ts";
+import type { Signer } from "../replica/signer.ts";
+import type {
+  AccountingEffect,
+  AccountingInput,
+  ClockPair,
+  StartedRun,
+} from "./accounting_step.ts";
+import { sharesOf } from "./allowance.ts";
+import { type AskedHold, currentHold, endOfHold, holdRefusal } from "./hold_rule.ts";
+import type { FiledRecord, Ledger } from "./ledger.ts";
+import { LedgerPulls } from "./ledger_pulls.ts";
+
+/** Between two updates of a running job's record. Higher: more goes uncounted when a machine dies. */
+export const METER_MS = 5 * MINUTE_MS;
+/** Between two steps at rest. */
+const REST_MS = MINUTE_MS;
+/** Between two computations of shares for other workers' records. Lower: a flood costs more. */
+const SETTLE_MS = 200;
+
+/** Whose accounting it is. */
+export interface AccountingOptions {
+  readonly roomId: RoomId;
+  readonly self: PeerId;
+  readonly signer: Signer;
+  readonly ledger: Ledger;
+}
+
+/** The accounting of one life of a worker. */
+export class Accounting {
+  readonly #options: AccountingOptions;
+  readonly #effects: AccountingEffect[] = [];
+  readonly #pulls: LedgerPulls;
+  /** The jobs that run here, each with the instant up to which its record counts. */
+  readonly #running = new Map<JobId, { readonly run: RunRecord; readonly countedTo: Instant }>();
+  #hold: HoldRecord | undefined;
+  #nextAt: Instant = -Infinity;
+
+  constructor(options: AccountingOptions) {
+    this.#options = options;
+    this.#pulls = new LedgerPulls(options.ledger, (linkId, query) => this.#send(linkId, query));
+  }
+
+  /** When to step with `woke`. */
+  get nextAt(): Instant {
+    return this.#nextAt;
+  }
+
+  /** Takes in one thing that happened, and returns what is to be done about it, in order. */
+  step(input: AccountingInput, time: ClockPair): AccountingEffect[] {
+    this.#take(input, time);
+    for (const [jobId, { countedTo }] of this.#running) {
+      const isDue = time.now - countedTo >= METER_MS || input.type === "stopping";
+      if (isDue) this.#meter(jobId, "running", time);
+    }
+    this.#pulls.reconcile(time.now);
+    if (time.now >= this.#nextAt) this.#publish(this.#options.ledger.records, time);
+    return this.#effects.splice(0);
+  }
+
+  #take(input: AccountingInput, time: ClockPair): void {
+    switch (input.type) {
+      case "link_opened":
+        return this.#pulls.open(input.linkId);
+      case "link_closed":
+        return this.#pulls.close(input.linkId);
+      case "heard":
+        return this.#hear(input.linkId, input.message, time);
+      case "hold_asked":
+        return this.#answerHold(input.linkId, input.asked, time);
+      case "job_started":
+        return this.#start(input.run, time);
+      case "job_ended":
+        return this.#meter(input.jobId, input.state, time);
+      case "woke":
+      case "stopping":
+        return;
+    }
+    input satisfies never;
+  }
+
+  #hear(linkId: LinkId, message: LedgerMessage, time: ClockPair): void {
+    switch (message.type) {
+      case "ledger_query":
+        return this.#send(linkId, this.#options.ledger.answer(message));
+      case "ledger_page":
+        if (this.#pulls.turn(linkId, message)) this.#merge(message.records, time);
+        return;
+      case "ledger_news": {
+        const [news] = this.#merge([message.record], time);
+        // A worker tells everybody itself, but the owner tells only one of us.
+        const isFromOwner = news?.record.kind === "limits" && !this.#pulls.links.has(linkId);
+        if (isFromOwner) this.#broadcast(message.record);
+        return;
+      }
+    }
+    message satisfies never;
+  }
+
+  #start(started: StartedRun, time: ClockPair): void {
+    const { ledger, self } = this.#options;
+    const { job_id, person } = started;
+    const takenUp = ledger.records.find((record): record is RunRecord =>
+      record.kind === "run" && record.worker === self && record.job_id === job_id &&
+      record.state === "running"
+    );
+    const run: RunRecord = takenUp ??
+      { kind: "run", ...started, ...this.#span(0, time), state: "running" };
+    this.#running.set(job_id, { run: this.#write(run, time), countedTo: time.now });
+    this.#log("job_started", `${job_id} of ${person} ${takenUp ? "was taken up" : "started"}`);
+  }
+
+  /** Brings the record of a job up to date. One whose trainer never started has none. */
+  #meter(jobId: JobId, state: RunRecord["state"], time: ClockPair): void {
+    const running = this.#running.get(jobId);
+    if (running === undefined) return;
+    const duration_ms = running.run.duration_ms + Math.round(time.now - running.countedTo);
+    const run = this.#write({ ...running.run, duration_ms, state }, time);
+    if (state === "running") return void this.#running.set(jobId, { run, countedTo: time.now });
+    this.#running.delete(jobId);
+    const after = formatDuration(duration_ms);
+    this.#log("job_ended", `${jobId} of ${run.person} ended after ${after}: ${state}`);
+  }
+
+  #answerHold(linkId: LinkId, asked: AskedHold, time: ClockPair): void {
+    const { ledger: { records }, self } = this.#options;
+    const { request_id, duration_ms } = asked.request;
+    const person = personOf(asked.client);
+    const current = currentHold(records, self, time.wallMs);
+    const refusal = holdRefusal(asked, current, { records, nowMs: time.wallMs });
+    this.#send(linkId, { type: "hold_answer", request_id, person, refusal });
+    if (refusal !== undefined) return;
+    if (current !== undefined) {
+      const isKept = current.person === person;
+      const heldMs = Math.max(0, time.wallMs - current.started_at_ms);
+      this.#write({ ...current, duration_ms: heldMs + (isKept ? duration_ms : 0) }, time);
+      if (isKept) return;
+    }
+    if (duration_ms > 0) {
+      this.#write({ kind: "hold", person, ...this.#span(duration_ms, time) }, time);
+    }
+  }
+
+  #span(duration_ms: number, { wallMs }: ClockPair) {
+    return { worker: this.#options.self, started_at_ms: wallMs, duration_ms, written_at_ms: 0 };
+  }
+
+  /** Writes a new version of `draft`: later than the one it was made from, even if the clock went back. */
+  #write<Draft extends LedgerRecord>(draft: Draft, time: ClockPair): Draft {
+    const record = { ...draft, written_at_ms: Math.max(draft.written_at_ms + 1, time.wallMs) };
+    const signed = signRecord(this.#options.roomId, record, this.#options.signer);
+    this.#merge([signed], time);
+    this.#broadcast(signed);
+    // A slot that has just become free must go by what its last job used.
+    this.#nextAt = time.now;
+    return record;
+  }
+
+  #merge(records: readonly SignedRecord[], { now, wallMs }: ClockPair): readonly FiledRecord[] {
+    const news = this.#options.ledger.merge(records, wallMs);
+    for (const day of new Set(news.map(({ day }) => day))) {
+      this.#effects.push({ type: "save", day });
+    }
+    if (news.length > 0) this.#nextAt = Math.min(this.#nextAt, now + SETTLE_MS);
+    return news;
+  }
+
+  #publish(records: readonly LedgerRecord[], { now, wallMs }: ClockPair): void {
+    const hold = currentHold(records, this.#options.self, wallMs);
+    const untilMs = hold === undefined ? Infinity : endOfHold(hold);
+    this.#nextAt = now + Math.min(REST_MS, untilMs - wallMs);
+    this.#effects.push({ type: "shares", shares: sharesOf(records, wallMs) });
+    if (hold === this.#hold) return;
+    this.#hold = hold;
+    this.#effects.push({ type: "hold", hold: hold && { person: hold.person, untilMs } });
+    if (hold === undefined) {
+      return this.#log("hold_ended", "The worker takes everybody's jobs again");
+    }
+    const left = formatDuration(untilMs - wallMs);
+    this.#log("hold_started", `${hold.person} holds the worker for ${left}`);
+  }
+
+  #broadcast(record: SignedRecord): void {
+    for (const linkId of this.#pulls.links) this.#send(linkId, { type: "ledger_news", record });
+  }
+
+  #send(linkId: LinkId, message: RecordMessage): void {
+    this.#effects.push({ type: "send", linkId, message });
+  }
+
+  #log(event: string, message: string): void {
+    this.#effects.push({ type: "log", event, message });
+  }
+}

@@ -1,0 +1,72 @@
+/** Whether a worker grants a hold. The rules are in docs/sharing/holds.md. */
+
+import type { PeerId } from "../../base/id.ts";
+import { DAY_MS, formatDuration, HOUR_MS } from "../../base/time.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import type { JobClient } from "../../protocol/name/peer_name.ts";
+import type { HoldRecord, LedgerRecord } from "../../protocol/record/ledger_record.ts";
+import type { HoldRequest } from "../../protocol/record/record_message.ts";
+import type { Waiting } from "../../protocol/worker/queue_message.ts";
+import { allowanceOf, limitsIn, spentBy } from "./allowance.ts";
+
+/** The longest hold, whatever the limits. Higher: a forgotten one idles a worker for longer. */
+const LONGEST_HOLD_MS = 7 * DAY_MS;
+
+/** A request to hold a worker, and its circumstances. */
+export interface AskedHold {
+  readonly client: JobClient;
+  readonly request: HoldRequest;
+  /** The waiting jobs that this worker could run. */
+  readonly waiting: readonly Waiting[];
+}
+
+/** When `hold` ends, in milliseconds since 1970. */
+export function endOfHold(hold: HoldRecord): number {
+  return hold.started_at_ms + hold.duration_ms;
+}
+
+/** The hold on `worker` at `nowMs`, if there is one. */
+export function currentHold(
+  records: readonly LedgerRecord[],
+  worker: PeerId,
+  nowMs: number,
+): HoldRecord | undefined {
+  return records.find((record): record is HoldRecord =>
+    record.kind === "hold" && record.worker === worker && nowMs < endOfHold(record)
+  );
+}
+
+/** Why a worker under the hold `current` refuses the request; `undefined` if it grants it. */
+export function holdRefusal(
+  { client, request, waiting }: AskedHold,
+  current: HoldRecord | undefined,
+  { records, nowMs }: { readonly records: readonly LedgerRecord[]; readonly nowMs: number },
+): string | undefined {
+  const person = personOf(client);
+  const leftMs = current === undefined ? 0 : endOfHold(current) - nowMs;
+  if (request.duration_ms > LONGEST_HOLD_MS) {
+    return `a hold lasts at most ${
+      formatDuration(LONGEST_HOLD_MS)
+    }; for longer, use \`sleap-rtc drain\``;
+  }
+  if (request.is_forced) {
+    return client.pass === undefined ? undefined : "only the room's owner may use --force";
+  }
+  if (current !== undefined && current.person !== person) {
+    return `${current.person} holds it for another ${formatDuration(leftMs)}; ` +
+      "the room's owner can override that with --force";
+  }
+  if (request.duration_ms <= leftMs) return undefined;
+  const overdue = waiting.find((job) =>
+    job.is_overdue === true && job.is_present && personOf(job) !== person
+  );
+  if (overdue !== undefined) {
+    return `${overdue.job_id} of ${personOf(overdue)} has waited too long and goes first; ` +
+      "try again once it has started";
+  }
+  const allowed = allowanceOf(limitsIn(records), person).hold_hours;
+  const spareMs = (allowed - spentBy(records, person, nowMs).hold_hours) * HOUR_MS + leftMs;
+  if (request.duration_ms <= spareMs) return undefined;
+  return `${person} may hold workers for ${allowed}h in any 7 days and has ` +
+    `${spareMs > 0 ? formatDuration(spareMs) : "nothing"} left; see \`sleap-rtc limits\``;
+}

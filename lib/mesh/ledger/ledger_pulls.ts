@@ -1,0 +1,84 @@
+/**
+ * When a worker asks which other worker for the records that it lacks: each once when their link
+ * opens, and then one in turn every few minutes. One at a time, so that a newcomer is sent the
+ * ledger once and not by everybody.
+ */
+
+import { isRequestId, type LinkId, type RequestId } from "../../base/id.ts";
+import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import type { LedgerPage, LedgerQuery } from "../../protocol/record/record_message.ts";
+import { type Ledger, PAGES_MAX } from "./ledger.ts";
+
+/** Between two pulls at rest. Higher: a missed record is missing for longer; lower: more traffic. */
+const PULL_EVERY_MS = 10 * MINUTE_MS;
+/** For one pull. One that takes longer keeps what it got, and the next goes on from there. */
+const PULL_MS = 30 * SECOND_MS;
+
+interface Pull {
+  readonly linkId: LinkId;
+  readonly requestId: RequestId;
+  readonly until: Instant;
+  pages: number;
+}
+
+/** The pulls of one worker. */
+export class LedgerPulls {
+  readonly #ledger: Ledger;
+  readonly #send: (linkId: LinkId, query: LedgerQuery) => void;
+  /** The one that was asked longest ago comes first. */
+  readonly #links = new Set<LinkId>();
+  readonly #unasked = new Set<LinkId>();
+  #pull: Pull | undefined;
+  #restUntil: Instant = -Infinity;
+  #count = 0;
+
+  constructor(ledger: Ledger, send: (linkId: LinkId, query: LedgerQuery) => void) {
+    this.#ledger = ledger;
+    this.#send = send;
+  }
+
+  /** The links to workers that keep a ledger. */
+  get links(): ReadonlySet<LinkId> {
+    return this.#links;
+  }
+
+  /** A link to a worker that keeps a ledger is open. */
+  open(linkId: LinkId): void {
+    this.#links.add(linkId);
+    this.#unasked.add(linkId);
+  }
+
+  /** A link is over. */
+  close(linkId: LinkId): void {
+    this.#links.delete(linkId);
+    this.#unasked.delete(linkId);
+    if (this.#pull?.linkId === linkId) this.#pull = undefined;
+  }
+
+  /** Asks for what follows `page`. Returns whether `page` was asked for. */
+  turn(linkId: LinkId, page: LedgerPage): boolean {
+    const pull = this.#pull;
+    if (pull?.linkId !== linkId || pull.requestId !== page.request_id) return false;
+    if (page.next === undefined || ++pull.pages >= PAGES_MAX) this.#pull = undefined;
+    else this.#ask(pull, page.next);
+    return true;
+  }
+
+  /** Starts the next pull, if one is due. */
+  reconcile(now: Instant): void {
+    if (this.#pull !== undefined && now < this.#pull.until) return;
+    const [linkId] = this.#unasked.size > 0 || now < this.#restUntil ? this.#unasked : this.#links;
+    if (linkId === undefined) return;
+    const requestId = `pull-${++this.#count}`;
+    if (!isRequestId(requestId)) throw new Error(`Expected a request id, got ${requestId}`);
+    this.close(linkId);
+    this.#links.add(linkId);
+    this.#restUntil = now + PULL_EVERY_MS;
+    this.#pull = { linkId, requestId, until: now + PULL_MS, pages: 0 };
+    this.#ask(this.#pull, undefined);
+  }
+
+  #ask({ linkId, requestId: request_id }: Pull, before: string | undefined): void {
+    this.#send(linkId, { type: "ledger_query", request_id, digests: this.#ledger.digests, before });
+  }
+}

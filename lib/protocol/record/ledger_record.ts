@@ -1,0 +1,96 @@
+/** The records of a room's ledger: who ran or held what, and the limits that the owner set. */
+
+import { createHash } from "node:crypto";
+import { z } from "zod";
+import type { RoomId } from "../../base/id.ts";
+import { runNameSchema } from "../job/job_spec.ts";
+import { personSchema } from "../member/person.ts";
+import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+
+/** People who can have limits of their own. Higher: every page of the ledger may be longer. */
+export const EXCEPTIONS_MAX = 50;
+/** The highest limit, in hours. */
+export const LIMIT_HOURS_MAX = 100_000;
+
+/** Milliseconds, as a duration or since 1970: at most 13 digits, so that any date can be shown. */
+export const millisecondsSchema = z.int().min(0).max(10 ** 13 - 1);
+
+const spanFields = {
+  /** Of two versions of one record, the later one counts. */
+  written_at_ms: millisecondsSchema,
+  /** Who wrote and signed it. Times are by its clock. */
+  worker: peerIdSchema,
+  person: personSchema,
+  started_at_ms: millisecondsSchema,
+  duration_ms: millisecondsSchema,
+};
+
+const runSchema = z.object({
+  kind: z.literal("run"),
+  ...spanFields,
+  job_id: jobIdSchema,
+  run_name: runNameSchema,
+  gpus: z.int().min(1).max(64),
+  /** Whether it got its turn with high priority. */
+  is_high: z.boolean(),
+  state: z.enum(["running", "done", "failed", "cancelled", "lost"]),
+});
+/** One run of a job on one worker. While it runs, its duration is brought up to date now and then. */
+export type RunRecord = z.infer<typeof runSchema>;
+
+const holdSchema = z.object({ kind: z.literal("hold"), ...spanFields });
+/** One hold on a worker. Its duration reaches into the future while it lasts. */
+export type HoldRecord = z.infer<typeof holdSchema>;
+
+const hoursSchema = z.number().min(0).max(LIMIT_HOURS_MAX);
+const allowanceSchema = z.object({ high_hours: hoursSchema, hold_hours: hoursSchema });
+/** What one person may use in any seven days: GPU hours at high priority, and hours of holds. */
+export type Allowance = z.infer<typeof allowanceSchema>;
+
+const limitsSchema = z.object({
+  kind: z.literal("limits"),
+  written_at_ms: millisecondsSchema,
+  everyone: allowanceSchema,
+  exceptions: z.array(allowanceSchema.extend({ person: personSchema })).max(EXCEPTIONS_MAX),
+});
+/** The limits of a room, signed with the room's own key. */
+export type LimitsRecord = z.infer<typeof limitsSchema>;
+
+/** Any record. */
+export const ledgerRecordSchema = z.discriminatedUnion("kind", [
+  runSchema,
+  holdSchema,
+  limitsSchema,
+]);
+/** Any record. */
+export type LedgerRecord = z.infer<typeof ledgerRecordSchema>;
+
+/** A record as it travels and is stored. It stays text, so that fields of later versions survive. */
+export const signedRecordSchema = z.object({
+  text: z.string().max(8_192),
+  key: z.string().max(43),
+  signature: z.string().max(86),
+});
+/** A record as it travels and is stored. */
+export type SignedRecord = z.infer<typeof signedRecordSchema>;
+
+/** The bytes that are signed. A record of one room is worthless in another. */
+export function recordBytes(roomId: RoomId, text: string): Uint8Array {
+  return new TextEncoder().encode(`sleap-rtc/ledger/1\n${roomId}\n${text}`);
+}
+
+/** Signs `record` with `key`: a worker's for what it did, the room's for limits. */
+export function signRecord(
+  roomId: RoomId,
+  record: LedgerRecord,
+  key: { readonly publicKey: string; sign(bytes: Uint8Array): string },
+): SignedRecord {
+  const text = JSON.stringify(record);
+  return { text, key: key.publicKey, signature: key.sign(recordBytes(roomId, text)) };
+}
+
+/** A short digest that is equal for equal sets of records. */
+export function digestOfRecords(records: readonly SignedRecord[]): string {
+  const signatures = records.map(({ signature }) => signature).sort();
+  return createHash("sha256").update(signatures.join()).digest("base64url").slice(0, 12);
+}

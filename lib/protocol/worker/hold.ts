@@ -1,0 +1,33 @@
+/** How a worker tells its room that one person holds it. The rules are in docs/sharing/holds.md. */
+
+import { personOf } from "../member/person.ts";
+import type { JobClient } from "../name/peer_name.ts";
+import type { Metadata } from "./worker.ts";
+
+/** A worker that takes only one person's jobs for a while. */
+export interface WorkerHold {
+  readonly person: string;
+  /** Milliseconds since 1970, by the worker's clock. */
+  readonly untilMs: number;
+}
+
+/** The properties of a worker under `hold`. */
+export function holdProperties(hold: WorkerHold | undefined): Metadata["properties"] {
+  return hold === undefined ? {} : { held_for: hold.person, held_until_ms: hold.untilMs };
+}
+
+/** The hold on `worker`, if there is one. The worker withdraws it when the time is up. */
+export function holdOn(worker: { readonly metadata: Metadata }): WorkerHold | undefined {
+  const { held_for: person, held_until_ms: untilMs } = worker.metadata.properties;
+  if (typeof person !== "string" || typeof untilMs !== "number") return undefined;
+  return { person, untilMs };
+}
+
+/** The hold that keeps `client` off `worker`, if there is one. */
+export function holdAgainst(
+  worker: { readonly metadata: Metadata },
+  client: JobClient,
+): WorkerHold | undefined {
+  const hold = holdOn(worker);
+  return hold === undefined || hold.person === personOf(client) ? undefined : hold;
+}

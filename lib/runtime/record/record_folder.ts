@@ -1,0 +1,28 @@
+/**
+ * Where an installation keeps ledgers and timelines. That is not a worker's own folder: on a cluster
+ * this is scratch space that goes with the allocation, while the installation is in a shared home.
+ */
+
+import { join } from "node:path";
+import type { RoomId } from "../../base/id.ts";
+
+/** The folder for one kind of record of one room. */
+export function recordFolder(home: string, roomId: RoomId, kind: "ledger" | "timelines"): string {
+  return join(home, "records", roomId, kind);
+}
+
+/** The result of `reading`; `undefined` if its file or folder does not exist. */
+export async function unlessMissing<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+/** The names in `folder` that match `pattern`; none if there is no such folder. */
+export async function namesMatching(folder: string, pattern: RegExp): Promise<string[]> {
+  const entries = await unlessMissing(Array.fromAsync(Deno.readDir(folder))) ?? [];
+  return entries.map(({ name }) => name).filter((name) => pattern.test(name));
+}
