@@ -35,7 +35,7 @@ export class TrainerWatch {
   readonly #ended = new AbortController();
   readonly #watching: Promise<void>;
   /** Ends the rest between two trials. */
-  #doubted = new AbortController();
+  #woken = new AbortController();
   #last: TrialResult | undefined;
 
   constructor(options: TrainerWatchOptions) {
@@ -60,12 +60,13 @@ export class TrainerWatch {
   doubt(reason: string): void {
     this.#last = { state: "fails", reason: reason.slice(0, FAULT_LENGTH_MAX) };
     this.#options.tell();
-    this.#doubted.abort();
+    this.#woken.abort();
   }
 
   /** Tries no more. Resolves when a running trial is over. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ended.abort();
+    this.#woken.abort();
     await this.#watching;
   }
 
@@ -86,10 +87,11 @@ export class TrainerWatch {
 
   /** Until a job's end speaks against the trainer, or for `limitMs`. */
   async #rest(limitMs?: number): Promise<void> {
-    const over = AbortSignal.any([this.#ended.signal, this.#doubted.signal]);
+    // Not by `AbortSignal.any`: Deno 2.7 collects such a signal where only its listeners refer to it.
+    const over = this.#woken.signal;
     if (limitMs !== undefined) await pause(limitMs, over);
     else if (!over.aborted) await new Promise((resolve) => over.addEventListener("abort", resolve));
-    this.#doubted = new AbortController();
+    this.#woken = new AbortController();
   }
 
   async #attempt(ended: AbortSignal): Promise<TrialResult> {
