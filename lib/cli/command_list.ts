@@ -56,7 +56,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   ),
   entry(
     "worker",
-    "Offer this machine's GPU to a room",
+    "Offer this machine's GPUs to a room",
     async () => (await import("./worker.ts")).workerCommand,
   ),
   entry(

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
+import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
@@ -23,8 +23,8 @@ const parser = object("Drain", {
   folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
     description: message`The worker's folder, as it was given to it`,
   })),
-  gpu: optional(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
-    description: message`The worker's GPU, as it was given to it`,
+  gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
+    description: message`The worker's GPUs, as they were given to it; may be repeated`,
   })),
   reason: withDefault(
     option("--reason", string({ metavar: "TEXT" }), {
@@ -66,7 +66,7 @@ export const drainCommand = defineCommand({
       ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
       ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),
     }, io.env);
-    const place = slotPlace(given.gpu, config);
+    const place = slotPlace(given.gpus, config);
     const home = installationFolder(io.env);
     const peerId = workerOf(place.name, await loadIdentity(home));
     const at = place.folder ?? join(home, "workers", peerId);

@@ -6,6 +6,7 @@ import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { SLOTS_MAX } from "../base/limits.ts";
 import { defineCommand } from "./command/command.ts";
 import { sendJob, submissionOptions } from "./job/job_submission.ts";
 import { logOptions } from "./option/log_option.ts";
@@ -39,6 +40,10 @@ const parser = merge(
     })),
     batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
       description: message`Examples per step`,
+    })),
+    gpus: optional(option("--gpus", integer({ min: 1, max: SLOTS_MAX, metavar: "N" }), {
+      description:
+        message`How many GPUs of one worker to train on (1 if left out); the batch size is per GPU`,
     })),
     learningRate: optional(
       option("--learning-rate", float({ ...LEARNING_RATE, metavar: "RATE" }), {

@@ -1,4 +1,4 @@
-/** The command `worker`: offers this machine's GPU to a room until it is asked to stop. */
+/** The command `worker`: offers this machine's GPUs to a room until it is asked to stop. */
 
 import { join, resolve } from "node:path";
 import { merge, object } from "@optique/core/constructs";
@@ -11,7 +11,6 @@ import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { Layer, SandboxChoice } from "../runtime/config/config.ts";
-import type { GpuSource } from "../runtime/gpu/gpu.ts";
 import type { Leaving } from "../runtime/jobs/leaving.ts";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
 import { defineCommand } from "./command/command.ts";
@@ -21,7 +20,7 @@ import { type RoomFlags, roomLayer, roomOptions } from "./option/room_option.ts"
 import { runnerChoice } from "./option/runner_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option.ts";
-import { gpuSetup, openMounts, runnerSetup, slotPlace } from "./option/worker_setup.ts";
+import { openMounts, runnerSetup, slotPlace } from "./option/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { Mistake } from "./terminal/mistake.ts";
@@ -36,8 +35,9 @@ const parser = merge(
     folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
       description: message`Where state and jobs are kept (by default ~/.sleap-rtc/workers/NAME)`,
     })),
-    gpu: optional(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
-      description: message`Which GPU jobs use, as nvidia-smi counts them (by default the first)`,
+    gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
+      description:
+        message`A GPU to offer, as nvidia-smi counts them; may be repeated (by default all)`,
     })),
     gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
       description: message`GPU memory to state, without asking the driver (0 for no GPU)`,
@@ -111,12 +111,12 @@ const parser = merge(
 /** `sleap-rtc worker`. */
 export const workerCommand = defineCommand({
   name: "worker",
-  purpose: "Offer this machine's GPU to a room",
+  purpose: "Offer this machine's GPUs to a room",
   examples: [
     "SLEAP_RTC_INVITE=… sleap-rtc worker",
     "sleap-rtc worker --invite-file lab.invite --name gpu-box --tag a5000",
     "sleap-rtc worker --runner demo --gpu-memory 8000 --json",
-    "sleap-rtc worker --gpu 1 --drain-timeout 3600",
+    "sleap-rtc worker --gpu 0 --gpu 2 --drain-timeout 3600",
     "sleap-rtc worker --leave-jobs",
     "sleap-rtc worker --mount lab=/mnt/lab --map /home/ann/videos=lab:videos",
   ],
@@ -132,7 +132,7 @@ export const workerCommand = defineCommand({
     const room = roomAccessOf(config);
     const home = installationFolder(io.env);
     const identity = await loadIdentity(home);
-    const place = slotPlace(given.gpu, config);
+    const place = slotPlace(given.gpus, config);
     const { name } = place;
     const peerId = identity.peerIdOf(name);
     const leaving = leavingOf(given);
@@ -140,17 +140,14 @@ export const workerCommand = defineCommand({
     const mounts = await openMounts(config);
     const { logRights } = await import("../runtime/system/rights.ts");
     const { selfPlaces } = await import("../runtime/system/self_command.ts");
-    const { holdGpu } = await import("../runtime/gpu/gpu_lock.ts");
+    const { gpuSetup } = await import("./option/gpu_setup.ts");
     const { runWorker } = await import("../runtime/worker.ts");
     const { log, stop } = await openLog(given, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
-    let source: GpuSource | undefined;
     try {
       await logRights(log);
-      const note = (sentence: string) => log.write("info", sentence);
-      const gpu = await gpuSetup(given.gpu, config, { env: io.env, note });
-      source = gpu.gpuSlot?.source;
-      using _gpuLock = gpu.gpuSlot && await holdGpu(join(home, "gpus"), gpu.gpuSlot.gpu);
+      const locks = join(home, "gpus");
+      await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
       const folder = resolve(place.folder ?? join(home, "workers", peerId));
       const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
       const sandbox = await openSandbox(config, { env: io.env, log }, {
@@ -166,7 +163,7 @@ export const workerCommand = defineCommand({
         folder,
         home,
         sandbox,
-        ...gpu,
+        slots: gpus.slots,
         tags: config.get("worker.tags")?.value ?? [],
         ...setup,
         isTrainerTried: !given.untried,
@@ -184,7 +181,6 @@ export const workerCommand = defineCommand({
       });
       return EXIT.ok;
     } finally {
-      await source?.close();
       stop();
     }
   },

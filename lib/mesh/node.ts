@@ -61,11 +61,11 @@ export class MeshNode {
   }
 
   /**
-   * Why this worker's slot, although it is free, is not for that client's job: it is another's turn.
+   * Why that slot, although it is free, is not for that client's job: it is another's turn.
    * `undefined` where nothing of the queue is in the way.
    */
-  objectionTo(client: PeerId, jobId: JobId): string | undefined {
-    return this.#parts.queue.objectionTo(client, jobId);
+  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#parts.queue.objectionTo(client, jobId, slot);
   }
 
   /** Who may carry a link to that worker, where it finds no path of its own: the first to be asked first. */
@@ -141,17 +141,17 @@ export class MeshNode {
         roster.tellGone(input.peerIds);
         return roster.forgetGone(input.peerIds, now);
       case "status_changed":
-        own.work(input.status, input.currentJob);
+        own.work(input.slots);
         return this.#tellPresence();
       case "metadata_changed":
-        own.describe(input.metadata);
+        own.describe(input.metadata, input.gpus);
         return this.#tellPresence();
       case "woke":
         return;
       case "replaced":
         return this.#standDown("the server let in a newer process");
       case "stopping":
-        return own.work("left", null);
+        return own.work([{ status: "left", current_job: null }]);
     }
     input satisfies never;
   }

@@ -2,7 +2,7 @@
 
 import type { PeerId, RoomId } from "../base/id.ts";
 import type { Random } from "../base/random.ts";
-import type { Metadata } from "../protocol/worker/worker.ts";
+import type { Metadata, Properties } from "../protocol/worker/worker.ts";
 import { AdminDuties } from "./admin_duties.ts";
 import { Election } from "./election/election.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -44,6 +44,8 @@ export interface NodeOptions {
   /** Which life of this peer it is: higher than any before. */
   readonly incarnation: number;
   readonly metadata: Metadata;
+  /** The properties of each GPU, where it has several. */
+  readonly gpus?: readonly Properties[] | undefined;
   readonly signer: Signer;
   readonly random: Random;
   readonly timing?: MeshTiming;

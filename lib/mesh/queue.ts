@@ -1,5 +1,5 @@
 /**
- * This worker's part in the queue of its room: writes down who waits here, and holds its own slot for
+ * This worker's part in the queue of its room: writes down who waits here, and holds its own slots for
  * whoever's turn it is. Puts the book and the hold together; both decide by themselves.
  */
 
@@ -9,6 +9,7 @@ import type { Removal } from "../protocol/member/removal.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { holdAgainst } from "../protocol/worker/hold.ts";
+import { jobsOf } from "../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerEntry } from "../protocol/worker/worker.ts";
 import type { Membership } from "./membership/membership.ts";
 import { QueueBook, type Visitor } from "./queue/queue_book.ts";
@@ -50,8 +51,8 @@ export class Queue {
     this.#book = new QueueBook(parts.self);
   }
 
-  /** The job whose turn it is, while the free slot is held for it. */
-  get held(): CurrentJob | undefined {
+  /** The jobs whose turn it is, by the free slots that are held for them. */
+  get held(): ReadonlyMap<number, CurrentJob> {
     return this.#slotHold.held;
   }
 
@@ -86,20 +87,19 @@ export class Queue {
     this.#book.close(linkId);
   }
 
-  /** Why this worker's slot is not for that job now, although it is free; `undefined` where it is. */
-  objectionTo(client: PeerId, jobId: JobId): string | undefined {
-    return this.#slotHold.objectionTo(client, jobId);
+  /** Why that slot is not for that job now, although it is free; `undefined` where it is. */
+  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#slotHold.objectionTo(client, jobId, slot);
   }
 
   /** Writes down what happened to those who wait here, and decides whose turn it is. Gives whether the own entry changed. */
   reconcile(now: Instant): boolean {
     const { subscribers, own, outbox, state, sync } = this.#parts;
     if (state.rows.size === 0 && this.#book.isEmpty && this.#slotHold.isIdle) return false;
-    const { slot } = own;
-    const runs = slot.status !== "reserved" ? slot.current_job?.job_id : undefined;
+    const self = own.unheld;
     const changes = this.#book.reconcile({
       requests: this.#requests(now),
-      runningJobId: runs,
+      runningJobIds: jobsOf(self).flatMap(({ job_id, isStarted }) => isStarted ? [job_id] : []),
       watches: (linkId) => subscribers.has(linkId),
       removals: this.#removals,
     }, now);
@@ -109,7 +109,7 @@ export class Queue {
       outbox.add({ type: "tell_subscriber", linkId, message });
     }
     const facts = {
-      slot,
+      self,
       others: this.#livingOthers(now),
       requests: this.#requests(now).filter((one) => holdAgainst(own.entry, one) === undefined),
     };
@@ -144,7 +144,7 @@ export class Queue {
     const { own, roomView, self, state } = this.#parts;
     if (state.rows.size === 0) return [];
     // The own entry is newer here than in the room state, where it is written at the end of the step.
-    const entries = new Map(state.entries).set(self, own.slot);
+    const entries = new Map(state.entries).set(self, own.unheld);
     return requestsIn({
       rows: state.rows,
       shares: this.#parts.sharing.shares,

@@ -9,15 +9,12 @@ import type { Runner } from "../job/runner/runner.ts";
 import type { Executables } from "../job/runner/runner_command.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
-import { isFreeTimeNews } from "../protocol/worker/free_time.ts";
-import type { CurrentJob, WorkerStatus } from "../protocol/worker/worker.ts";
+import type { SlotWork } from "../protocol/worker/worker.ts";
 import { selectBackend } from "../rtc/webrtc/backend.ts";
 import { guardAgainstStrayFailures } from "../rtc/webrtc/guard.ts";
 import type { BackendName, IceServer } from "../rtc/link/link.ts";
 import type { RtcChoice } from "./config/config.ts";
 import type { PeerIdentity } from "./config/credentials.ts";
-import { GpuWatch } from "./gpu/gpu_watch.ts";
-import { JobGpu } from "./jobs/job_gpu.ts";
 import { JobService } from "./jobs/job_service.ts";
 import { type Leaving, leavingText, noticeOf } from "./jobs/leaving.ts";
 import { MaintenanceNote } from "./maintenance_note.ts";
@@ -33,6 +30,7 @@ import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
 import { describeWorker, type WorkerFacts, type WorkerNews } from "./worker_description.ts";
 import { holdWorkerFolder } from "./worker_folder.ts";
+import { WorkerSlots } from "./worker_slots.ts";
 
 /** What a worker is told at its start. */
 export interface WorkerOptions extends WorkerFacts {
@@ -89,21 +87,15 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const backend = await selectBackend(options.rtc, log);
   const peerId = identity.peerIdOf(options.name);
   const over = Promise.withResolvers<void>();
-  /** What the worker does, as the room is told; kept until there is somebody to tell. */
-  let doing: Doing = { status: "available", currentJob: null };
-  let tellRoom = (_doing: Doing) => {};
-  /** What it is, as the room is told: kept until there is somebody to tell. */
-  let news: WorkerNews = {
-    gpu: undefined,
-    freeTime: { freeAtMs: undefined, atMs: -Infinity },
-    trainer: {},
-  };
+  // Until there is a room to tell, changes are only kept.
+  let tellRoom = (_work: readonly SlotWork[]) => {};
   let describe = () => {};
-  const executables = {
-    ...options.executables,
-    ...(options.gpuSlot === undefined ? {} : { gpuUuid: options.gpuSlot.gpu.uuid }),
-    self: selfCommand(),
-  };
+  await using slots = new WorkerSlots(options.slots, {
+    clock: systemClock,
+    log,
+    changed: () => describe(),
+  });
+  const executables = { ...options.executables, self: selfCommand() };
   const tried = trialOf(options.runners);
   const jobService = new JobService({
     folder: options.folder,
@@ -116,28 +108,20 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     maps: options.maps,
     clock: systemClock,
     log,
-    gpu: options.gpuSlot === undefined ? undefined : new JobGpu(options.gpuSlot, {
-      clock: systemClock,
-      fault: () => gpuWatch?.fault ?? null,
-    }),
+    gpus: slots.gpus,
     runnerFault: (runner) => runner === tried?.runner.name ? trainerWatch?.fault : undefined,
     runnerFailed: (runner, reason) => {
       const fault = runner === tried?.runner.name ? machineFaultOf(reason) : undefined;
       if (fault !== undefined) trainerWatch?.doubt(fault);
     },
     observe: (effect) => books.observe(effect),
-    queueObjection: (client, jobId) => books.objectionTo(client) ?? peer.objectionTo(client, jobId),
-    status: (status, currentJob) => {
-      doing = { status, currentJob };
-      tellRoom(doing);
+    queueObjection: (client, jobId, slot) =>
+      books.objectionTo(client) ?? peer.objectionTo(client, jobId, slot),
+    status: (work) => {
+      slots.work = work;
+      tellRoom(work);
     },
-    expect: (freeAt) => {
-      const { now, wallMs } = systemClock;
-      const freeAtMs = freeAt === undefined ? undefined : wallMs() + freeAt - now();
-      if (!isFreeTimeNews(news.freeTime, freeAtMs, wallMs())) return;
-      news = { ...news, freeTime: { freeAtMs, atMs: wallMs() } };
-      describe();
-    },
+    expect: (freeAt) => slots.expect(freeAt),
   });
   const { mounts } = options;
   const disks = new DiskLook({
@@ -147,25 +131,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   // Before the room sees us: nobody may be given a slot that a job of an earlier life holds.
   await jobService.takeUp();
-  await using gpuWatch: GpuWatch | undefined = options.gpuSlot === undefined
-    ? undefined
-    : await GpuWatch.begin(
-      options.gpuSlot,
-      {
-        clock: systemClock,
-        log,
-        own: () => [Deno.pid, ...jobService.pids],
-        isBusy: () => doing.currentJob !== null,
-        tell: (gpu) => {
-          news = { ...news, gpu };
-          describe();
-        },
-      },
-    );
-  news = { ...news, gpu: gpuWatch?.first };
+  await slots.watch(() => [Deno.pid, ...jobService.pids]);
   const known = Promise.withResolvers<void>();
   // A job of an earlier life shows that its trainer works, and needs the GPU for itself.
-  const isTrying = tried !== undefined && options.isTrainerTried && doing.currentJob === null;
+  const isTrying = tried !== undefined && options.isTrainerTried && slots.jobIds.length === 0;
   if (isTrying) {
     const notice = `The worker tries its ${tried.runner.name}, and takes jobs after that`;
     jobService.maintain(notice, "trial");
@@ -177,9 +146,12 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         tryTrainer({
           ...tried,
           folder: join(options.folder, "trial"),
-          executables,
+          executables: {
+            ...executables,
+            gpuUuids: slots.trialGpu ? [slots.trialGpu.card.uuid] : [],
+          },
           sandbox: options.sandbox,
-          hasGpu: options.gpuMemoryMb > 0,
+          hasGpu: options.slots.some(({ memoryMb }) => memoryMb > 0),
           ended,
         }),
       runner: tried.runner.name,
@@ -188,13 +160,17 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       clock: systemClock,
       log,
       tell: () => {
-        news = { ...news, trainer: trainerWatch?.properties ?? {} };
         describe();
         jobService.maintain(undefined, "trial");
         known.resolve();
       },
     });
-  news = { ...news, trainer: trainerWatch?.properties ?? {} };
+  let hold: WorkerNews["hold"];
+  const news = (): WorkerNews => ({
+    hold,
+    gpus: slots.properties,
+    trainer: trainerWatch?.properties ?? {},
+  });
   using port = options.directPort === undefined
     ? undefined
     : await DirectPort.open({ port: options.directPort, clock: systemClock, log });
@@ -203,11 +179,12 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     identity,
     peerId,
     incarnation: folder.incarnation,
-    metadata: describeWorker(options, backend.name, news),
+    metadata: describeWorker(options, backend.name, news()),
+    gpus: slots.properties,
     iceServers: options.iceServers,
     port,
     log,
-    doing,
+    doing: slots.work,
     handlers: {
       records: books,
       registered: (roomName) => {
@@ -229,10 +206,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       removed: (isOut) => jobService.putOut(isOut),
     },
   });
-  describe = () => peer.describe(describeWorker(options, backend.name, news));
-  tellRoom = ({ status, currentJob }) => peer.tell(status, currentJob);
-  books.enter(peer, (hold) => {
-    news = { ...news, hold };
+  describe = () => peer.describe(describeWorker(options, backend.name, news()), slots.properties);
+  tellRoom = (work) => peer.tell(work);
+  books.enter(peer, (held) => {
+    hold = held;
     describe();
   });
   const left = new AbortController();
@@ -242,7 +219,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   const { leaving, insistence } = options;
   const stop = () => {
-    log.write("info", leavingText(leaving, doing.currentJob?.job_id));
+    log.write("info", leavingText(leaving, slots.jobIds));
     const limitMs = leaving.job === "ends" ? leaving.drainMs : 0;
     jobService.drain(noticeOf(leaving), limitMs).then(over.resolve, over.reject);
   };
@@ -278,11 +255,6 @@ function versionOf(
   { programs }: Omit<Executables, "self">,
 ): string | undefined {
   return program === undefined ? undefined : programs[program.name]?.version;
-}
-
-interface Doing {
-  readonly status: WorkerStatus;
-  readonly currentJob: CurrentJob | null;
 }
 
 /** What those who follow a job are told when the server refuses its worker. */

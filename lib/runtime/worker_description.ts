@@ -1,30 +1,25 @@
-/** What a worker's entry says that it is: its machine, its GPU, and what it can run. */
+/** What a worker's entry says that it is: its machine, its GPUs, and what it can run. */
 
 import { runnerCalled } from "../job/runner/registry.ts";
 import type { Executables } from "../job/runner/runner_command.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import { capabilityProperties } from "../protocol/worker/capability.ts";
-import { freeProperties, type ToldFreeTime } from "../protocol/worker/free_time.ts";
 import { holdProperties, type WorkerHold } from "../protocol/worker/hold.ts";
-import type { Metadata } from "../protocol/worker/worker.ts";
+import { gpuMemoryMb, type Metadata, type Properties } from "../protocol/worker/worker.ts";
 import type { BackendName } from "../rtc/link/link.ts";
 import type { RoomAccess } from "./config/config.ts";
-import type { GpuSlot } from "./gpu/gpu_watch.ts";
-import { gpuProperties, type GpuStatus } from "./gpu/status_throttle.ts";
 import type { MountTable } from "./inputs/mount_table.ts";
 import type { Sandbox } from "./trainer/sandbox.ts";
 import { MACHINE, machineMark } from "./network/machine_mark.ts";
+import type { OfferedSlot } from "./worker_slots.ts";
 
 /** What stays as it is for as long as a worker lives. */
 export interface WorkerFacts {
   readonly room: RoomAccess;
   /** What people call it; its peer id is this and the key's digest. */
   readonly name: string;
-  /** GPU memory in MB; 0 where there is no GPU. */
-  readonly gpuMemoryMb: number;
-  readonly gpuModel: string | undefined;
-  /** The one GPU that jobs use; undefined where there is none, or none that may be asked. */
-  readonly gpuSlot: GpuSlot | undefined;
+  /** One for each GPU, and at least one. */
+  readonly slots: readonly OfferedSlot[];
   readonly tags: readonly string[];
   /** The names of the runners that it offers. */
   readonly runners: readonly string[];
@@ -38,10 +33,9 @@ export interface WorkerFacts {
 
 /** What changes. */
 export interface WorkerNews {
-  readonly gpu: GpuStatus | undefined;
-  /** When the running job is expected to be over. */
-  readonly freeTime: ToldFreeTime;
   readonly hold?: WorkerHold | undefined;
+  /** The properties of each slot. */
+  readonly gpus: readonly Properties[];
   /** What was learnt by trying the trainer. */
   readonly trainer: Metadata["properties"];
 }
@@ -50,11 +44,9 @@ export interface WorkerNews {
 export function describeWorker(
   facts: WorkerFacts,
   rtc: BackendName,
-  { gpu: gpuStatus, freeTime: { freeAtMs }, trainer, hold }: WorkerNews,
+  { gpus, trainer, hold }: WorkerNews,
 ): Metadata {
-  const { name, gpuMemoryMb, gpuModel, gpuSlot, tags, runners, mounts, executables, sandbox } =
-    facts;
-  const isSeen = gpuSlot !== undefined && gpuStatus !== undefined;
+  const { name, tags, runners, mounts, executables, sandbox } = facts;
   const commands = Object.keys(executables.commands ?? {});
   return {
     tags: [...new Set(["sleap-rtc", "training-worker", ...tags])],
@@ -62,10 +54,7 @@ export function describeWorker(
       worker_name: name,
       hostname: Deno.hostname(),
       [MACHINE]: machineMark(facts.room.roomId),
-      gpu_memory_mb: gpuMemoryMb,
-      gpu_model: gpuModel ?? "none",
-      ...(isSeen ? gpuProperties(gpuSlot.gpu, gpuStatus) : {}),
-      ...freeProperties(freeAtMs),
+      ...summaryOf(gpus),
       ...trainer,
       ...holdProperties(hold),
       sleap_rtc_version: SOFTWARE_VERSION,
@@ -79,6 +68,17 @@ export function describeWorker(
       rtc,
     },
   };
+}
+
+/** All of a worker's only GPU; of several, what the largest is: elections and lists rank by it. */
+function summaryOf(gpus: readonly Properties[]): Properties {
+  const largest = gpus.reduce((one, other) =>
+    gpuMemoryMb({ properties: other }) > gpuMemoryMb({ properties: one }) ? other : one
+  );
+  if (gpus.length === 1) return largest;
+  const names = ["gpu_memory_mb", "gpu_model", "driver_version", "cuda_version"];
+  const summary = Object.entries(largest).filter(([name]) => names.includes(name));
+  return { ...Object.fromEntries(summary), gpu_count: gpus.length };
 }
 
 /** The versions of the runners' programs that can be told, such as `sleap_nn_version`. */

@@ -85,7 +85,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     });
   } else if (word === "status") {
     say("set_status", { status: argument });
-    peer?.tell(workerStatusSchema.parse(argument), null);
+    peer?.tell([{ status: workerStatusSchema.parse(argument), current_job: null }]);
   } else if (word === "facts") {
     const { user, system } = process.cpuUsage();
     const { rss } = Deno.memoryUsage();

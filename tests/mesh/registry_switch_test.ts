@@ -29,7 +29,10 @@ Deno.test("in a room without a registry a node dials nobody, leads nobody and fo
   assert.deepEqual([admin, leads, partitioned, liveness.size], [undefined, false, false, 0]);
   assert.deepEqual([...entries.keys()], ["w1"], "its own entry, which nobody is told of");
   // The server is its only voice: what it does is told there.
-  const busy = subject.take({ type: "status_changed", status: "busy", currentJob: null });
+  const busy = subject.take({
+    type: "status_changed",
+    slots: [{ status: "busy", current_job: null }],
+  });
   assert.deepEqual(meshWork(busy), ["update_metadata"]);
 });
 

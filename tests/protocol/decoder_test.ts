@@ -98,6 +98,7 @@ const LIMITED_ELSEWHERE: readonly RegExp[] = [
   /(metadata|peer_metadata\{\}|filters)\.properties\{\}$/,
   /^filters \.properties\{\}$/,
   /\.held\{\}$/,
+  /\.slots\[\]\.properties\{\}$/,
   // Checked as a key, and counted in bytes.
   /^hello \.public_key$/,
   /config_content(s\[\])?$/,

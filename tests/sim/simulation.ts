@@ -95,6 +95,7 @@ class Simulation {
     this.#world = new World({
       seed: seed ^ 0x5eed,
       gpuMemoryMb: drawGpuMemory(count, this.#random),
+      hasSeveralGpus: seed % 3 === 1,
       latencyMs: [0.3, 1, 5, 40][below(4, this.#random)] ?? 1,
       watcher: this,
       clientWatcher: this,
@@ -162,7 +163,7 @@ class Simulation {
     for (const effect of effects) {
       if (effect.type !== "prepare") continue;
       const job = { job_id: effect.jobId, ...effect.owner };
-      this.#queueReferee.jobTaken(this.#world.worker(service.name), job);
+      this.#queueReferee.jobTaken(this.#world.worker(service.name), job, effect.slots);
     }
   }
 

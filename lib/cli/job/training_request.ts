@@ -33,6 +33,7 @@ export interface TrainingFlags {
   readonly runner: string;
   readonly configs: readonly string[];
   readonly epochs: number | undefined;
+  readonly gpus?: number | undefined;
   readonly batchSize: number | undefined;
   readonly learningRate: number | undefined;
   readonly runName: string | undefined;
@@ -111,6 +112,8 @@ export async function prepareTraining(
       package: bundle.labels.path,
       run_name: flags.runName ?? runNameOf(flags.file),
       max_epochs: flags.epochs,
+      // Workers of earlier versions refuse the field, whatever it says.
+      gpus: flags.gpus === 1 ? undefined : flags.gpus,
       batch_size: flags.batchSize,
       learning_rate: flags.learningRate,
       predict: flags.predict || asked?.prediction !== undefined ? true : undefined,

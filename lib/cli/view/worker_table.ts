@@ -5,6 +5,7 @@ import { formatDuration } from "../../base/time.ts";
 import { namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
+import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { count, formatMemory } from "./amount.ts";
 import { versionColumn, versionNote } from "./room_version.ts";
@@ -64,15 +65,29 @@ export function nameColumn(nameOf: (peerId: PeerId) => string): Column<WorkerVie
   return { head: "WORKER", droppedAt: 0, cell };
 }
 
-/** The table and its footer. Without workers, the footer alone. */
+/** Which GPU of its machine a row is about; no column where every worker has one. */
+export function gpuColumn(workers: readonly WorkerView[]): readonly Column<WorkerView>[] {
+  if (workers.every(({ slots }) => slots === undefined)) return [];
+  return [{ head: "#", droppedAt: 0, align: "right", cell: (slot) => property(slot, "gpu_index") }];
+}
+
+/** `2 available`, or `2 of 8 GPUs available` where a worker has several. */
+export function availableText(workers: readonly WorkerView[]): string {
+  const slots = workers.flatMap(slotsOf);
+  const of = slots.length === workers.length ? "" : ` of ${slots.length} GPUs`;
+  return `${slots.filter(isAvailable).length}${of} available`;
+}
+
+/** The table, a row for each GPU, and its footer. Without workers, the footer alone. */
 export function workerLines(list: WorkerList, answered: Answered, screen: Screen): string[] {
   const nameOf = namesAmong(list.workers.map(({ peer_id }) => peer_id));
   const footer = footerOf(list, answered, nameOf)
     .flatMap((line) => wrapText(line, screen.columns))
     .map((line) => paint(line, "dim", screen.isColored));
   if (list.workers.length === 0) return footer;
-  const columns = [nameColumn(nameOf), ...columnsFor(list.workers)];
-  return [...tableLines(list.workers, columns, screen), "", ...footer];
+  const slots = list.workers.flatMap(slotsOf);
+  const columns = [nameColumn(nameOf), ...gpuColumn(list.workers), ...columnsFor(slots)];
+  return [...tableLines(slots, columns, screen), "", ...footer];
 }
 
 function footerOf(
@@ -81,14 +96,13 @@ function footerOf(
   nameOf: (peerId: PeerId) => string,
 ): string[] {
   const { workers } = list;
-  const available = workers.filter(isAvailable).length;
   const shown = workers.length === list.total_count
     ? count(workers.length, "worker")
     : `${workers.length} of ${count(list.total_count, "worker")}`;
   const admin = list.admin_peer_id === null ? "no admin" : `admin ${nameOf(list.admin_peer_id)}`;
   const answer = `answered by ${answererOf(answered, nameOf)} in ${answered.tookMs.toFixed(1)} ms`;
   const room = answered.roomName === undefined ? "" : `${cleanText(answered.roomName)}: `;
-  const footer = [`${room}${shown}, ${available} available, ${admin}, ${answer}`];
+  const footer = [`${room}${shown}, ${availableText(workers)}, ${admin}, ${answer}`];
   if (workers.some((view) => view.is_admin)) footer.push("* admin");
   footer.push(...versionNote(workers, answered.serverVersion).map(cleanText));
   for (const { peer_id, alive, metadata: { properties } } of workers) {

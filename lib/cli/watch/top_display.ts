@@ -8,6 +8,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { LinkPace } from "../../client/room/link_pace.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import { clientName, namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
+import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { count, formatBytes, formatLoss, formatMemory } from "../view/amount.ts";
 import { wayText } from "../view/link_text.ts";
@@ -15,7 +16,7 @@ import { versionColumn } from "../view/room_version.ts";
 import { type Column, tableLines } from "../view/table.ts";
 import { cleanText, fitText, paint } from "../terminal/terminal_text.ts";
 import type { JobProgress, TopView } from "./top_view.ts";
-import { isAvailable, nameColumn, statusText } from "../view/worker_table.ts";
+import { availableText, gpuColumn, nameColumn, statusText } from "../view/worker_table.ts";
 
 /** The screen that lines are made for. */
 export interface TopSize {
@@ -74,10 +75,9 @@ function stateLines(view: TopView): string[] {
   const nameOf = namesIn(view);
   if (watched === undefined) return [`Looking for a worker${reasonText(trouble)}`];
   const { workers, waiting = [], admin_peer_id: admin, stale, stale_ms: staleMs } = list;
-  const available = workers.filter(isAvailable).length;
   const state = [
     count(workers.length, "worker"),
-    `${available} available`,
+    availableText(workers),
     `${waiting.length} waiting`,
     admin === null ? "no admin" : `admin ${nameOf(admin)}`,
     `seen by ${nameOf(watched)}`,
@@ -101,7 +101,7 @@ function stateLines(view: TopView): string[] {
 /** What to call everybody in the room: workers by their names, clients by their machines. */
 function namesIn({ list, links }: TopView): NameOf {
   const { workers, waiting = [] } = list;
-  const owners = workers.flatMap(({ current_job: job }) => job?.client_id ?? []);
+  const owners = workers.flatMap(jobsOf).map(({ client_id }) => client_id);
   const ends = links.flatMap(({ from, to }) => [from, to]);
   const ids = new Set(workers.map(({ peer_id }) => peer_id));
   const clients = [...owners, ...waiting.map(({ client_id }) => client_id), ...ends]
@@ -125,7 +125,7 @@ function sectionsOf(view: TopView, columns: number): readonly Section[] {
   };
   const nameOf = namesIn(view);
   return [
-    ...section(list.workers, workerColumns(view, nameOf)),
+    ...section(list.workers.flatMap(slotsOf), workerColumns(view, nameOf)),
     ...section(queueRows(list.waiting ?? []), queueColumns(nameOf)),
     ...section(links, linkColumns(nameOf)),
   ];
@@ -136,6 +136,7 @@ function workerColumns({ list, progress }: TopView, nameOf: NameOf): readonly Co
     job === null ? undefined : progress.get(job.job_id);
   return [
     nameColumn(nameOf),
+    ...gpuColumn(list.workers),
     { head: "STATUS", droppedAt: 0, cell: statusText },
     { head: "MEMORY", droppedAt: 2, align: "right", cell: memoryText },
     { head: "GPU", droppedAt: 8, cell: modelText },
@@ -198,9 +199,10 @@ function queueColumns(nameOf: NameOf): readonly Column<QueueRow>[] {
 }
 
 function needsText({ needs }: Waiting, nameOf: NameOf): string {
-  const { min_gpu_memory_mb: memoryMb, runner, worker } = needs;
+  const { min_gpu_memory_mb: memoryMb, gpus = 1, runner, worker } = needs;
   return [
     runner,
+    ...(gpus > 1 ? [`${gpus} GPUs`] : []),
     ...(memoryMb > 0 ? [`${formatMemory(memoryMb)} or more`] : []),
     ...(worker === null ? [] : [`on ${nameOf(worker)}`]),
   ].join(", ");

@@ -7,6 +7,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { type LinkMeasure, linkPaces } from "../../client/room/link_pace.ts";
 import { LinkedSession } from "../../client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../client/room/room_watch.ts";
+import { jobsOf } from "../../protocol/worker/slots.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
 import type { JobSessionOptions } from "../job/job_session.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -208,9 +209,7 @@ class TopRoom {
 
   /** Of the jobs that workers hold now; only those that were sent from here have a record. */
   async #readProgress(): Promise<ReadonlyMap<JobId, JobProgress>> {
-    const held = this.#watch.list({}).workers.flatMap(({ current_job: job }) =>
-      job === null ? [] : [job.job_id]
-    );
+    const held = this.#watch.list({}).workers.flatMap(jobsOf).map(({ job_id }) => job_id);
     const progress = new Map<JobId, JobProgress>();
     for (const jobId of held) {
       const record = await this.#records.find(jobId);

@@ -8,6 +8,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { RoomChange } from "../../client/room/room_change.ts";
 import type { WatchEvent } from "../../client/room/room_watch.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
+import { slotsOf } from "../../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerView } from "../../protocol/worker/worker.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 
@@ -81,8 +82,11 @@ function factsOf(news: WatchNews): object {
     case "worker_left":
       return { worker: news.worker };
     case "worker_changed": {
-      const { status, current_job, alive } = news.before;
-      return { worker: news.worker, before: { status, current_job, alive } };
+      const { status, current_job, slots, alive } = news.before;
+      return {
+        worker: news.worker,
+        before: { status, current_job, ...(slots && { slots }), alive },
+      };
     }
     case "admin_changed":
       return { admin_peer_id: news.admin, before_peer_id: news.before, term: news.term };
@@ -98,18 +102,25 @@ function factsOf(news: WatchNews): object {
   return news satisfies never;
 }
 
-function stateOf({ status, current_job, alive }: WorkerView): string {
-  return `${status}${jobText(current_job)}${alive ? "" : ", silent"}`;
+function stateOf(worker: WorkerView): string {
+  const states = slotsOf(worker).map((slot) =>
+    `${gpuText(worker, slot)}${slot.status}${jobText(slot.current_job)}`
+  );
+  return `${states.join(", ")}${worker.alive ? "" : ", silent"}`;
+}
+
+/** `GPU 2 `, where the worker has several. */
+function gpuText({ slots }: WorkerView, { metadata }: WorkerView): string {
+  return slots === undefined ? "" : `GPU ${Number(metadata.properties["gpu_index"])} `;
 }
 
 function differenceOf(before: WorkerView, after: WorkerView): string {
-  const differences: string[] = [];
-  const job = jobText(after.current_job);
-  if (before.status !== after.status) {
-    differences.push(`${before.status} → ${after.status}${job}`);
-  } else if (before.current_job?.job_id !== after.current_job?.job_id) {
-    differences.push(`${after.status}${job}`);
-  }
+  const differences = slotsOf(after).flatMap((slot, position) => {
+    const { status, current_job } = slotsOf(before)[position] ?? slot;
+    if (status === slot.status && current_job?.job_id === slot.current_job?.job_id) return [];
+    const from = status === slot.status ? "" : `${status} → `;
+    return [`${gpuText(after, slot)}${from}${slot.status}${jobText(slot.current_job)}`];
+  });
   if (before.alive !== after.alive) {
     differences.push(after.alive ? "responds again" : "does not respond");
   }

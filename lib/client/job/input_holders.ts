@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { isUsedByOthers } from "../../protocol/worker/fitness.ts";
+import { isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { RoomAccess } from "../../runtime/config/config.ts";
 import { withinOr } from "../../runtime/system/deadline.ts";
@@ -77,8 +77,9 @@ export function byBytesHad(
 ): readonly WorkerView[] {
   const worth = ({ peer_id }: WorkerView) => Math.floor((had.get(peer_id) ?? 0) / WORTH_BYTES);
   const isFormer = ({ peer_id }: WorkerView) => Number(peer_id === former);
+  const isShared = ({ metadata }: WorkerView) => Number(isUsedByOthers(metadata.properties));
   return candidates.toSorted((one, other) =>
-    Number(isUsedByOthers(one)) - Number(isUsedByOthers(other)) ||
+    isShared(one) - isShared(other) ||
     worth(other) - worth(one) || isFormer(other) - isFormer(one)
   );
 }

@@ -7,6 +7,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { JobState, NOTHING_HEARD } from "../../job/client/job_state.ts";
 import type { JobEnding } from "../../job/slot/slot_input.ts";
+import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
@@ -237,7 +238,7 @@ async function placesOf(jobId: JobId, session: Session): Promise<readonly PeerId
 /** The living workers, first the one that says that it runs the job. */
 export function placesToAsk(workers: readonly WorkerView[], jobId: JobId): readonly PeerId[] {
   const living = workers.filter(({ alive, status }) => alive && status !== "left");
-  const runs = ({ current_job }: WorkerView) => current_job?.job_id === jobId;
+  const runs = (worker: WorkerView) => jobsOf(worker).some(({ job_id }) => job_id === jobId);
   const first = living.filter(runs);
   return [...first, ...living.filter((view) => !runs(view))].map(({ peer_id }) => peer_id);
 }

@@ -8,6 +8,7 @@ import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
+import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { JobRecord } from "./job_records.ts";
 import type { JobStanding } from "../../job/client/job_state.ts";
 import { type QueueStatus, queueStatusOf } from "./queue_status.ts";
@@ -56,21 +57,21 @@ export function listJobs(
 ): readonly ListedJob[] {
   const { workers, waiting = [] } = list;
   const ofRoom = records.filter((record) => record.room_id === roomId);
-  const held = workers.flatMap((view): ListedJob[] => {
-    const { current_job: job, status, alive, peer_id: worker } = view;
-    if (job === null || !alive || status === "left") return [];
-    const record = ofRoom.find(({ job_id }) => job_id === job.job_id);
-    return [{
-      jobId: job.job_id,
-      standing: status === "reserved" ? "reserved" : "running",
-      worker,
-      position: undefined,
-      isOurs: haveOneKey(job.client_id, self),
-      owner: ownerName(job),
-      queueStatus: undefined,
-      ...recalled(record),
-    }];
-  });
+  const held = workers.filter(({ alive }) => alive)
+    .flatMap((view) => jobsOf(view).map((job) => ({ job, worker: view.peer_id })))
+    .map(({ job, worker }): ListedJob => {
+      const record = ofRoom.find(({ job_id }) => job_id === job.job_id);
+      return {
+        jobId: job.job_id,
+        standing: job.isStarted ? "running" : "reserved",
+        worker,
+        position: undefined,
+        isOurs: haveOneKey(job.client_id, self),
+        owner: ownerName(job),
+        queueStatus: undefined,
+        ...recalled(record),
+      };
+    });
   const present = waiting.filter(({ is_present }) => is_present);
   const queued = waiting.flatMap((request): ListedJob[] => {
     const { job_id: jobId, client_id, is_present, queued_at_ms } = request;

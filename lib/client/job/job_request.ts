@@ -124,9 +124,12 @@ export function requestDigest({ spec }: Pick<JobRequest, "spec">, inputs: Manife
 }
 
 /** Which worker the request is for. */
-export function wishOf({ worker, minGpuMemoryMb, spec: { runner } }: AddressedRequest): WorkerWish {
+export function wishOf(
+  { worker, minGpuMemoryMb, spec: { runner, gpus } }: AddressedRequest,
+): WorkerWish {
   return {
     runner,
+    ...(gpus === undefined ? {} : { gpus }),
     ...(worker === undefined ? {} : { worker }),
     ...(minGpuMemoryMb === undefined ? {} : { minGpuMemoryMb }),
   };

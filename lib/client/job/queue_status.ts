@@ -7,8 +7,10 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
+import { awaitedSlotOf, saverFor } from "../../protocol/worker/gpu_fit.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { Needs, Waiting } from "../../protocol/worker/queue_message.ts";
+import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerStatus, WorkerView } from "../../protocol/worker/worker.ts";
 
 /** What a worker is doing that takes jobs, or will again. */
@@ -49,20 +51,24 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
     is_present || job_id === jobId
   );
   const index = present.findIndex(({ job_id }) => job_id === jobId);
+  const ahead = index < 0 ? present : present.slice(0, index);
   const nameOf = namesAmong(list.workers.map(({ peer_id }) => peer_id));
   return {
     position: index < 0 ? undefined : index + 1,
     waiting: present.length,
     turnAt: holderOf(list, jobId)?.peer_id,
     obstacles: list.workers.flatMap((worker) =>
-      obstacleOf(worker, jobId, needs).map((found) => ({ ...found, name: nameOf(found.worker) }))
+      obstacleOf(worker, { jobId, needs, ahead }, list).map((found) => ({
+        ...found,
+        name: nameOf(found.worker),
+      }))
     ),
   };
 }
 
-/** The worker whose slot is held for `jobId`, or that has it already. */
+/** The slot that is held for `jobId`, or that has it already, as a worker with that one GPU. */
 export function holderOf({ workers }: WorkerList, jobId: JobId): WorkerView | undefined {
-  return workers.find(({ alive, current_job, status }) =>
+  return workers.flatMap(slotsOf).find(({ alive, current_job, status }) =>
     alive && status !== "left" && current_job?.job_id === jobId
   );
 }
@@ -84,24 +90,28 @@ export function serversOf(
 
 function obstacleOf(
   worker: WorkerView,
-  jobId: JobId,
-  needs: Needs,
+  { jobId, needs, ahead }: { jobId: JobId; needs: Needs; ahead: readonly Waiting[] },
+  list: WorkerList,
 ): readonly Omit<Obstacle, "name">[] {
-  const { alive, current_job: job, metadata, peer_id, status } = worker;
+  const slot = awaitedSlotOf(worker, needs);
+  const { alive, current_job: job, peer_id, status } = slot;
   const is = (kind: Obstacle["kind"], reason: string) => [{ worker: peer_id, kind, reason }];
-  if (job?.job_id === jobId) return [];
+  if (jobsOf(worker).some(({ job_id }) => job_id === jobId)) return [];
   if (!alive) return is("away", "does not respond");
-  const shortcoming = shortcomingOf({ peer_id, status, metadata }, needs);
+  const shortcoming = shortcomingOf(worker, needs);
   if (shortcoming !== undefined) return is("unfit", shortcoming);
   const of = job === null ? "another job" : `${job.job_id} of ${ownerName(job)}`;
   switch (status) {
-    case "available":
-      return is("free", "is free");
+    case "available": {
+      const first = ahead.find(({ needs }) => saverFor(serversOf(list, needs), needs) === worker);
+      if (first === undefined) return is("free", "is free");
+      return is("busy", `saves its free GPUs for ${first.job_id}, which needs ${first.needs.gpus}`);
+    }
     case "reserved":
       return is("busy", `is reserved for ${of}`);
     case "busy":
       return is("busy", `runs ${of}`).map((obstacle) => {
-        const freeAtMs = freeAtMsOf(worker);
+        const freeAtMs = freeAtMsOf(slot);
         return freeAtMs === undefined ? obstacle : { ...obstacle, freeAtMs };
       });
     case "draining":

@@ -191,7 +191,7 @@ async function runOn(
   const files = inputFiles(request);
   return await followToEnd(worker, {
     ...submission,
-    aim: { type: "run", spec, inputs },
+    aim: { type: "run", spec, inputs, minGpuMemoryMb: request.minGpuMemoryMb },
     state: new JobState(),
     reattachMs,
     files: {

@@ -3,7 +3,8 @@
 import type { PeerId } from "../../base/id.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
-import { isUsedByOthers, pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
+import { pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
+import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { freeText } from "../room/free_text.ts";
@@ -15,12 +16,15 @@ export interface WorkerWish {
   readonly worker?: PeerId;
   /** GPU memory in MB that it must have at least. */
   readonly minGpuMemoryMb?: number;
+  /** How many GPUs it takes at once; 1 where left out. */
+  readonly gpus?: number;
   /** The runner that it must have. */
   readonly runner: string;
 }
 
 /** Workers to ask, best first; where there is none, why each is not one. */
 export interface WorkerChoice {
+  /** Each with the properties of the GPU that the job would get. */
   readonly candidates: readonly WorkerView[];
   /** One sentence for all workers that do not fit for one reason, or that the room has no workers. */
   readonly objections: readonly string[];
@@ -36,7 +40,7 @@ export function chooseWorkers(
   const said: Said[] = [];
   for (const worker of workers) {
     const objection = mismatchOf(worker, wish, nowMs);
-    if (objection === undefined) candidates.push(worker);
+    if (objection === undefined) candidates.push(awaitedSlotOf(worker, needsOf(wish)));
     else said.push({ worker: worker.peer_id, text: objection });
   }
   const objections = [...sentencesOf(said, workers.map(({ peer_id }) => peer_id))];
@@ -44,16 +48,18 @@ export function chooseWorkers(
   else if (wish.worker !== undefined && !workers.some(({ peer_id }) => peer_id === wish.worker)) {
     objections.unshift(`${wish.worker} is not in the room`);
   }
-  const alone = candidates.filter((worker) => !isUsedByOthers(worker));
-  return { candidates: [...alone, ...candidates.filter(isUsedByOthers)], objections };
+  const isShared = ({ metadata }: WorkerView) => isUsedByOthers(metadata.properties);
+  const alone = candidates.filter((worker) => !isShared(worker));
+  return { candidates: [...alone, ...candidates.filter(isShared)], objections };
 }
 
 /** What `wish` needs, as it is told to workers. */
-export function needsOf({ worker, minGpuMemoryMb, runner }: WorkerWish): Needs {
+export function needsOf({ worker, minGpuMemoryMb, runner, gpus }: WorkerWish): Needs {
   return {
     runner,
     min_gpu_memory_mb: minGpuMemoryMb ?? 0,
     free_gpu_memory_mb: runnerCalled(runner)?.freeGpuMemoryMb ?? 0,
+    ...(gpus === undefined ? {} : { gpus }),
     worker: worker ?? null,
   };
 }
@@ -68,7 +74,8 @@ export function mismatchOf(
   if (needs.worker !== null && worker.peer_id !== needs.worker) return "was not asked for";
   if (!worker.alive) return "does not respond";
   const shortcoming = shortcomingOf(worker, needs);
-  if (worker.status === "available" || shortcoming !== undefined) return shortcoming;
-  if (worker.status === "maintenance") return pauseOf(worker);
-  return `is ${worker.status}${freeText(freeAtMsOf(worker), nowMs)}`;
+  const slot = awaitedSlotOf(worker, needs);
+  if (slot.status === "available" || shortcoming !== undefined) return shortcoming;
+  if (slot.status === "maintenance") return pauseOf(worker);
+  return `is ${slot.status}${freeText(freeAtMsOf(slot), nowMs)}`;
 }

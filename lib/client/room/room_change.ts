@@ -67,6 +67,6 @@ export function roomChanges(
 
 /** All but the time that has passed, and who is admin, which is said apart. */
 function substanceOf(worker: WorkerView): string {
-  const { incarnation, status, current_job, metadata, alive } = worker;
-  return JSON.stringify([incarnation, status, current_job, metadata, alive]);
+  const { incarnation, status, current_job, metadata, slots, alive } = worker;
+  return JSON.stringify([incarnation, status, current_job, metadata, slots, alive]);
 }

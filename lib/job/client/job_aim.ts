@@ -7,7 +7,13 @@ import type { JobEnding } from "../slot/slot_input.ts";
 /** What a client wants of a worker about one job. */
 export type JobAim =
   /** To have it run, and its results. */
-  | { readonly type: "run"; readonly spec: JobSpec; readonly inputs: Manifest }
+  | {
+    readonly type: "run";
+    readonly spec: JobSpec;
+    readonly inputs: Manifest;
+    /** Memory in MB that each of its GPUs must have. */
+    readonly minGpuMemoryMb?: number | undefined;
+  }
   /** To hear what becomes of it there, and to have its results. */
   | { readonly type: "follow" }
   /** To have it end, and to hear how it did. */

@@ -30,7 +30,12 @@ export function nextQuestion(
 function firstQuestion(aim: JobAim, after_sequence: number): Unnumbered<Question> | undefined {
   switch (aim.type) {
     case "run":
-      return { type: "job_reserve", spec: aim.spec, inputs: aim.inputs };
+      return {
+        type: "job_reserve",
+        spec: aim.spec,
+        inputs: aim.inputs,
+        ...(aim.minGpuMemoryMb !== undefined && { min_gpu_memory_mb: aim.minGpuMemoryMb }),
+      };
     case "inquire":
       return { type: "job_inquire", spec: aim.spec, inputs: aim.inputs };
     case "follow":

@@ -41,8 +41,8 @@ export interface Executables {
   readonly programs: Readonly<Record<string, InstalledProgram>>;
   /** What people may run, by the name that the owner gave it. */
   readonly commands?: Readonly<Record<string, DeclaredCommand>>;
-  /** The UUID of the one GPU that jobs may use; where it is absent, they see what the worker sees. */
-  readonly gpuUuid?: string;
+  /** The UUIDs of the GPUs that the job may use; without any, it sees what the worker sees. */
+  readonly gpuUuids?: readonly string[];
   /** This very program, and the arguments before its subcommand. */
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
 }

@@ -33,7 +33,7 @@ type Override = readonly [key: string, value: string];
  * or replaces; without it Hydra refuses to replace what is not there.
  */
 export function trainingArgs(spec: Training, paths: RunnerPaths, model: ModelRun): string[] {
-  const overrides = [...askedFor(spec, paths, model), ...workersOwn(paths, model)];
+  const overrides = [...askedFor(spec, paths, model), ...workersOwn(spec, paths, model)];
   return [
     "train",
     "--config-name",
@@ -82,11 +82,11 @@ function askedFor(spec: Training, paths: RunnerPaths, model: ModelRun): Override
 }
 
 /** What a configuration says of its author's machine, or leaves out, and this worker decides. */
-function workersOwn({ output }: RunnerPaths, model: ModelRun): Override[] {
+function workersOwn({ gpus = 1 }: Training, { output }: RunnerPaths, model: ModelRun): Override[] {
   return [
-    // A job has one GPU, or the processor: which one, the worker's environment says.
+    // A job has its GPUs, or the processor: which ones, the worker's environment says.
     ["trainer_config.trainer_accelerator", "auto"],
-    ["trainer_config.trainer_devices", "1"],
+    ["trainer_config.trainer_devices", String(gpus)],
     ["trainer_config.trainer_device_indices", "null"],
     ["trainer_config.trainer_strategy", "auto"],
     // Without it, as sleap-nn has it by default, a night's training leaves no model.

@@ -4,7 +4,7 @@ import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.t
 import type { RunnerJob, Stage } from "./runner.ts";
 
 /**
- * The processes that run `job`, one after the other, with the worker's GPU and no other.
+ * The processes that run `job`, one after the other, with its GPUs and no others.
  *
  * @throws {Error} As {@linkcode RunnerJob.stages}.
  */
@@ -15,17 +15,17 @@ export function stagesOf(
 ): readonly Stage[] {
   return job.stages(paths, executables).map((stage) => ({
     ...stage,
-    command: onGpu(executables.gpuUuid, stage.command),
+    command: onGpus(executables.gpuUuids ?? [], stage.command),
   }));
 }
 
-/** CUDA counts GPUs by their speed unless told otherwise, so the GPU is named and not numbered. */
-function onGpu(gpuUuid: string | undefined, command: RunnerCommand): RunnerCommand {
-  if (gpuUuid === undefined) return command;
+/** CUDA counts GPUs by their speed unless told otherwise, so they are named and not numbered. */
+function onGpus(uuids: readonly string[], command: RunnerCommand): RunnerCommand {
+  if (uuids.length === 0) return command;
   const { inherit, set } = command.environment;
   return {
     ...command,
-    environment: { inherit, set: { ...set, CUDA_VISIBLE_DEVICES: gpuUuid } },
+    environment: { inherit, set: { ...set, CUDA_VISIBLE_DEVICES: uuids.join(",") } },
   };
 }
 

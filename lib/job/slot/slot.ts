@@ -75,6 +75,14 @@ export class JobSlot {
     return state.name === "running" ? expectedEnd(state.pace, soleEpochsMax(state)) : undefined;
   }
 
+  /** Why the slot cannot be given to a new job; `undefined` where it can. */
+  refusalAt(now: Instant): Refused | undefined {
+    if (this.#closed) return { code: "closed", reason: "The worker takes no more jobs" };
+    if (this.#state.name !== "free") return { code: "busy", ...hint(this.#state, now) };
+    const [obstacle] = this.#obstacles.values();
+    return obstacle === undefined ? undefined : { code: "closed", reason: obstacle };
+  }
+
   /** Takes in one thing that happened at `now`, and gives what is to be done about it, in order. */
   step(input: SlotInput, now: Instant): SlotEffect[] {
     this.#expire(now);
@@ -130,14 +138,10 @@ export class JobSlot {
 
   #reserve(request: Extract<SlotInput, { type: "reserve" }>, now: Instant): void {
     const { client, jobId, spec, inputs } = request;
-    if (this.#closed) {
-      return this.#refuse(request, { code: "closed", reason: "The worker takes no more jobs" });
-    }
-    if (this.#state.name !== "free") return this.#reserveAgain(request, this.#state, now);
-    const [obstacle] = this.#obstacles.values();
-    if (obstacle !== undefined) {
-      return this.#refuse(request, { code: "closed", reason: obstacle });
-    }
+    const lease = this.#leasedTo(client, jobId);
+    if (lease !== undefined) return this.#reserveAgain(request, lease, now);
+    const refused = this.refusalAt(now);
+    if (refused !== undefined) return this.#refuse(request, refused);
     const complete = inputs.files.length === 0;
     this.#state = { name: "leased", client, jobId, spec, inputs, complete, until: now + LEASE_MS };
     this.#effects.push({ type: "prepare", client, jobId, spec, inputs });
@@ -145,16 +149,13 @@ export class JobSlot {
     this.#tellRoom("reserved", { job_id: jobId, client_id: client });
   }
 
-  /** Asked again for the very same job, the first answer was lost; all else is refused. */
+  /** Asked again for the very same job, the first answer was lost. */
   #reserveAgain(
     request: Extract<SlotInput, { type: "reserve" }>,
-    state: Exclude<SlotState, { name: "free" }>,
+    state: Leased,
     now: Instant,
   ): void {
-    const { client, jobId, spec, inputs } = request;
-    if (state.name !== "leased" || state.client !== client || state.jobId !== jobId) {
-      return this.#refuse(request, { code: "busy", ...hint(state, now) });
-    }
+    const { spec, inputs } = request;
     if (JSON.stringify([spec, inputs]) !== JSON.stringify([state.spec, state.inputs])) {
       const reason = "The job is reserved with another specification or other files; release it";
       return this.#refuse(request, { code: "unsuitable", reason });

@@ -14,6 +14,8 @@ const INPUT_BYTES_MAX = 256 * 1024 ** 3;
 export interface Offer {
   /** The names of its runners. */
   readonly runners: readonly string[];
+  /** How many slots it has, one for each GPU; 1 where left out. */
+  readonly slotCount?: number | undefined;
   readonly executables: Omit<Executables, "self">;
 }
 
@@ -24,7 +26,7 @@ export interface Offer {
 export function refusalFor(
   spec: JobSpec,
   inputs: Manifest,
-  { runners, executables }: Offer,
+  { runners, executables, slotCount = 1 }: Offer,
   { gpuFault, trainerFault }: JobConditions = {},
 ): Refused | undefined {
   if (gpuFault !== undefined) return { code: "closed", reason: gpuFault };
@@ -41,6 +43,9 @@ export function refusalFor(
   const fault = runner.faultOf(spec);
   if (fault !== undefined) {
     return unsuitable(`Expected a job that the worker's ${runner.name} takes: ${fault}`);
+  }
+  if ((spec.gpus ?? 1) > slotCount) {
+    return unsuitable(`Expected a worker with ${spec.gpus} GPUs, got one with ${slotCount}`);
   }
   const job = runner.jobOf(spec);
   const absent = job.inputs.find(({ path: name }) =>

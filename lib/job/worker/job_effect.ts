@@ -7,7 +7,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobEvent, JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
-import type { CurrentJob, WorkerStatus } from "../../protocol/worker/worker.ts";
+import type { SlotWork } from "../../protocol/worker/worker.ts";
 import type { JobEnding } from "../slot/slot_input.ts";
 import type { Asked, AskedAbout, JobInquiry } from "./job_question.ts";
 import type { JobOwner, JobVerdict, Told } from "./job_record.ts";
@@ -43,6 +43,8 @@ export type JobEffect =
   | {
     readonly type: "prepare";
     readonly jobId: JobId;
+    /** The slots that it holds, by position. */
+    readonly slots: readonly number[];
     readonly owner: JobOwner;
     readonly spec: JobSpec;
     readonly inputs: Manifest;
@@ -61,7 +63,7 @@ export type JobEffect =
   /** The job will not run: take in none of its inputs any more, and remove what was prepared. */
   | { readonly type: "discard"; readonly jobId: JobId }
   /** What is said of that job of an earlier life is written down again from now on. */
-  | { readonly type: "take_up"; readonly jobId: JobId }
+  | { readonly type: "take_up"; readonly jobId: JobId; readonly slots: readonly number[] }
   /** Write this down, and how far the trainer was told with it. */
   | { readonly type: "note"; readonly event: JobEvent; readonly told: Told | undefined }
   /** Say on that link what was written down of the job after a word. `caught_up` follows at its end. */
@@ -78,6 +80,8 @@ export type JobEffect =
   | {
     readonly type: "run";
     readonly jobId: JobId;
+    /** The slots that it holds, by position. */
+    readonly slots: readonly number[];
     readonly owner: JobOwner;
     readonly spec: JobSpec;
     readonly told: Told | undefined;
@@ -88,12 +92,8 @@ export type JobEffect =
   | { readonly type: "release"; readonly jobId: JobId }
   /** The job never began in an earlier life: remove it, and keep what has arrived whole. */
   | { readonly type: "dismiss"; readonly jobId: JobId }
-  /** Tell the room. */
-  | {
-    readonly type: "status";
-    readonly status: WorkerStatus;
-    readonly currentJob: CurrentJob | null;
-  }
+  /** Tell the room what each slot does. */
+  | { readonly type: "status"; readonly slots: readonly SlotWork[] }
   /** The last job is over, and nobody is here any more who is waited for; or there is no more time for them. */
   | { readonly type: "drained" }
   /** Come back with `woke`, for the same slot, at that time. */

@@ -72,8 +72,9 @@ export type JobInput =
   | { readonly type: "remarked"; readonly jobId: JobId; readonly text: string }
   /** The job has ended, and nothing more of it will be told. */
   | { readonly type: "ended"; readonly jobId: JobId; readonly verdict: Verdict }
-  /** Something is in the way of further jobs, or is no more. */
-  | Extract<SlotInput, { type: "obstructed" | "cleared" }>
+  /** Something is in the way of further jobs in these slots; in all, where they are left out. */
+  | Extract<SlotInput, { type: "obstructed" }> & { readonly slots?: readonly number[] | undefined }
+  | Extract<SlotInput, { type: "cleared" }>
   /** The room's owner has put somebody out: from now on, whoever is out has no job here. */
   | { readonly type: "members_removed"; readonly isOut: (owner: JobOwner) => boolean }
   /** The worker takes no more jobs, and is to leave in order. */

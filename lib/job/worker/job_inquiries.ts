@@ -33,12 +33,14 @@ export class JobInquiries {
   /** Takes a question: asks the slot, refuses at once, or has the machine looked at. */
   ask(client: PeerId, question: JobInquiry, conditions: JobConditions, now: Instant): void {
     const { clients, emit, offer, slots } = this.#parts;
-    const { spec, inputs, job_id, type } = question;
+    const { spec, inputs, job_id } = question;
     const linkId = clients.linkOf(client);
     if (linkId === undefined) return;
-    const isReserving = type === "job_reserve";
-    // A slot that is not free says so at once.
-    if (isReserving && !slots.hasFree) return this.#reserve(client, question, now);
+    const isReserving = question.type === "job_reserve";
+    // Nothing need be looked at for a job that has its slots, or where none is free.
+    if (isReserving && (!slots.hasFree || slots.presenceOf(job_id).isHere)) {
+      return slots.reserve(client, question, conditions, now);
+    }
     const refused = refusalFor(spec, inputs, offer, conditions);
     if (refused !== undefined) return this.#refuse(client, question, refused);
     const asked = { client, linkId, question };
@@ -56,22 +58,19 @@ export class JobInquiries {
     refused: Refused | undefined,
     now: Instant,
   ): void {
-    const { clients, offer } = this.#parts;
+    const { clients, offer, slots } = this.#parts;
     const { client, linkId, question } = asked;
-    const { inputs, job_id, request_id, spec, type } = question;
+    const { inputs, job_id, request_id, spec } = question;
     const isWanted = this.#waiting.delete(asked);
     if (clients.linkOf(client) !== linkId) return;
     const objection = refused ?? refusalFor(spec, inputs, offer, conditions);
     if (objection !== undefined) return this.#refuse(client, question, objection);
-    if (type === "job_inquire") {
+    if (question.type === "job_inquire") {
       const { hadBytes } = conditions;
       const had = hadBytes === undefined ? {} : { had_bytes: hadBytes };
       return clients.tell(client, { type: "job_suitable", request_id, job_id, ...had });
     }
-    if (!isWanted) return;
-    const { queueObjection: reason } = conditions;
-    if (reason !== undefined) return this.#refuse(client, question, { code: "busy", reason });
-    this.#reserve(client, question, now);
+    if (isWanted) slots.reserve(client, question, conditions, now);
   }
 
   /** The client does not want that job any more. */
@@ -80,11 +79,6 @@ export class JobInquiries {
       const isIt = asked.client === client && asked.question.job_id === jobId;
       if (isIt) this.#waiting.delete(asked);
     }
-  }
-
-  #reserve(client: PeerId, question: JobInquiry, now: Instant): void {
-    const { request_id: requestId, job_id: jobId, spec, inputs } = question;
-    this.#parts.slots.ask({ type: "reserve", client, requestId, jobId, spec, inputs }, now);
   }
 
   #refuse(client: PeerId, question: JobInquiry, refused: Refused): void {

@@ -2,6 +2,7 @@
 
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
+import type { Properties } from "../../protocol/worker/worker.ts";
 
 /** A client that wants a job run, or wants to know whether it would be. */
 export type JobInquiry = Extract<JobMessage, { type: "job_reserve" | "job_inquire" }>;
@@ -35,12 +36,14 @@ export interface AskedAbout extends Asked<JobQuestion> {
 
 /** How the machine and its room stand towards one job at this moment. */
 export interface JobConditions {
-  /** Why the GPU cannot be used, in a sentence. */
+  /** Why none of the GPUs can be used, in a sentence. */
   readonly gpuFault?: string | undefined;
   /** Why the job's trainer does not work here, as it was tried last. */
   readonly trainerFault?: string | undefined;
-  /** Why the slot, although it is free, is not for this job: it is another's turn in the room's queue. */
-  readonly queueObjection?: string | undefined;
+  /** The properties of each slot's GPU. Where they are left out, every slot suits every job. */
+  readonly gpus?: readonly Properties[] | undefined;
+  /** For each slot, why it is not for this job even if free: it is another's turn in the room's queue. */
+  readonly queueObjections?: readonly (string | undefined)[] | undefined;
   /** Bytes of its inputs that need not be sent, where that was looked at. */
   readonly hadBytes?: number | undefined;
 }

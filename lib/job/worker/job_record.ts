@@ -47,6 +47,8 @@ export interface LeftJob extends LastWord {
   readonly startedAt: Instant | undefined;
   /** Whether somebody still watches over its trainer. */
   readonly isSupervised: boolean;
+  /** The slots whose GPUs its trainer was started on, as far as this life of the worker offers them. */
+  readonly slots?: readonly number[] | undefined;
   /** Absent where nobody needs it any more: the job is over, or never began. */
   readonly order?: JobOrder;
 }

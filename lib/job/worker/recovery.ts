@@ -16,7 +16,8 @@ export interface Recovery {
 
 /**
  * Sorts what an earlier life has left. Those whose trainer is over come first: their verdict takes a
- * moment, while the one that still runs may hold its slot for days.
+ * moment, while the one that still runs may hold its slot for days. Those on GPUs that the worker no longer
+ * offers come last: they borrow any free slot, and must not take that of another.
  */
 export function recover(left: readonly LeftJob[]): Recovery {
   const open = left.filter(({ isOver }) => !isOver);
@@ -26,7 +27,8 @@ export function recover(left: readonly LeftJob[]): Recovery {
   );
   return {
     survivors: survivors.toSorted((one, other) =>
-      Number(one.isSupervised) - Number(other.isSupervised)
+      Number(one.isSupervised) - Number(other.isSupervised) ||
+      (other.slots?.length ?? 0) - (one.slots?.length ?? 0)
     ),
     dismissed: open.filter((job) => !hasBegun(job)).map(({ jobId }) => jobId),
   };

@@ -24,7 +24,7 @@ import { JobInquiries } from "./job_inquiries.ts";
 import type { JobQuestion } from "./job_question.ts";
 import type { JobOwner } from "./job_record.ts";
 import { JobSlots } from "./job_slots.ts";
-import { recover, type Survivor } from "./recovery.ts";
+import { recover } from "./recovery.ts";
 
 /** What a worker's jobs are decided with. */
 export interface WorkerJobsOptions {
@@ -41,15 +41,13 @@ export class WorkerJobs {
   readonly #inquiries: JobInquiries;
   readonly #history: JobHistory;
   readonly #drain: Drain;
-  /** Jobs of an earlier life that are still to be taken up. */
-  #survivors: readonly Survivor[] = [];
   #isOut: (owner: JobOwner) => boolean = () => false;
   #isStopping = false;
 
   constructor({ offer, serveMs = SERVE_MS }: WorkerJobsOptions) {
     const emit = (effect: JobEffect) => void this.#effects.push(effect);
     const clients = new ClientTable(emit);
-    const slots = new JobSlots(emit, clients);
+    const slots = new JobSlots(emit, clients, offer.slotCount ?? 1);
     this.#clients = clients;
     this.#slots = slots;
     this.#inquiries = new JobInquiries({ emit, clients, slots, offer });
@@ -57,8 +55,8 @@ export class WorkerJobs {
     this.#drain = new Drain(emit, serveMs);
   }
 
-  /** When a slot is expected to be free again; `undefined` where none is held, or that is not known. */
-  get freeAt(): Instant | undefined {
+  /** When each slot is expected to be free again; `undefined` where it is not held, or that is not known. */
+  get freeAt(): readonly (Instant | undefined)[] {
     return this.#slots.freeAt;
   }
 
@@ -105,7 +103,7 @@ export class WorkerJobs {
         return this.#slots.end(input.jobId, input.verdict, now);
       case "obstructed":
         this.#history.noteLeftover(input.by, input.reason);
-        return this.#slots.stepAll(input, now);
+        return this.#slots.stepAll(input, now, input.slots);
       case "cleared":
         this.#history.noteLeftover(input.by, undefined);
         return this.#slots.stepAll(input, now);
@@ -127,7 +125,7 @@ export class WorkerJobs {
 
   #recover({ left }: Extract<JobInput, { type: "started" }>): void {
     const { dismissed, survivors } = recover(left);
-    this.#survivors = survivors;
+    this.#slots.expect(survivors);
     for (const jobId of dismissed) this.#effects.push({ type: "dismiss", jobId });
   }
 
@@ -217,12 +215,7 @@ export class WorkerJobs {
 
   /** Decides what follows from how things are now: which job is taken up next, and whether all is over. */
   #reconcile(now: Instant): void {
-    while (this.#survivors.length > 0 && this.#slots.hasFree && !this.#isStopping) {
-      const [next, ...others] = this.#survivors;
-      this.#survivors = others;
-      if (next !== undefined) this.#slots.adopt(next, now);
-      this.#slots.putOut(this.#isOut, now);
-    }
+    while (!this.#isStopping && this.#slots.adoptNext(now)) this.#slots.putOut(this.#isOut, now);
     this.#drain.reconcile({
       isBusy: this.#slots.isBusy,
       hasBusiness: this.#clients.hasBusiness,

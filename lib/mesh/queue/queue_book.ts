@@ -42,8 +42,8 @@ export interface Dismissal {
 /** What a book goes by. */
 export interface BookFacts {
   readonly requests: readonly QueuedRequest[];
-  /** The job that this worker runs, by its own word. */
-  readonly runningJobId: JobId | undefined;
+  /** The jobs that this worker runs, by its own word. */
+  readonly runningJobIds: readonly JobId[];
   /** Whether the client on that link still watches. */
   watches(linkId: LinkId): boolean;
   /** By which clients may be out of the room. */
@@ -150,7 +150,7 @@ export class QueueBook {
   /** What becomes of this worker's row of one request. */
   #keep(
     request: QueuedRequest,
-    { runningJobId, removals }: BookFacts,
+    { runningJobIds, removals }: BookFacts,
     changes: Map<JobId, QueueRow | undefined>,
     now: Instant,
   ): void {
@@ -170,7 +170,7 @@ export class QueueBook {
       }
       this.#awaySince.delete(jobId);
       // Who runs it or lets it go sees to it that the others hear of it, also those that are away.
-      const mustTell = isWithdrawn || runningJobId === jobId || own !== undefined;
+      const mustTell = isWithdrawn || runningJobIds.includes(jobId) || own !== undefined;
       const isUnheard = request.rows.some(({ author, standing }) =>
         author !== this.#self && standing !== "over"
       );

@@ -1,5 +1,5 @@
 /**
- * Whose turn it is at one worker, and for how long its slot is held for that request. Each worker
+ * Whose turn it is at one worker, and for how long slots are held for that request. Each worker
  * decides for itself alone, so that nobody's death lies between a decision and the slot that it is
  * about. Knows what is written down of the queue, not who wrote it.
  *
@@ -10,12 +10,16 @@
  *  3. A hold ends `HOLD_MS` after it began at the latest, and who did not come is passed over for
  *     `PASS_MS`: nobody starves behind it.
  *  4. Where two workers hold for one request, the better one keeps it.
+ *  5. A request for several GPUs gets all at once. Until then one worker saves its free slots for it.
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { shortcomingOf } from "../../protocol/worker/fitness.ts";
+import { type GpuNeeds, rankGpus, saverFor } from "../../protocol/worker/gpu_fit.ts";
+import { holdAgainst } from "../../protocol/worker/hold.ts";
+import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { type CurrentJob, gpuMemoryMb, type WorkerEntry } from "../../protocol/worker/worker.ts";
 import { compareCandidates } from "../election/candidate.ts";
 import type { QueuedRequest } from "./waiting_list.ts";
@@ -27,8 +31,8 @@ export const PASS_MS = 30 * SECOND_MS;
 
 /** What a hold is found from. */
 export interface HoldFacts {
-  /** This worker, with what its slot itself does. */
-  readonly slot: WorkerEntry;
+  /** This worker, with what its slots do themselves. */
+  readonly self: WorkerEntry;
   /** The entries of the other workers that live. */
   readonly others: readonly WorkerEntry[];
   /** In the order of the queue. */
@@ -42,100 +46,105 @@ export type HoldChange =
 
 interface Hold {
   readonly job: CurrentJob;
+  readonly slots: readonly number[];
   readonly until: Instant;
 }
 
 /**
  * The requests that the worker could take now, the first one first: they wait, their clients are there,
- * the worker fits, and no other worker serves them.
+ * the worker fits, and no worker serves them.
  */
-export function lineFor({ slot, others, requests }: HoldFacts): readonly QueuedRequest[] {
+export function lineFor({ self, others, requests }: HoldFacts): readonly QueuedRequest[] {
   return requests.filter((request) =>
-    !request.isOver && request.is_present && shortcomingOf(slot, request.needs) === undefined &&
-    !others.some((entry) => serves(entry, request))
+    !request.isOver && request.is_present && shortcomingOf(self, request.needs) === undefined &&
+    ![self, ...others].some((entry) => serves(entry, request))
   );
 }
 
-/** One worker's hold on its free slot. */
+/** One worker's holds on its free slots. */
 export class SlotHold {
-  #hold: Hold | undefined;
-  /** The job that the slot itself is reserved for. */
-  #served: JobId | undefined;
+  #holds: readonly Hold[] = [];
+  /** Free slots that are saved for a request which needs more of them. */
+  readonly #saved = new Map<number, QueuedRequest>();
+  /** The jobs that slots themselves are reserved for. */
+  #served: readonly JobId[] = [];
   readonly #passedOver = new Map<JobId, Instant>();
-  #facts: HoldFacts | undefined;
+  #line: readonly QueuedRequest[] = [];
 
-  /** The job that a free slot is held for. */
-  get held(): CurrentJob | undefined {
-    return this.#hold?.job;
+  /** The jobs that free slots are held for, by slot. */
+  get held(): ReadonlyMap<number, CurrentJob> {
+    return new Map(this.#holds.flatMap(({ job, slots }) => slots.map((slot) => [slot, job])));
   }
 
-  /** Whether nothing is held, and nobody passed over. */
+  /** Whether nothing is held or saved, and nobody passed over. */
   get isIdle(): boolean {
-    return this.#hold === undefined && this.#passedOver.size === 0;
+    return this.#holds.length === 0 && this.#saved.size === 0 && this.#passedOver.size === 0;
   }
 
   /** When there is something to decide next, as far as time alone brings it. */
   get nextAt(): Instant {
-    return Math.min(this.#hold?.until ?? Infinity, ...this.#passedOver.values());
+    return Math.min(...this.#holds.map(({ until }) => until), ...this.#passedOver.values());
   }
 
   /** Decides what follows from `facts`. Calling it twice with the same decides nothing new. */
   reconcile(facts: HoldFacts, now: Instant): readonly HoldChange[] {
-    this.#facts = facts;
-    const changes: HoldChange[] = [];
-    const { slot } = facts;
-    const isKnown = (jobId: JobId) => facts.requests.some(({ job_id }) => job_id === jobId);
-    if (slot.status === "available" && this.#served !== undefined) {
-      // It came, and went without a start.
-      changes.push(...this.#passOver(this.#served, facts, now));
-    }
-    this.#served = slot.status === "reserved" ? slot.current_job?.job_id : undefined;
-    if (slot.status !== "available") this.#hold = undefined;
-    else if (this.#hold !== undefined) {
-      const { job, until } = this.#hold;
-      if (now >= until) changes.push(...this.#passOver(job.job_id, facts, now));
-      if (now >= until || !this.#keeps(this.#hold, facts)) this.#hold = undefined;
-    }
+    const jobs = jobsOf(facts.self);
+    const late = this.#holds.flatMap(({ job, until }) => now >= until ? [job.job_id] : []);
+    // Those that came and went without a start, and those that did not come.
+    const passed = [...this.#served, ...late]
+      .filter((jobId) => !jobs.some(({ job_id }) => job_id === jobId))
+      .flatMap((jobId) => this.#passOver(jobId, facts, now));
+    this.#served = jobs.flatMap(({ job_id, isStarted }) => isStarted ? [] : [job_id]);
+    this.#holds = this.#holds.filter((hold) => now < hold.until && this.#keeps(hold, facts));
     for (const [jobId, until] of this.#passedOver) {
-      if (now >= until || !isKnown(jobId)) this.#passedOver.delete(jobId);
+      const isKnown = facts.requests.some(({ job_id }) => job_id === jobId);
+      if (now >= until || !isKnown) this.#passedOver.delete(jobId);
     }
-    const [first] = this.#line(facts);
-    if (slot.status !== "available" || this.#hold !== undefined) return changes;
-    if (first === undefined) return changes;
-    const { job_id, client_id, pass } = first;
+    this.#line = lineFor(facts).filter(({ job_id }) => !this.#passedOver.has(job_id));
+    this.#saved.clear();
+    return [...passed, ...this.#line.flatMap((request) => this.#serve(request, facts, now))];
+  }
+
+  /** Why `slot`, if it is free, is not for this client's job now; `undefined` where it is. */
+  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    const isIt = (job: CurrentJob) => isSame(job, { job_id: jobId, client_id: client });
+    const own = this.#holds.find(({ job }) => isIt(job));
+    if (own !== undefined) {
+      return own.slots.includes(slot) ? undefined : "Another GPU is held for this job";
+    }
+    const first = this.held.get(slot) ?? this.#saved.get(slot);
+    if (first === undefined || isIt(first)) return undefined;
+    const { length } = this.#line.filter((request) => !isIt(request));
+    return `The worker is held for ${first.job_id}, whose turn it is; ${before(length)}`;
+  }
+
+  /** Holds or saves for `request` the slots that those before it have left. */
+  #serve(request: QueuedRequest, { self, others }: HoldFacts, now: Instant): readonly HoldChange[] {
+    if (this.#holds.some(({ job }) => isSame(request, job))) return [];
+    const { job_id, client_id, pass, needs, needs: { gpus = 1 } } = request;
+    const { held } = this;
+    const slots = freeFor(self, needs).filter((slot) => !held.has(slot) && !this.#saved.has(slot));
+    if (slots.length === 0) return [];
+    if (slots.length < gpus) {
+      const able = [self, ...others].filter((entry) =>
+        shortcomingOf(entry, needs) === undefined && holdAgainst(entry, request) === undefined
+      );
+      if (saverFor(able, needs) === self) slots.forEach((slot) => this.#saved.set(slot, request));
+      return [];
+    }
     const job = { job_id, client_id, ...(pass && { pass }) };
-    this.#hold = { job, until: now + HOLD_MS };
-    changes.push({ type: "held", job });
-    return changes;
+    this.#holds = [...this.#holds, { job, slots: slots.slice(0, gpus), until: now + HOLD_MS }];
+    return [{ type: "held", job }];
   }
 
-  /** Why the slot, if it is free, is not for this client's job now; `undefined` where it is. */
-  objectionTo(client: PeerId, jobId: JobId): string | undefined {
-    const facts = this.#facts;
-    if (facts === undefined || facts.slot.status !== "available") return undefined;
-    const isIt = ({ job_id, client_id }: CurrentJob) =>
-      job_id === jobId && haveOneKey(client_id, client);
-    if (this.#hold !== undefined) {
-      if (isIt(this.#hold.job)) return undefined;
-      const { length } = this.#line(facts).filter((request) => !isIt(request));
-      return `The worker is held for ${this.#hold.job.job_id}, whose turn it is; ${before(length)}`;
-    }
-    const line = this.#line(facts);
-    const place = line.findIndex(isIt);
-    const ahead = place < 0 ? line.length : place;
-    return ahead === 0 ? undefined : before(ahead);
-  }
-
-  #line(facts: HoldFacts): readonly QueuedRequest[] {
-    return lineFor(facts).filter(({ job_id }) => !this.#passedOver.has(job_id));
-  }
-
-  #keeps({ job }: Hold, { others, requests, slot }: HoldFacts): boolean {
+  #keeps({ job, slots }: Hold, { others, requests, self }: HoldFacts): boolean {
     const request = requests.find((one) => isSame(one, job));
     if (request === undefined || request.isOver || !request.is_present) return false;
-    if (shortcomingOf(slot, request.needs) !== undefined) return false;
+    if (shortcomingOf(self, request.needs) !== undefined) return false;
+    const free = freeFor(self, request.needs);
+    if (!slots.every((slot) => free.includes(slot))) return false;
     return !others.some((entry) =>
-      serves(entry, request) && compareCandidates(candidateOf(entry), candidateOf(slot)) < 0
+      serves(entry, request) && compareCandidates(candidateOf(entry), candidateOf(self)) < 0
     );
   }
 
@@ -151,13 +160,22 @@ function before(count: number): string {
   return `${count} ${count === 1 ? "request waits" : "requests wait"} before you`;
 }
 
-/** Whether a worker holds itself for the request, or has taken it. */
-function serves({ status, current_job }: WorkerEntry, request: QueuedRequest): boolean {
-  return status !== "left" && current_job !== null && isSame(request, current_job);
+/** The free slots of `worker` that suit a request, best first. */
+function freeFor(worker: WorkerEntry, needs: GpuNeeds): readonly number[] {
+  const slots = slotsOf(worker);
+  return rankGpus(slots.map(({ metadata }) => metadata.properties), needs)
+    .filter((slot) => slots[slot]?.status === "available");
 }
 
-function isSame(request: QueuedRequest, job: CurrentJob): boolean {
-  return request.job_id === job.job_id && haveOneKey(request.client_id, job.client_id);
+/** Whether a worker holds slots for the request, or has taken it. An earlier version may hold too few. */
+function serves(worker: WorkerEntry, request: QueuedRequest): boolean {
+  return jobsOf(worker).some((job) =>
+    isSame(request, job) && job.gpus >= (request.needs.gpus ?? 1)
+  );
+}
+
+function isSame(one: CurrentJob, other: CurrentJob): boolean {
+  return one.job_id === other.job_id && haveOneKey(one.client_id, other.client_id);
 }
 
 function candidateOf({ peer_id, metadata }: WorkerEntry) {

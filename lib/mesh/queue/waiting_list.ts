@@ -10,6 +10,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { type QueueRow, TICKET_MAX, type Waiting } from "../../protocol/worker/queue_message.ts";
 import type { Shares } from "../../protocol/worker/shares.ts";
+import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { fairOrder } from "./fair_order.ts";
 
@@ -110,11 +111,9 @@ export function nextTicket(requests: readonly QueuedRequest[]): number {
 
 /** Whether a worker runs the job, by its own word. */
 function isStarted(jobId: JobId, client: PeerId, entries: Iterable<WorkerEntry>): boolean {
-  for (const { status, current_job } of entries) {
-    if (current_job === null || current_job.job_id !== jobId) continue;
-    if (status !== "reserved" && haveOneKey(current_job.client_id, client)) return true;
-  }
-  return false;
+  return [...entries].flatMap(jobsOf).some((job) =>
+    job.isStarted && job.job_id === jobId && haveOneKey(job.client_id, client)
+  );
 }
 
 /** The rows of one author that count: what a member writes beyond the limit, nobody heeds. */

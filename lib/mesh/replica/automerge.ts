@@ -8,6 +8,7 @@ import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/wo
 import type { ChangeFacts, OpenedChange, Operation } from "./change_facts.ts";
 import { EntryReader } from "./entry_reader.ts";
 import { queueKey } from "./row_key.ts";
+import { changedSlotFields } from "./slot_fields.ts";
 
 /** The actor of {@linkcode GENESIS}: nobody's. */
 const GENESIS_ACTOR = "00";
@@ -214,12 +215,13 @@ export class RoomDraft {
   }
 
   /** Writes the whole entry anew: after a restart, or where other lives' entries stand. */
-  replaceEntry({ peer_id, incarnation, status, current_job, metadata }: WorkerEntry): void {
+  replaceEntry({ peer_id, incarnation, status, current_job, metadata, slots }: WorkerEntry): void {
     const entry = this.#store.putObject(WORKERS_OBJECT, peer_id, {});
     this.#put(entry, "peer_id", peer_id);
     this.#put(entry, "incarnation", incarnation);
     this.#put(entry, "status", status);
     this.#putJob(entry, current_job);
+    for (const [field, text] of changedSlotFields([], slots)) this.#put(entry, field, text);
     const described = this.#store.putObject(entry, "metadata", {});
     this.#put(described, "tags", metadata.tags);
     const properties = this.#store.putObject(described, "properties", {});
@@ -235,6 +237,9 @@ export class RoomDraft {
     const properties = this.#child(metadata, "properties");
     if (before.status !== after.status) this.#put(entry, "status", after.status);
     if (!same(before.current_job, after.current_job)) this.#putJob(entry, after.current_job);
+    for (const [field, text] of changedSlotFields(before.slots, after.slots)) {
+      this.#put(entry, field, text);
+    }
     if (!same(before.metadata.tags, after.metadata.tags)) {
       this.#put(metadata, "tags", after.metadata.tags);
     }
@@ -245,8 +250,7 @@ export class RoomDraft {
     for (const name of names) {
       const value = after.metadata.properties[name];
       if (same(before.metadata.properties[name], value)) continue;
-      if (value === undefined) this.#store.delete(properties, name);
-      else this.#put(properties, name, value);
+      this.#put(properties, name, value);
     }
   }
 
@@ -266,7 +270,8 @@ export class RoomDraft {
     for (const [name, value] of Object.entries(job.pass)) this.#put(pass, name, value);
   }
 
-  #put(object: string, key: string, value: Property): void {
+  #put(object: string, key: string, value: Property | undefined): void {
+    if (value === undefined) return this.#store.delete(object, key);
     if (!Array.isArray(value)) return this.#store.put(object, key, value, datatypeOf(value));
     const list = this.#store.putObject(object, key, []);
     value.forEach((item, index) => this.#store.insert(list, index, item, datatypeOf(item)));

@@ -1,29 +1,49 @@
 /** What this worker says of itself: in the room state, to the server, in elections. Tells nobody. */
 
 import type { PeerId } from "../../base/id.ts";
+import { FREE_SLOT } from "../../protocol/worker/slots.ts";
 import {
   type CurrentJob,
   gpuMemoryMb,
   type Metadata,
+  type Properties,
+  type SlotEntry,
+  type SlotWork,
   type WorkerEntry,
+  type WorkerStatus,
 } from "../../protocol/worker/worker.ts";
-import type { WorkerStatus } from "../../protocol/worker/worker.ts";
 import type { Candidate } from "../election/candidate.ts";
+
+/** The slot that stands for a whole worker is the first by this order. */
+const SHOWN_FIRST: readonly WorkerStatus[] = [
+  "available",
+  "reserved",
+  "busy",
+  "draining",
+  "maintenance",
+];
+
+/** Who a worker is when it starts. */
+export interface OwnFacts {
+  readonly peerId: PeerId;
+  readonly incarnation: number;
+  readonly metadata: Metadata;
+  /** The properties of each GPU, where it has several. */
+  readonly gpus?: readonly Properties[] | undefined;
+}
 
 /** This worker's own entry. */
 export class OwnEntry {
+  #facts: OwnFacts;
+  /** What its slots do themselves; the entry also shows for whose turn free ones are held. */
+  #work: readonly SlotWork[];
+  #held: ReadonlyMap<number, CurrentJob> = new Map();
   #entry: WorkerEntry;
-  /** What its slot does itself; the entry says besides that it is held for somebody whose turn it is. */
-  #slot: Pick<WorkerEntry, "status" | "current_job"> = { status: "available", current_job: null };
-  #held: CurrentJob | undefined;
 
-  constructor(self: { peerId: PeerId; incarnation: number; metadata: Metadata }) {
-    this.#entry = {
-      peer_id: self.peerId,
-      incarnation: self.incarnation,
-      ...this.#slot,
-      metadata: self.metadata,
-    };
+  constructor(facts: OwnFacts) {
+    this.#facts = facts;
+    this.#work = facts.gpus?.map(() => FREE_SLOT) ?? [FREE_SLOT];
+    this.#entry = this.#compose();
   }
 
   /** Its row in the room state. The same object as long as nothing changes. */
@@ -43,37 +63,54 @@ export class OwnEntry {
     return { tags: metadata.tags, properties: { ...metadata.properties, status } };
   }
 
-  /** Its entry but for the hold: what its slot itself does. */
-  get slot(): WorkerEntry {
-    return this.#held === undefined ? this.#entry : { ...this.#entry, ...this.#slot };
+  /** Its entry without the holds: what its slots do themselves. */
+  get unheld(): WorkerEntry {
+    return this.#held.size === 0 ? this.#entry : this.#compose(new Map());
   }
 
-  /** It does something else now. */
-  work(status: WorkerStatus, currentJob: CurrentJob | null): void {
-    this.#slot = { status, current_job: currentJob };
-    if (status !== "available") this.#held = undefined;
-    this.#compose();
+  /** Its slots do something else now. */
+  work(slots: readonly SlotWork[]): void {
+    this.#work = slots;
+    this.#held = new Map([...this.#held].filter(([slot]) => slots[slot]?.status === "available"));
+    this.#entry = this.#compose();
   }
 
-  /** Its free slot is held for that job now, or for none. Gives whether that is news. */
-  hold(job: CurrentJob | undefined): boolean {
-    if (this.#held?.job_id === job?.job_id && this.#held?.client_id === job?.client_id) {
-      return false;
-    }
-    this.#held = job;
-    this.#compose();
+  /** These free slots are held for these jobs now, and no others. Gives whether that is news. */
+  hold(held: ReadonlyMap<number, CurrentJob>): boolean {
+    if (JSON.stringify([...held]) === JSON.stringify([...this.#held])) return false;
+    this.#held = held;
+    this.#entry = this.#compose();
     return true;
   }
 
   /** It is described by something else now. */
-  describe(metadata: Metadata): void {
-    this.#entry = { ...this.#entry, metadata };
+  describe(metadata: Metadata, gpus: OwnFacts["gpus"]): void {
+    this.#facts = { ...this.#facts, metadata, gpus };
+    this.#entry = this.#compose();
   }
 
-  #compose(): void {
-    const held = this.#held === undefined
-      ? {}
-      : { status: "reserved", current_job: this.#held } as const;
-    this.#entry = { ...this.#entry, ...this.#slot, ...held };
+  #compose(held = this.#held): WorkerEntry {
+    const { peerId: peer_id, incarnation, metadata, gpus } = this.#facts;
+    const slots = this.#work.map((work, slot): SlotEntry => {
+      const job = held.get(slot);
+      const shown: SlotWork = job === undefined ? work : { status: "reserved", current_job: job };
+      return { ...shown, properties: gpus?.[slot] ?? {} };
+    });
+    // Clients of earlier versions read no slots, and learn only from `current_job` that it is their turn.
+    const { status, current_job } = slots.find((_, slot) => held.has(slot)) ??
+      slots.reduce((one, other) => rankOf(other) < rankOf(one) ? other : one);
+    return {
+      peer_id,
+      incarnation,
+      status,
+      current_job,
+      metadata,
+      ...(slots.length > 1 && { slots }),
+    };
   }
+}
+
+/** A worker whose only idle GPU has failed is not available. */
+function rankOf({ status, properties }: SlotEntry): number {
+  return "gpu_fault" in properties ? SHOWN_FIRST.length : SHOWN_FIRST.indexOf(status);
 }

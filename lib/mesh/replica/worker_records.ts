@@ -10,6 +10,7 @@ import { type WorkerEntry, workerEntrySchema } from "../../protocol/worker/worke
 import { ROOT_OBJECT } from "./automerge.ts";
 import type { Operation } from "./change_facts.ts";
 import type { RoomDocuments } from "./room_documents.ts";
+import { withSlotList } from "./slot_fields.ts";
 
 /** The records of one room. */
 export class WorkerRecords {
@@ -73,7 +74,7 @@ export class WorkerRecords {
 /** The entries of `author`'s that can be read, one a life. */
 function livesIn(stored: readonly unknown[], author: PeerId): WorkerEntry[] {
   return stored.flatMap((value) => {
-    const entry = decode(value, workerEntrySchema);
+    const entry = decode(withSlotList(value), workerEntrySchema);
     return entry.ok && entry.value.peer_id === author ? [entry.value] : [];
   });
 }

@@ -10,7 +10,7 @@ import type { Filters } from "../../protocol/worker/query.ts";
 import type { FromServer } from "../../protocol/signal/signal_message.ts";
 import type { Role } from "../../protocol/name/name.ts";
 import type { Shares } from "../../protocol/worker/shares.ts";
-import type { CurrentJob, Metadata, WorkerStatus } from "../../protocol/worker/worker.ts";
+import type { Metadata, Properties, SlotWork } from "../../protocol/worker/worker.ts";
 
 /** Who asks a question, and so which way the answer goes. */
 export type Asker =
@@ -100,14 +100,15 @@ export type Input =
     readonly peerIds: readonly PeerId[];
     readonly removals: readonly Removal[];
   }
-  /** What this worker does has changed. */
-  | {
-    readonly type: "status_changed";
-    readonly status: WorkerStatus;
-    readonly currentJob: CurrentJob | null;
-  }
+  /** What this worker's slots do has changed. */
+  | { readonly type: "status_changed"; readonly slots: readonly SlotWork[] }
   /** What this worker says of itself has changed. */
-  | { readonly type: "metadata_changed"; readonly metadata: Metadata }
+  | {
+    readonly type: "metadata_changed";
+    readonly metadata: Metadata;
+    /** The properties of each GPU, where it has several. */
+    readonly gpus?: readonly Properties[] | undefined;
+  }
   /** A time came that a `wake` asked for. */
   | { readonly type: "woke"; readonly dueAt: number }
   /** The server has let another process in that is this worker too, and the newer one counts. */

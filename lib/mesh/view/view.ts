@@ -47,8 +47,8 @@ export interface MeshView {
   readonly waiting: readonly Waiting[];
   /** The latest jobs that got their turn here with high priority. */
   readonly highTurns: Sharing["highTurns"];
-  /** The job whose turn it is at this worker, while its free slot is held for it. */
-  readonly held: CurrentJob | undefined;
+  /** The jobs whose turn it is at this worker, by the free slots that are held for them. */
+  readonly held: ReadonlyMap<number, CurrentJob>;
   readonly heads: readonly string[];
   /** Changes behind the room state, those that wait for one they build on, and the last operation. */
   readonly size: RoomState["size"];

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { SLOTS_MAX } from "../../base/limits.ts";
 import { relativePathSchema } from "./manifest.ts";
 import { foreignPathSchema, pathMapSchema } from "./mount.ts";
 
@@ -36,7 +37,15 @@ export const jobFields = {
   maps: z.array(pathMapSchema).max(32).optional(),
 };
 
+/** How many GPUs of one worker a job takes at once; 1 where left out. Not every runner accepts it. */
+export const gpusField = { gpus: z.int().min(1).max(SLOTS_MAX).optional() };
+
 /** A job. The runner that it names judges what else it says. */
-export const jobSpecSchema = z.looseObject({ kind: wordSchema, runner: wordSchema, ...jobFields });
+export const jobSpecSchema = z.looseObject({
+  kind: wordSchema,
+  runner: wordSchema,
+  ...jobFields,
+  ...gpusField,
+});
 /** A job. */
 export type JobSpec = z.infer<typeof jobSpecSchema>;

@@ -126,6 +126,8 @@ export const jobFromClientSchema = z.discriminatedUnion("type", [
     ...job,
     spec: jobSpecSchema,
     inputs: manifestSchema,
+    /** Memory in MB that each of its GPUs must have: those of one worker may differ. */
+    min_gpu_memory_mb: z.int().min(0).optional(),
   }),
   /** Would you run this? Nothing is promised by the answer. */
   z.object({

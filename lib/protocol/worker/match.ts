@@ -2,17 +2,20 @@
 
 import type { PeerId } from "../../base/id.ts";
 import type { Condition, Filters } from "./query.ts";
-import { gpuMemoryMb, type Metadata, type Property, type WorkerStatus } from "./worker.ts";
+import { slotsOf, type Slotted } from "./slots.ts";
+import { gpuMemoryMb, type Property } from "./worker.ts";
 
 /** What a filter looks at. */
-export interface Listed {
+export interface Listed extends Slotted {
   readonly peer_id: PeerId;
-  readonly status: WorkerStatus;
-  readonly metadata: Metadata;
 }
 
-/** Whether a worker is what `filters` ask for. */
+/** Whether a worker is what `filters` ask for: one of its GPUs must meet all of them. */
 export function matches(worker: Listed, filters: Filters): boolean {
+  return slotsOf(worker).some((slot) => slotMatches(slot, filters));
+}
+
+function slotMatches(worker: Listed, filters: Filters): boolean {
   if (filters.role !== undefined && filters.role !== "worker") return false;
   if (filters.status !== undefined && worker.status !== filters.status) return false;
   if (gpuMemoryMb(worker.metadata) < (filters.min_gpu_memory_mb ?? 0)) return false;

@@ -1,6 +1,9 @@
 /** Reads the slots and jobs of a worker's entry, the same way for one GPU as for several. */
 
-import type { CurrentJob, WorkerEntry } from "./worker.ts";
+import type { CurrentJob, SlotWork, WorkerEntry } from "./worker.ts";
+
+/** A slot that nothing holds. */
+export const FREE_SLOT: SlotWork = { status: "available", current_job: null };
 
 /** The part of an entry that tells of its slots. */
 export type Slotted = Pick<WorkerEntry, "status" | "metadata" | "slots">;

@@ -100,9 +100,9 @@ export const workerViewSchema = workerEntrySchema.extend({
 export type WorkerView = z.infer<typeof workerViewSchema>;
 
 /**
- * The GPU memory that a worker states, in MB; 0 where it states none. Elections and filters read it here.
+ * The memory of a worker's largest GPU, in MB; 0 where it states none. Elections and filters read it here.
  */
-export function gpuMemoryMb(metadata: Metadata): number {
+export function gpuMemoryMb(metadata: Pick<Metadata, "properties">): number {
   const stated = metadata.properties["gpu_memory_mb"];
   return typeof stated === "number" && Number.isFinite(stated) ? stated : 0;
 }

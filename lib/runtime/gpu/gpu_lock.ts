@@ -1,27 +1,22 @@
-/** A worker's hold on its GPU: no two workers of an installation offer one card. Asks no driver. */
+/** A worker's hold on a GPU: no two workers of an installation offer one card. Asks no driver. */
 
 import { join } from "node:path";
-import { Failure } from "../../base/failure.ts";
 import type { Gpu } from "./gpu.ts";
 
 /**
  * Takes hold of a GPU for this process, until it is disposed of or the process ends, however that ends.
  *
  * @param folder Where the locks are, one file a GPU; it is made where it is not there.
- * @throws {Failure} Where another process holds it.
+ * @returns `undefined` where another process holds it.
  * @throws {Error} Where the folder cannot be written.
  */
 export async function holdGpu(
   folder: string,
-  { index, uuid }: Pick<Gpu, "index" | "uuid">,
-): Promise<Disposable> {
+  { uuid }: Pick<Gpu, "uuid">,
+): Promise<Disposable | undefined> {
   await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
   const lock = await Deno.open(join(folder, `${uuid}.lock`), { create: true, write: true });
   if (await lock.tryLock(true)) return { [Symbol.dispose]: () => lock.close() };
   lock.close();
-  throw new Failure(
-    "no_place",
-    `Expected GPU ${index} for this worker alone, got one that another worker of this machine offers; ` +
-      "choose another GPU with --gpu N, stop that worker, or share the GPU with --gpu-memory MB",
-  );
+  return undefined;
 }

@@ -67,7 +67,7 @@ export function loadNvml(
 
 type Loaded = Deno.DynamicLibrary<typeof SYMBOLS>;
 
-/** The loaded library. It takes one question at a time. */
+/** The loaded library. NVML is thread-safe, so questions may overlap. */
 export class NvmlLibrary {
   readonly #loaded: Loaded;
   readonly #answerMsMax: number;

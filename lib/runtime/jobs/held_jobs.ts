@@ -26,7 +26,7 @@ export interface HeldJob {
   readonly ready: Promise<void>;
 }
 
-/** The jobs that hold the slot: one, or none. */
+/** The jobs that hold slots. */
 export class HeldJobs {
   readonly #archive: JobArchive;
   readonly #tasks: BackgroundTasks;

@@ -1,8 +1,9 @@
 /**
- * Where one job runs: begins it or takes it up, waits for its end and for all that it leaves to be gone,
+ * Where jobs run: begins each or takes it up, waits for its end and for all that it leaves to be gone,
  * and tells what happens. Decides nothing about who gets the slot.
  */
 
+import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import type { Clock } from "../../base/time.ts";
 import type { Executables } from "../../job/runner/runner_command.ts";
@@ -31,8 +32,8 @@ export interface JobBenchOptions {
   readonly log: Log;
   /** Finds what a job's labels name. */
   readonly preparation: JobPreparation;
-  /** The GPU that jobs use, where there is one that may be asked. */
-  readonly gpu?: JobGpu | undefined;
+  /** The GPU of each slot; none where no driver may be asked. */
+  readonly gpus?: readonly JobGpu[] | undefined;
   readonly leftovers: LeftoverWatch;
   /** A job of that runner has failed; said before the next may come. */
   readonly runnerFailed?: (runner: string, reason: string) => void;
@@ -41,12 +42,12 @@ export interface JobBenchOptions {
 /** A job for the bench: new, or told that far in an earlier life of the worker. */
 export type BenchJob = Omit<Extract<JobEffect, { type: "run" }>, "type">;
 
-/** The bench of one worker: one job at a time. */
+/** The bench of one worker. */
 export class JobBench {
   readonly #options: JobBenchOptions;
   readonly #tasks: BackgroundTasks;
   readonly #happened: (input: JobInput) => void;
-  #run: JobRun | undefined;
+  readonly #runs = new Map<JobId, JobRun>();
 
   constructor(
     options: JobBenchOptions,
@@ -58,18 +59,17 @@ export class JobBench {
     this.#happened = happened;
   }
 
-  /** Processes that the job owns, by their ids. */
+  /** Processes that the jobs own, by their ids. */
   get pids(): readonly number[] {
-    const pid = this.#run?.trainer?.pid;
-    return pid === undefined ? [] : [pid];
+    return [...this.#runs.values()].flatMap(({ trainer }) => trainer?.pid ?? []);
   }
 
   /** Begins a job, or goes on with one that an earlier life of the worker began. */
   begin(job: BenchJob, folder: JobFolder): void {
     const { owner, spec, told } = job;
     if (told !== undefined) return this.#put(job, folder, { type: "adopted", told });
-    const { preparation, gpu } = this.#options;
-    const gpuMemoryUsedMb = gpu?.memoryUsedMb() ?? Promise.resolve(undefined);
+    const { preparation } = this.#options;
+    const gpuMemoryUsedMb = mostUsedMb(this.#gpusOf(job.slots));
     const prepare = async (ended: AbortSignal) => {
       const copies = await preparation.copiesFor(owner.client_id, spec, folder, ended);
       const paths = folder.pathsWith(await withRoomForOwner(copies, folder, spec));
@@ -80,21 +80,28 @@ export class JobBench {
   }
 
   /** Has the job end as its owner wants. */
-  end(how: JobEnding): void {
-    this.#run?.end(how);
+  end(jobId: JobId, how: JobEnding): void {
+    this.#runs.get(jobId)?.end(how);
   }
 
-  /** Ends the job, or leaves it to the worker's next life. Resolves when that is done. */
+  /** Ends the jobs, or leaves them to the worker's next life. Resolves when that is done. */
   async stop(how: ShutdownMode): Promise<void> {
-    if (how === "end_job") this.#run?.end("quit");
-    else this.#run?.leave();
-    await this.#run?.verdict;
+    const runs = [...this.#runs.values()];
+    for (const run of runs) {
+      if (how === "end_job") run.end("quit");
+      else run.leave();
+    }
+    await Promise.all(runs.map(({ verdict }) => verdict));
   }
 
-  #put({ jobId, owner, spec }: BenchJob, folder: JobFolder, from: RunOrigin): void {
+  #gpusOf(slots: readonly number[]): readonly JobGpu[] {
+    return slots.flatMap((slot) => this.#options.gpus?.[slot] ?? []);
+  }
+
+  #put({ jobId, owner, slots, spec }: BenchJob, folder: JobFolder, from: RunOrigin): void {
     const { clock, log, executables, sandbox } = this.#options;
     const run = new JobRun(folder, spec, {
-      executables,
+      executables: { ...executables, gpuUuids: this.#gpusOf(slots).map(({ card }) => card.uuid) },
       sandbox,
       clock,
       from,
@@ -112,13 +119,13 @@ export class JobBench {
         warned: (warning) => log.write("warning", warning, { job_id: jobId }),
       },
     });
-    this.#run = run;
+    this.#runs.set(jobId, run);
     this.#tasks.begin("The end of a job cannot be told", jobId, async () => {
       const verdict = await run.verdict;
       const holder = verdict === undefined
         ? undefined
         : await this.#options.leftovers.clear(folder);
-      this.#run = undefined;
+      this.#runs.delete(jobId);
       if (verdict?.type === "failed") {
         this.#options.runnerFailed?.(spec.runner, verdict.reason);
       }
@@ -126,6 +133,12 @@ export class JobBench {
       this.#happened({ type: "ended", jobId, verdict: withHolder(verdict, holder) });
     });
   }
+}
+
+/** Memory in MB that is used on the fullest of `gpus`; `undefined` where none tells. */
+async function mostUsedMb(gpus: readonly JobGpu[]): Promise<number | undefined> {
+  const used = (await Promise.all(gpus.map((gpu) => gpu.memoryUsedMb()))).flatMap((mb) => mb ?? []);
+  return used.length === 0 ? undefined : Math.max(...used);
 }
 
 /** Who cancels wants the GPU back, and is told why it is not. */

@@ -13,12 +13,12 @@ import type { JobPreparation } from "./job_preparation.ts";
 
 /** What tells of a machine and its room. */
 export interface JobExaminationOptions {
-  /** The GPU that jobs use, where there is one that may be asked. */
-  readonly gpu?: JobGpu | undefined;
+  /** The GPU of each slot; none where no driver may be asked. */
+  readonly gpus?: readonly JobGpu[] | undefined;
   /** Why that runner does not work here, as it was tried last; `undefined` where it does. */
   readonly runnerFault?: (runner: string) => string | undefined;
   /** Why a free slot is not for that client's job: it is another's turn. Left out, there is no queue. */
-  readonly queueObjection?: (client: PeerId, jobId: JobId) => string | undefined;
+  readonly queueObjection?: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
 }
 
 /** By what the machine is looked at. */
@@ -41,11 +41,14 @@ export class JobExamination {
 
   /** How things stand towards a job of that client. */
   conditionsFor(client: PeerId, { spec, job_id }: JobInquiry): JobConditions {
-    const { gpu, runnerFault, queueObjection } = this.#options;
+    const { gpus = [], runnerFault, queueObjection } = this.#options;
+    const isAnyWell = gpus.some(({ objection }) => objection === undefined);
+    const slots = gpus.length === 0 ? [0] : [...gpus.keys()];
     return {
-      gpuFault: gpu?.objection,
+      gpuFault: isAnyWell ? undefined : gpus[0]?.objection,
+      gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
       trainerFault: runnerFault?.(spec.runner),
-      queueObjection: queueObjection?.(client, job_id),
+      queueObjections: slots.map((slot) => queueObjection?.(client, job_id, slot)),
     };
   }
 

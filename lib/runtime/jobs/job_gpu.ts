@@ -1,18 +1,21 @@
 /**
- * The GPU of a worker as its jobs need it: whether it works, how full it is, and whether
+ * A GPU of a worker as its jobs need it: whether it works, how full it is, and whether
  * it is free again after a job. Knows nothing of how jobs are run.
  */
 
 import type { JobId } from "../../base/id.ts";
 import type { Clock } from "../../base/time.ts";
+import type { Properties } from "../../protocol/worker/worker.ts";
+import type { Gpu } from "../gpu/gpu.ts";
 import { awaitRelease } from "../gpu/gpu_release.ts";
 import type { GpuSlot } from "../gpu/gpu_watch.ts";
+import type { RunPlan } from "../trainer/run_folder.ts";
 
 /** What the GPU of jobs works with. */
 export interface JobGpuOptions {
   readonly clock: Clock;
-  /** Why the GPU cannot be used, as it was seen last; null while it can. */
-  readonly fault: () => string | null;
+  /** What was seen of it last, by the names that a worker's entry uses. */
+  readonly properties: () => Properties;
   /** For how long memory may take to come back; as `gpu_release.ts` says where left out. */
   readonly releaseMs?: number;
 }
@@ -26,7 +29,7 @@ export interface EndedJob {
   readonly waitMs: number | undefined;
 }
 
-/** The one GPU of a worker. */
+/** One GPU of a worker. */
 export class JobGpu {
   readonly #slot: GpuSlot;
   readonly #options: JobGpuOptions;
@@ -36,10 +39,20 @@ export class JobGpu {
     this.#options = options;
   }
 
+  /** The GPU as it was found. */
+  get card(): Gpu {
+    return this.#slot.gpu;
+  }
+
+  /** What was seen of it last. */
+  get properties(): Properties {
+    return this.#options.properties();
+  }
+
   /** Why no job can run on it now, in a sentence; `undefined` where one can. */
   get objection(): string | undefined {
-    const fault = this.#options.fault();
-    return fault === null ? undefined : `The worker's GPU has failed: ${fault}`;
+    const fault = this.properties["gpu_fault"];
+    return fault === undefined ? undefined : `The worker's GPU has failed: ${fault}`;
   }
 
   /** How much memory is used, in MB; `undefined` where the driver does not tell. */
@@ -86,4 +99,10 @@ export class JobGpu {
         return release satisfies never;
     }
   }
+}
+
+/** The positions among `gpus` of those that a trainer was started on. */
+export function slotsIn({ environment }: RunPlan, gpus: readonly JobGpu[] = []): number[] {
+  const uuids = environment["CUDA_VISIBLE_DEVICES"]?.split(",") ?? [];
+  return gpus.flatMap(({ card }, slot) => uuids.includes(card.uuid) ? [slot] : []);
 }

@@ -17,7 +17,7 @@ import type { PathMap } from "../../protocol/job/mount.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
-import type { CurrentJob, WorkerStatus } from "../../protocol/worker/worker.ts";
+import type { SlotWork } from "../../protocol/worker/worker.ts";
 import type { PeerLink } from "../../rtc/peer_link.ts";
 import { MountTable } from "../inputs/mount_table.ts";
 import { BackgroundTasks } from "../system/background_tasks.ts";
@@ -60,10 +60,10 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly serveMs?: number | undefined;
   /** Sees each decision before it is carried out. */
   readonly observe?: (effect: JobEffect) => void;
-  /** Tells the room what this worker does. */
-  readonly status: (status: WorkerStatus, currentJob: CurrentJob | null) => void;
-  /** Is told when the running job is expected to be over, often and mostly with the same. */
-  readonly expect?: (freeAt: Instant | undefined) => void;
+  /** Tells the room what each slot does. */
+  readonly status: (slots: readonly SlotWork[]) => void;
+  /** Is told when each slot is expected to be free, often and mostly with the same. */
+  readonly expect?: (freeAt: readonly (Instant | undefined)[]) => void;
 }
 
 /** The job service of one worker. */
@@ -92,7 +92,8 @@ export class JobService {
     const cache = new FileCache(join(folder, "cache"), cacheBytesMax);
     const happened = (input: JobInput) => this.#push(input);
     this.#options = options;
-    this.#jobs = new WorkerJobs({ offer: options, serveMs: options.serveMs });
+    const offer = { ...options, slotCount: Math.max(1, options.gpus?.length ?? 0) };
+    this.#jobs = new WorkerJobs({ offer, serveMs: options.serveMs });
     this.#tasks = tasks;
     this.#cache = cache;
     const preparation = new JobPreparation(folder, {
@@ -121,9 +122,9 @@ export class JobService {
    * @throws {Error} Where the folder of jobs cannot be read.
    */
   async takeUp(): Promise<void> {
-    const { clock, log } = this.#options;
+    const { clock, gpus, log } = this.#options;
     await this.#cache.load();
-    const { left, unreadable } = await findLeftJobs(this.#archive, clock, log);
+    const { left, unreadable } = await findLeftJobs(this.#archive, clock, log, gpus);
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });
@@ -238,9 +239,9 @@ export class JobService {
       case "run":
         return this.#bench.begin(effect, this.#store.folderOf(effect.jobId));
       case "end":
-        return this.#bench.end(effect.how);
+        return this.#bench.end(effect.jobId, effect.how);
       case "status":
-        return status(effect.status, effect.currentJob);
+        return status(effect.slots);
       case "drained":
         return this.#drained.resolve();
       case "wake":

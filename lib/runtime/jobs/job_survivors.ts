@@ -8,6 +8,7 @@ import type { Clock } from "../../base/time.ts";
 import type { LeftJob } from "../../job/worker/job_record.ts";
 import type { JobArchive } from "./job_archive.ts";
 import type { JobFolder } from "./job_folder.ts";
+import { type JobGpu, slotsIn } from "./job_gpu.ts";
 
 /** A job whose folder cannot be read. Its trainer may run all the same. */
 export interface UnreadableJob {
@@ -25,12 +26,17 @@ export interface LeftJobs {
  * Looks through the jobs of earlier lives, and mends event logs and verdicts that were cut off. A folder that
  * cannot be read is told of.
  */
-export async function findLeftJobs(archive: JobArchive, clock: Clock, log: Log): Promise<LeftJobs> {
+export async function findLeftJobs(
+  archive: JobArchive,
+  clock: Clock,
+  log: Log,
+  gpus: readonly JobGpu[] = [],
+): Promise<LeftJobs> {
   const left: LeftJob[] = [];
   const unreadable: UnreadableJob[] = [];
   for (const folder of await archive.all()) {
     try {
-      left.push(await leftJobIn(folder, clock));
+      left.push(await leftJobIn(folder, clock, gpus));
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       log.write("warning", `A job of an earlier life cannot be read: ${why}`, {
@@ -42,7 +48,11 @@ export async function findLeftJobs(archive: JobArchive, clock: Clock, log: Log):
   return { left, unreadable };
 }
 
-async function leftJobIn(folder: JobFolder, clock: Clock): Promise<LeftJob> {
+async function leftJobIn(
+  folder: JobFolder,
+  clock: Clock,
+  gpus: readonly JobGpu[],
+): Promise<LeftJob> {
   const { jobId } = folder;
   const { verdict, ...last } = await folder.events.recover();
   const known = { ...last, jobId, isOver: verdict !== undefined, isSupervised: false };
@@ -58,5 +68,11 @@ async function leftJobIn(folder: JobFolder, clock: Clock): Promise<LeftJob> {
   if (plan === undefined) return { ...known, startedAt: undefined, order };
   const ageMs = Math.max(0, clock.wallMs() - plan.started_at_ms);
   const isSupervised = await folder.run.isSupervised();
-  return { ...known, startedAt: clock.now() - ageMs, isSupervised, order };
+  return {
+    ...known,
+    startedAt: clock.now() - ageMs,
+    isSupervised,
+    slots: slotsIn(plan, gpus),
+    order,
+  };
 }

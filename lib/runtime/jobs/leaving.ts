@@ -21,15 +21,19 @@ export function noticeOf(leaving: Leaving): string {
     "and is ended then";
 }
 
-/** What whoever stops the worker is told. `jobId` is the job that it has, if any. */
-export function leavingText(leaving: Leaving, jobId: JobId | undefined): string {
-  if (jobId === undefined) return "The worker leaves its room";
+/** What whoever stops the worker is told. `jobIds` are the jobs that it has. */
+export function leavingText(leaving: Leaving, jobIds: readonly JobId[]): string {
+  if (jobIds.length === 0) return "The worker leaves its room";
+  const jobs = jobIds.join(", ");
+  const [runs, it, itIs, job] = jobIds.length === 1
+    ? ["runs", "it", "it is", "job"]
+    : ["run", "them", "they are", "jobs"];
   if (leaving.job === "stays") {
-    return `The worker leaves, and ${jobId} runs on: started again, the worker takes it up`;
+    return `The worker leaves, and ${jobs} ${runs} on: started again, the worker takes ${it} up`;
   }
-  if (leaving.drainMs === 0) return `The worker leaves, and ends ${jobId}`;
+  if (leaving.drainMs === 0) return `The worker leaves, and ends ${jobs}`;
   const patience = leaving.drainMs === Infinity
-    ? "until it is done, however long that takes"
+    ? `until ${itIs} done, however long that takes`
     : `for ${formatDuration(leaving.drainMs)} at most`;
-  return `The worker takes no more jobs and waits for ${jobId}, ${patience}; a second Ctrl-C ends the job now`;
+  return `The worker takes no more jobs and waits for ${jobs}, ${patience}; a second Ctrl-C ends the ${job} now`;
 }

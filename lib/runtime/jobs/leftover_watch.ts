@@ -15,7 +15,7 @@ import { isAnothers } from "../system/process_identity.ts";
 import { settled } from "../trainer/job_process.ts";
 import type { RunFolder } from "../trainer/run_folder.ts";
 import type { JobFolder } from "./job_folder.ts";
-import type { JobGpu } from "./job_gpu.ts";
+import { type JobGpu, slotsIn } from "./job_gpu.ts";
 import type { UnreadableJob } from "./job_survivors.ts";
 
 /** Between two looks. Higher: a GPU that is free again is noticed later; lower: the driver is asked in vain. */
@@ -24,8 +24,8 @@ const LOOK_MS = 10 * SECOND_MS;
 /** What a leftover watch works with. */
 export interface LeftoverWatchOptions {
   readonly log: Log;
-  /** The GPU that jobs use, where there is one that may be asked. */
-  readonly gpu?: JobGpu | undefined;
+  /** The GPU of each slot; none where no driver may be asked. */
+  readonly gpus?: readonly JobGpu[] | undefined;
   /** Between two looks at what is in the way; {@linkcode LOOK_MS} where left out. */
   readonly leftoverLookMs?: number | undefined;
 }
@@ -57,7 +57,7 @@ export class LeftoverWatch {
   async clear({ jobId, run }: JobFolder): Promise<string | undefined> {
     const holder = await this.#guarded(jobId, () => this.#holderOf(jobId, run));
     if (holder === undefined) return undefined;
-    this.#obstruct(jobId, holder, () => this.#lookAgain(jobId, run));
+    await this.#obstruct(jobId, run, holder, () => this.#lookAgain(jobId, run));
     await this.#guarded(jobId, () => run.writeLeftover(holder));
     return holder;
   }
@@ -67,7 +67,9 @@ export class LeftoverWatch {
     const holder = await this.#guarded(jobId, async () => {
       return await run.leftover() === undefined ? undefined : await this.#lookAgain(jobId, run);
     });
-    if (holder !== undefined) this.#obstruct(jobId, holder, () => this.#lookAgain(jobId, run));
+    if (holder !== undefined) {
+      await this.#obstruct(jobId, run, holder, () => this.#lookAgain(jobId, run));
+    }
   }
 
   /** A job cannot be read, so that nobody can follow it: where its trainer runs, that is in the way. */
@@ -84,7 +86,7 @@ export class LeftoverWatch {
       });
     };
     const holder = await look();
-    if (holder !== undefined) this.#obstruct(jobId, holder, look);
+    if (holder !== undefined) await this.#obstruct(jobId, run, holder, look);
   }
 
   /** Watches no more. */
@@ -92,10 +94,13 @@ export class LeftoverWatch {
     this.#stopped.abort();
   }
 
-  #obstruct(jobId: JobId, reason: string, look: Look): void {
+  /** Blocks the slots that the job ran in; all, where nobody knows which those were. */
+  async #obstruct(jobId: JobId, run: RunFolder, reason: string, look: Look): Promise<void> {
+    const plan = await this.#guarded(jobId, () => run.plan());
+    const slots = plan === undefined ? [] : slotsIn(plan, this.#options.gpus);
     const { log, leftoverLookMs = LOOK_MS } = this.#options;
     log.write("error", reason, { job_id: jobId });
-    this.#happened({ type: "obstructed", by: jobId, reason });
+    this.#happened({ type: "obstructed", by: jobId, reason, ...(slots.length > 0 && { slots }) });
     this.#tasks.begin("What a job has left cannot be watched", jobId, async () => {
       do {
         await pause(leftoverLookMs, this.#stopped.signal);
@@ -135,8 +140,12 @@ export class LeftoverWatch {
       return `${who} of ${jobId} outlives SIGKILL and may still hold the GPU; ` +
         `see ps -g ${pid} on that machine`;
     }
-    const usedBeforeMb = (await run.plan())?.gpu_memory_used_mb;
-    return await this.#options.gpu?.holderOf(jobId, { trainerPid: pid, usedBeforeMb, waitMs });
+    const { gpus = [] } = this.#options;
+    const plan = await run.plan();
+    if (plan === undefined) return undefined;
+    const ended = { trainerPid: pid, usedBeforeMb: plan.gpu_memory_used_mb, waitMs };
+    const holders = slotsIn(plan, gpus).map((slot) => gpus[slot]?.holderOf(jobId, ended));
+    return (await Promise.all(holders)).find((holder) => holder !== undefined);
   }
 }
 

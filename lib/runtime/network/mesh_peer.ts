@@ -21,7 +21,7 @@ import {
 } from "../../protocol/link/link_message.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
-import type { CurrentJob, Metadata, WorkerStatus } from "../../protocol/worker/worker.ts";
+import type { Metadata, Properties, SlotWork } from "../../protocol/worker/worker.ts";
 import type { IceServer, LinkBackend } from "../../rtc/link/link.ts";
 import type { PeerLink } from "../../rtc/peer_link.ts";
 import { systemRandom } from "../system/chance.ts";
@@ -53,12 +53,14 @@ export interface MeshPeerOptions {
   /** Which life of this peer it is: higher than any before. */
   readonly incarnation: number;
   readonly metadata: Metadata;
+  /** The properties of each GPU, where it has several. */
+  readonly gpus?: readonly Properties[] | undefined;
   readonly iceServers: readonly IceServer[];
   /** Where others may connect directly; nowhere, where it is left out. */
   readonly port?: DirectPort | undefined;
   readonly log: Log;
   /** What it does as it comes, such as a job of an earlier life; it is free where left out. */
-  readonly doing?: { readonly status: WorkerStatus; readonly currentJob: CurrentJob | null };
+  readonly doing?: readonly SlotWork[] | undefined;
   readonly handlers: MeshPeerHandlers;
 }
 
@@ -83,7 +85,15 @@ export class MeshPeer {
     const { roomId, secret } = room;
     const signer = nodeSigner(identity);
     const random = systemRandom;
-    const node = new MeshNode({ roomId, peerId, incarnation, metadata, signer, random });
+    const node = new MeshNode({
+      gpus: options.gpus,
+      roomId,
+      peerId,
+      incarnation,
+      metadata,
+      signer,
+      random,
+    });
     const membership = new RoomMembership(room);
     this.#options = options;
     this.#node = node;
@@ -161,10 +171,7 @@ export class MeshPeer {
       },
     });
     // First, so that no change to the room state ever says that a worker is free which comes with a job.
-    const { doing } = options;
-    if (doing !== undefined && doing.status !== "available") {
-      this.tell(doing.status, doing.currentJob);
-    }
+    if (options.doing !== undefined) this.tell(options.doing);
     this.#runner.push({ type: "started" });
   }
 
@@ -189,18 +196,18 @@ export class MeshPeer {
   }
 
   /** Why the slot, although it is free, is not for that client's job; `undefined` where it is. */
-  objectionTo(client: PeerId, jobId: JobId): string | undefined {
-    return this.#node.objectionTo(client, jobId);
+  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#node.objectionTo(client, jobId, slot);
   }
 
   /** Tells the room what this worker does. */
-  tell(status: WorkerStatus, currentJob: CurrentJob | null): void {
-    this.#runner.push({ type: "status_changed", status, currentJob });
+  tell(slots: readonly SlotWork[]): void {
+    this.#runner.push({ type: "status_changed", slots });
   }
 
   /** Tells the room what this worker is. */
-  describe(metadata: Metadata): void {
-    this.#runner.push({ type: "metadata_changed", metadata });
+  describe(metadata: Metadata, gpus?: readonly Properties[]): void {
+    this.#runner.push({ type: "metadata_changed", metadata, gpus });
   }
 
   /** Has the queue ordered by `shares`. */

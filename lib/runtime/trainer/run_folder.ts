@@ -21,7 +21,7 @@ export const runPlanSchema = z.object({
   sandbox: z.array(z.string()).optional(),
   /** When it was asked for, by this machine's clock. */
   started_at_ms: z.number(),
-  /** GPU memory in MB that was used before it; absent where nobody could tell. */
+  /** Memory in MB that was used before it on the fullest of its GPUs; absent where nobody could tell. */
   gpu_memory_used_mb: z.number().min(0).optional(),
 });
 /** What is to be started. */

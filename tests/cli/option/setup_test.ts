@@ -3,13 +3,12 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { type RoomFlags, roomLayer } from "../../../lib/cli/option/room_option.ts";
-import { gpuSetup, runnerSetup, slotPlace } from "../../../lib/cli/option/worker_setup.ts";
+import { runnerSetup, slotPlace } from "../../../lib/cli/option/worker_setup.ts";
 import { Mistake } from "../../../lib/cli/terminal/mistake.ts";
 import { PEER_NAME_LENGTH_MAX } from "../../../lib/protocol/name/identity.ts";
 import { Config, loadConfig } from "../../../lib/runtime/config/config.ts";
 import { findExecutable } from "../../../lib/runtime/system/executable.ts";
 import { selfCommand } from "../../../lib/runtime/system/self_command.ts";
-import { smiAnswers, stubSmi } from "../../runtime/gpu/stub_driver.ts";
 import { fakeIo } from "../fake_io.ts";
 
 const NO_FLAGS: RoomFlags = {
@@ -171,83 +170,26 @@ Deno.test("this program can start itself", async () => {
   match(new TextDecoder().decode(stdout), /^\d+\.\d+\.\d+\n$/);
 });
 
-Deno.test("a GPU that is described by settings is not asked for", async () => {
-  const config = new Config([{
-    "worker.gpu_memory_mb": { value: 8_000, from: "--gpu-memory" },
-    "worker.gpu_model": { value: "A5000", from: "--gpu-model" },
-  }]);
-  const notes: string[] = [];
-  const machine = { env: () => "/no-such", note: (sentence: string) => void notes.push(sentence) };
-  deepEqual(await gpuSetup(undefined, config, machine), {
-    gpuMemoryMb: 8_000,
-    gpuModel: "A5000",
-    gpuSlot: undefined,
-  });
-  deepEqual(notes, []);
-});
-
-Deno.test({
-  name: "a machine without a GPU says so and works; one that fails is refused",
-  ignore: Deno.build.os === "windows",
-  fn: () =>
-    withFolder(async (folder) => {
-      const notes: string[] = [];
-      const machine = (variables: Readonly<Record<string, string>> = {}) => ({
-        libraries: [],
-        smiFolders: [folder],
-        env: (name: string) => variables[name],
-        note: (sentence: string) => void notes.push(sentence),
-      });
-      const none = { gpuMemoryMb: 0, gpuModel: undefined, gpuSlot: undefined };
-      const empty = new Config([]);
-      deepEqual(await gpuSetup(undefined, empty, machine()), none);
-      match(notes.join(), /^No GPU: .*There is no program nvidia-smi$/);
-      await rejects(
-        gpuSetup(0, empty, machine()),
-        isMistake(2, /tell of GPU 0, got: .*give --gpu-memory MB instead of --gpu/),
-      );
-
-      const t4 = "1, GPU-b, 550.1, 15360, 100, 15260, 0, Tesla T4";
-      await stubSmi(folder, smiAnswers(["0, GPU-a, 550.1, [GPU is lost], 0, 0, 0, T4", t4]));
-      await rejects(
-        gpuSetup(undefined, empty, machine()),
-        isMistake(2, /GPU 0 to work, got: .*lost/),
-      );
-      const { gpuMemoryMb, gpuModel, gpuSlot } = await gpuSetup(1, empty, machine());
-      deepEqual([gpuMemoryMb, gpuModel, gpuSlot?.gpu.uuid], [15_360, "Tesla T4", "GPU-b"]);
-      const stated = new Config([{ "worker.gpu_memory_mb": { value: 9, from: "--gpu-memory" } }]);
-      equal((await gpuSetup(1, stated, machine())).gpuMemoryMb, 9);
-      notes.length = 0;
-      deepEqual(await gpuSetup(undefined, empty, machine({ CUDA_VISIBLE_DEVICES: "" })), none);
-      deepEqual(notes, ["No GPU: CUDA_VISIBLE_DEVICES= shows none of 2"]);
-      // A slice that the driver's list does not show is a GPU all the same, and not 0 MB.
-      const slice = machine({ CUDA_VISIBLE_DEVICES: "MIG-41b8-0" });
-      const isSlice = isMistake(
-        2,
-        /a slice of one in CUDA_VISIBLE_DEVICES=MIG-41b8-0; .*--gpu-mem/,
-      );
-      for (const index of [undefined, 1]) await rejects(gpuSetup(index, empty, slice), isSlice);
-      equal((await gpuSetup(undefined, stated, slice)).gpuMemoryMb, 9);
-    }),
-});
-
 const host = Deno.hostname();
-const places: [string, number | undefined, Record<string, [string, string]>, object][] = [
-  ["nothing is named", undefined, {}, { name: host }],
-  ["a GPU is chosen", 1, {}, { name: `${host}-gpu1` }],
-  ["the settings name it", 1, {
+const places: [string, number[], Record<string, [string, string]>, object][] = [
+  ["nothing is named", [], {}, { name: host }],
+  ["a GPU is chosen", [1], {}, { name: `${host}-gpu1` }],
+  ["several GPUs are chosen", [2, 0, 2], { "worker.name": ["box", "sleap-rtc.toml"] }, {
+    name: "box-gpu0-2",
+  }],
+  ["the settings name it", [1], {
     "worker.name": ["box", "sleap-rtc.toml"],
     "worker.folder": ["/srv/box", "sleap-rtc.toml"],
   }, { name: "box-gpu1", folder: "/srv/box/gpu1" }],
-  ["the settings name it, and no GPU is chosen", undefined, {
+  ["the settings name it, and no GPU is chosen", [], {
     "worker.name": ["box", "sleap-rtc.toml"],
     "worker.folder": ["/srv/box", "sleap-rtc.toml"],
   }, { name: "box", folder: "/srv/box" }],
-  ["the command line names it", 0, {
+  ["the command line names it", [0], {
     "worker.name": ["box", "--name"],
     "worker.folder": ["/srv/box", "--folder"],
   }, { name: "box", folder: "/srv/box" }],
-  ["its name is very long", 7, { "worker.name": ["x".repeat(40), "sleap-rtc.toml"] }, {
+  ["its name is very long", [7], { "worker.name": ["x".repeat(40), "sleap-rtc.toml"] }, {
     name: `${"x".repeat(PEER_NAME_LENGTH_MAX - 5)}-gpu7`,
   }],
 ];

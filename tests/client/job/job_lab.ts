@@ -52,10 +52,10 @@ export class InProcessWorker {
       runners,
       clock: systemClock,
       log: SILENT_LOG,
-      queueObjection: (client, jobId) => this.peer.objectionTo(client, jobId),
-      status: (status, currentJob) => {
-        this.statuses.push(status);
-        this.peer.tell(status, currentJob);
+      queueObjection: (client, jobId, slot) => this.peer.objectionTo(client, jobId, slot),
+      status: (slots) => {
+        this.statuses.push(...slots.map(({ status }) => status));
+        this.peer.tell(slots);
       },
     });
     this.peer = new MeshPeer(backend, {

@@ -75,7 +75,7 @@ Deno.test("filters choose the same by the relay, by a link and from the replica"
   MemoryRoom.with(WORKERS, async (room) => {
     const [, w1] = room.workers;
     assert.ok(w1 !== undefined);
-    w1.tell("busy", null);
+    w1.tell([{ status: "busy", current_job: null }]);
     const table: [filters: Record<string, unknown>, listed: string][] = [
       [{}, "w0 w1 w2"],
       [{ status: "available" }, "w0 w2"],
@@ -141,7 +141,7 @@ Deno.test("a watch follows changes, and goes on at another worker when its own i
       assert.equal(watch.worker, w0.view.self);
       const statusOf = (worker: typeof w0) =>
         watch.list({}).workers.find(({ peer_id }) => peer_id === worker.view.self)?.status;
-      w1.tell("busy", null);
+      w1.tell([{ status: "busy", current_job: null }]);
       await until("the new status", () => statusOf(w1) === "busy");
 
       await room.leave(w0);
@@ -154,7 +154,7 @@ Deno.test("a watch follows changes, and goes on at another worker when its own i
           : []
       );
       assert.deepEqual(told, ["watching w0", "lost w0", "watching w1"]);
-      w2.tell("busy", null);
+      w2.tell([{ status: "busy", current_job: null }]);
       await until("a later status", () => statusOf(w2) === "busy");
       await watch.close();
     })));
@@ -205,7 +205,7 @@ Deno.test("a client that does not read is dropped", () =>
     room.withClient(async (session, options) => {
       const { watch, events } = await watching(room, session, options);
       room.backend.bufferedBytes = 2 * 1024 * 1024;
-      room.workers[0]?.tell("busy", null);
+      room.workers[0]?.tell([{ status: "busy", current_job: null }]);
       const lost = await eventually(
         "the end of the link",
         () => events.find(({ type }) => type === "lost"),

@@ -171,7 +171,7 @@ Deno.test("a job sees the worker's GPU and no other, by its name", () => {
   const gpuUuid = "GPU-8f2e1c34-0000-0000-0000-000000000000";
   for (const spec of [SLEAP_NN, DEMO]) {
     const alone = commandOf(spec, PATHS, EXECUTABLES);
-    const given = commandOf(spec, PATHS, { ...EXECUTABLES, gpuUuid });
+    const given = commandOf(spec, PATHS, { ...EXECUTABLES, gpuUuids: [gpuUuid] });
     equal("CUDA_VISIBLE_DEVICES" in alone.environment.set, false);
     deepEqual(given, {
       ...alone,
@@ -192,7 +192,7 @@ Deno.test("several models and their predictions are stages of one process", () =
     predict: true,
   };
   const gpuUuid = "GPU-1";
-  const stages = stagesOf(runnerJobOf(spec), PATHS, { ...EXECUTABLES, gpuUuid });
+  const stages = stagesOf(runnerJobOf(spec), PATHS, { ...EXECUTABLES, gpuUuids: [gpuUuid] });
   deepEqual(stages.map(({ title }) => title), [
     "Training model 1/2: centroid",
     "Training model 2/2: centered_instance",

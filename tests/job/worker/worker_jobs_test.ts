@@ -91,7 +91,7 @@ const refusals: [string, (scene: WorkerScene) => string[], string[]][] = [
   ],
   [
     "another's turn, which came while the machine was looked at",
-    (scene) => [...scene.inquire(ADA), ...scene.examined(undefined, { queueObjection: reason })],
+    (scene) => [...scene.inquire(ADA), ...scene.examined(undefined, { queueObjections: [reason] })],
     ["examine", "tell ada busy: No"],
   ],
   [

@@ -49,12 +49,14 @@ export const LEFT: LeftJob = {
 /** The jobs of one worker, at a time that its test sets. */
 export class WorkerScene {
   now = 0;
-  readonly #jobs = new WorkerJobs({
-    offer: { runners: ["demo"], executables: { programs: {} } },
-    serveMs: SERVE_MS,
-  });
+  readonly #jobs: WorkerJobs;
   /** What was asked of the disk last. */
   asked: Extract<JobEffect, { type: "examine" | "look_up" | "list_results" }> | undefined;
+
+  constructor(slotCount = 1) {
+    const offer = { runners: ["demo"], executables: { programs: {} }, slotCount };
+    this.#jobs = new WorkerJobs({ offer, serveMs: SERVE_MS });
+  }
 
   /** What follows from `input`. */
   step(input: JobInput): string[] {
@@ -140,9 +142,10 @@ function line(effect: JobEffect): string {
     case "end":
       return `end ${effect.how}`;
     case "status": {
-      const { currentJob, status } = effect;
-      const who = currentJob?.pass?.name ?? currentJob?.client_id.split("-")[0] ?? "-";
-      return `status ${status} ${who}`;
+      const slots = effect.slots.map(({ status, current_job: job }) =>
+        `${status} ${job?.pass?.name ?? job?.client_id.split("-")[0] ?? "-"}`
+      );
+      return `status ${slots.join(", ")}`;
     }
     case "wake":
       return `wake ${effect.at}`;

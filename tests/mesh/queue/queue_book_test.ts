@@ -69,7 +69,8 @@ class Room {
         const running = this.entries.get(peer(name));
         const changes = this.#book(name).reconcile({
           requests: this.#requests(),
-          runningJobId: running?.status === "busy" ? running.current_job?.job_id : undefined,
+          runningJobIds: [running?.status === "busy" ? running.current_job?.job_id : undefined]
+            .filter((jobId) => jobId !== undefined),
           watches: (linkId) => this.#links.has(linkId),
           removals: this.removals,
         }, this.now);

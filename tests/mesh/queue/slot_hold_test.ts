@@ -17,11 +17,11 @@ function facts(rows: Written, scene: Scene = {}): HoldFacts {
   const { slot = entry("w1"), others = [] } = scene;
   const entries = new Map([slot, ...others].map((one) => [one.peer_id, one]));
   const requests = requestsIn({ rows: rowsOf(rows), entries, isLiving: () => true });
-  return { slot, others, requests };
+  return { self: slot, others, requests };
 }
 
 function heldFor({ held }: SlotHold): string | undefined {
-  return held?.job_id;
+  return held.get(0)?.job_id;
 }
 
 const A = ["w1", "a", row({ ticket: 1, client_id: peer("anna") })] as const;
@@ -140,7 +140,7 @@ Deno.test("of two that hold for one request, the better one keeps it", () => {
 
 Deno.test("nobody jumps the queue", () => {
   const asks = (hold: SlotHold, client: string, job: string) =>
-    hold.objectionTo(peer(client), jobOf(job));
+    hold.objectionTo(peer(client), jobOf(job), 0);
   const held = new SlotHold();
   held.reconcile(facts([A, B]), 0);
   assert.equal(asks(held, "anna", "a"), undefined);

@@ -57,10 +57,10 @@ function gpuTest(
   const driver = new Driver();
   const gpu = new JobGpu({ source: driver, gpu: driver.reading }, {
     clock: systemClock,
-    fault: () => driver.fault,
+    properties: () => driver.fault === null ? {} : { gpu_fault: driver.fault },
     releaseMs: 300,
   });
-  test(what, script, (lab) => body(lab, driver), { gpu });
+  test(what, script, (lab) => body(lab, driver), { gpus: [gpu] });
 }
 
 gpuTest(

@@ -6,6 +6,7 @@ import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import { isClientMessage, type LinkMessage } from "../../../lib/protocol/link/link_message.ts";
+import { FREE_SLOT } from "../../../lib/protocol/worker/slots.ts";
 import type { CurrentJob } from "../../../lib/protocol/worker/worker.ts";
 import type { HelloSelf } from "../../../lib/rtc/hello.ts";
 import type { JobGpu } from "../../../lib/runtime/jobs/job_gpu.ts";
@@ -153,7 +154,7 @@ export interface JobServiceLabOptions {
   readonly executable?: string | undefined;
   /** Within what it runs. */
   readonly sandbox?: Sandbox;
-  readonly gpu?: JobGpu | undefined;
+  readonly gpus?: readonly JobGpu[] | undefined;
   readonly serveMs?: number;
   /** Hears what clients and the worker say to each other. */
   readonly overhear?: (by: HelloSelf, message: LinkMessage) => void;
@@ -220,14 +221,14 @@ export class JobServiceLab {
   }
 
   #newService(): JobService {
-    const { executable = "", gpu, serveMs, cacheBytesMax, runnerFault } = this.#options;
+    const { executable = "", gpus, serveMs, cacheBytesMax, runnerFault } = this.#options;
     return new JobService({
       folder: join(this.folder, "worker"),
       executables: { programs: { "sleap-nn": { path: executable } }, self: selfCommand() },
       sandbox: this.#options.sandbox,
       runners: ["sleap-nn"],
       clock: systemClock,
-      gpu,
+      gpus,
       ...(runnerFault === undefined ? {} : { runnerFault }),
       serveMs,
       ...(cacheBytesMax === undefined ? {} : { cacheBytesMax }),
@@ -237,7 +238,7 @@ export class JobServiceLab {
           if (level === "warning") this.warnings.push(message);
         },
       },
-      status: (status, currentJob) => {
+      status: ([{ status, current_job: currentJob } = FREE_SLOT]) => {
         this.statuses.push(status);
         this.currentJob = currentJob;
       },

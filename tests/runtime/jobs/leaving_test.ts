@@ -25,7 +25,7 @@ const cases: [Leaving, string][] = [
 ];
 for (const [leaving, text] of cases) {
   Deno.test(`whoever stops a worker hears: ${text}`, () => {
-    equal(leavingText(leaving, JOB), text);
-    equal(leavingText(leaving, undefined), "The worker leaves its room");
+    equal(leavingText(leaving, [JOB]), text);
+    equal(leavingText(leaving, []), "The worker leaves its room");
   });
 }

@@ -47,7 +47,7 @@ Deno.test("mesh peer: a worker that comes with a job names it in the first that 
       job_id: jobOf("survivor"),
       client_id: temporaryIdentity().peerIdOf("ada"),
     };
-    const doing = { status: "busy", currentJob } as const;
+    const doing = [{ status: "busy", current_job: currentJob }] as const;
     const comer = new Process(room, backend, identity, "w1", 2, { doing });
     const told = ({ peer }: Process) => {
       const { status, current_job } = peer.entries.get(peerId) ?? {};

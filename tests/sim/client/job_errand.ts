@@ -17,17 +17,22 @@ import {
   type JobMessage,
 } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
+import type { GpuNeeds } from "../../../lib/protocol/worker/gpu_fit.ts";
 import { sha256Of } from "../../../lib/runtime/transfer/file_digest.ts";
 import type { JobWatcher } from "../job/job_watcher.ts";
 import type { ClientReferee } from "../referee/client_referee.ts";
 
 const INPUTS = { files: [{ path: "fly.pkg.slp", bytes: 7, sha256: sha256Of("a".repeat(64)) }] };
 /** To have a job run. */
-export const RUN: JobAim = {
-  type: "run",
-  spec: { kind: "train", runner: "demo", package: "fly.pkg.slp", run_name: "fly" },
-  inputs: INPUTS,
-};
+export function runAim({ gpus, min_gpu_memory_mb }: GpuNeeds): JobAim {
+  const spec = { kind: "train", runner: "demo", package: "fly.pkg.slp", run_name: "fly" };
+  return {
+    type: "run",
+    spec: { ...spec, ...(gpus && { gpus }) },
+    inputs: INPUTS,
+    minGpuMemoryMb: min_gpu_memory_mb,
+  };
+}
 const CLIENT_WORDS: ReadonlySet<string> = new Set(
   jobFromClientSchema.options.map(({ shape }) => shape.type.value),
 );

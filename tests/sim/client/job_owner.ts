@@ -11,7 +11,14 @@ import type { ClientJobEnd } from "../../../lib/job/client/client_effect.ts";
 import type { JobAim } from "../../../lib/job/client/job_aim.ts";
 import { JobState } from "../../../lib/job/client/job_state.ts";
 import type { JobEnding } from "../../../lib/job/slot/slot_input.ts";
-import { type ErrandLine, type ErrandOptions, JobErrand, REATTACH_MS, RUN } from "./job_errand.ts";
+import type { GpuNeeds } from "../../../lib/protocol/worker/gpu_fit.ts";
+import {
+  type ErrandLine,
+  type ErrandOptions,
+  JobErrand,
+  REATTACH_MS,
+  runAim,
+} from "./job_errand.ts";
 
 /** A line, and who calls by it. */
 export interface OwnedLine extends ErrandLine {
@@ -23,6 +30,7 @@ export interface JobOwnerOptions
   extends
     Pick<ErrandOptions, "jobId" | "createClientJob" | "referee" | "watcher" | "now" | "after"> {
   /** By which the job is brought and followed, and by which another terminal has it end. */
+  readonly needs: GpuNeeds;
   readonly line: OwnedLine;
   readonly terminalLine: OwnedLine;
   /** A worker has the job. */
@@ -69,7 +77,9 @@ export class JobOwner {
 
   /** Has the job run by that worker, unless something is done about it. */
   bringTo(worker: PeerId): void {
-    if (this.#errand === undefined && !this.isSettled) this.#begin(worker, RUN);
+    if (this.#errand === undefined && !this.isSettled) {
+      this.#begin(worker, runAim(this.#options.needs));
+    }
   }
 
   /** Comes back to the job, unless its owner is with it. */

@@ -38,6 +38,8 @@ export interface QueueingSurroundings {
   readonly roomId: RoomId;
   readonly workers: readonly PeerId[];
   readonly watcher: JobWatcher;
+  /** Whether some machines have several GPUs, so that some jobs want two. */
+  readonly hasSeveralGpus: boolean | undefined;
   readonly createClientJob: ClientJobFactory;
 }
 
@@ -204,14 +206,16 @@ export class QueueingClient {
     const worker = random.next() < 0.1 ? pick(workers, random) ?? null : null;
     const min_gpu_memory_mb = [0, 0, 8_000, 24_000][below(4, random)] ?? 0;
     const waits = random.next() < 0.75;
-    const needs = { runner: "demo", min_gpu_memory_mb, worker };
-    return { jobId, needs, waits, owner: this.#newOwner(jobId) };
+    const isLarge = this.#around.hasSeveralGpus === true && random.next() < 0.3;
+    const needs = { runner: "demo", min_gpu_memory_mb, worker, ...(isLarge && { gpus: 2 }) };
+    return { jobId, needs, waits, owner: this.#newOwner(jobId, needs) };
   }
 
-  #newOwner(jobId: JobId): JobOwner {
+  #newOwner(jobId: JobId, needs: Needs): JobOwner {
     const { createClientJob, timeline, watcher } = this.#around;
     return new JobOwner({
       jobId,
+      needs,
       line: this.#visit,
       terminalLine: this.#place,
       createClientJob,

@@ -39,7 +39,7 @@ export function resultsOf(jobId: JobId): Manifest {
   return { files: [{ path: `${jobId}.ckpt`, bytes: 7, sha256: sha256Of("b".repeat(64)) }] };
 }
 
-/** The bench of one life of a worker: one job at a time. */
+/** The bench of one job in one life of a worker. */
 export class JobBench {
   readonly #options: JobBenchOptions;
   #folder: JobFolder | undefined;

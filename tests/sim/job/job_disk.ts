@@ -29,6 +29,8 @@ export class JobFolder {
   #told = NOTHING_TOLD;
   /** Its trainer, once one was begun. */
   trainer: JobTrainer | undefined;
+  /** The GPUs that its trainer runs on. */
+  slots: readonly number[] = [];
 
   constructor(jobId: JobId, owner: JobOwner, spec: JobSpec) {
     this.jobId = jobId;
@@ -58,6 +60,7 @@ export class JobFolder {
       isOver: this.verdict !== undefined,
       startedAt: trainer === undefined ? undefined : now,
       isSupervised: trainer?.state === "runs",
+      slots: this.slots,
       order: { owner, spec },
     };
   }
@@ -72,9 +75,16 @@ export class JobDisk {
     return [...this.#folders.values()];
   }
 
-  /** The trainer that runs on the machine, whoever knows of it. */
+  /** A trainer that runs on the machine, whoever knows of it. */
   get running(): JobTrainer | undefined {
     return this.folders.find(({ trainer }) => trainer?.state === "runs")?.trainer;
+  }
+
+  /** A job whose trainer runs on one of those GPUs. */
+  runningOn(gpus: readonly number[]): JobId | undefined {
+    return this.folders.find(({ trainer, slots }) =>
+      trainer?.state === "runs" && slots.some((slot) => gpus.includes(slot))
+    )?.jobId;
   }
 
   /** Makes the folder of a job. One in which a job has run stays as it is. */

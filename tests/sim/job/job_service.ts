@@ -14,7 +14,7 @@ import type { TransferMessage } from "../../../lib/protocol/link/transfer_messag
 import { JobBench } from "./job_bench.ts";
 import { JobReplays } from "./job_replays.ts";
 import type { JobSurroundings, SimulatedJobs } from "./job_surroundings.ts";
-import type { Shown, WatchedJobService } from "./job_watcher.ts";
+import type { Shown, WatchedJob, WatchedJobService } from "./job_watcher.ts";
 
 /** For the inputs of a job to arrive. */
 const UPLOAD_MS_MAX = 8_000;
@@ -31,25 +31,20 @@ type Effect<Type extends JobEffect["type"]> = Extract<JobEffect, { type: Type }>
 export class SimulatedJobService implements WatchedJobService {
   readonly #options: JobSurroundings;
   readonly #jobs: SimulatedJobs;
-  readonly #bench: JobBench;
+  readonly #benches = new Map<JobId, JobBench>();
   readonly #inputs: JobInput[] = [];
   readonly #replays: JobReplays;
-  #upload: Effect<"receive"> | undefined;
-  #held: { readonly jobId: JobId; readonly sequence: number | undefined } | undefined;
+  readonly #uploads = new Map<JobId, Effect<"receive">>();
+  readonly #held = new Map<JobId, WatchedJob>();
   #isStepping = false;
   #isClosed = false;
   #isOver = false;
 
   constructor(options: JobSurroundings) {
-    const { createJobs, disk, watcher } = options;
+    const { createJobs, disk, gpus } = options;
     this.#options = options;
-    const offer = { runners: ["demo"], executables: { programs: {} } };
+    const offer = { runners: ["demo"], executables: { programs: {} }, slotCount: gpus().length };
     this.#jobs = createJobs({ offer, serveMs: SERVE_MS });
-    this.#bench = new JobBench({
-      ...options,
-      begins: ({ jobId }) => watcher.begins(this, jobId, disk.running?.jobId),
-      happened: (input) => this.#push(input),
-    });
     this.#replays = new JobReplays({
       eventsOf: (jobId) => disk.get(jobId)?.events ?? [],
       soon: (action) => this.#soon(action),
@@ -62,12 +57,8 @@ export class SimulatedJobService implements WatchedJobService {
     return this.#options.name;
   }
 
-  get jobId(): JobId | undefined {
-    return this.#held?.jobId;
-  }
-
-  get sequence(): number | undefined {
-    return this.#held?.sequence;
+  get jobs(): readonly WatchedJob[] {
+    return [...this.#held.values()];
   }
 
   get isClosed(): boolean {
@@ -86,9 +77,11 @@ export class SimulatedJobService implements WatchedJobService {
     return this.#options.settledAt();
   }
 
-  lackingFor(jobId: JobId): string | undefined {
-    const { gpuFault, lacksFileOf } = this.#options;
-    return gpuFault() ?? (lacksFileOf(jobId) ? "a file is not there" : undefined);
+  lackingFor(jobId: JobId, slots: readonly number[], memoryMb: number): string | undefined {
+    const gpus = this.#options.gpus().filter((_, slot) => slots.includes(slot));
+    if (gpus.some((gpu) => "gpu_fault" in gpu)) return "its GPU has failed";
+    if (gpus.some((gpu) => Number(gpu["gpu_memory_mb"]) < memoryMb)) return "its GPU is too small";
+    return this.#options.lacksFileOf(jobId) ? "a file is not there" : undefined;
   }
 
   /** Finds the jobs of earlier lives. To be called before clients come. */
@@ -104,7 +97,9 @@ export class SimulatedJobService implements WatchedJobService {
 
   /** A client's link is over. Its job goes on. */
   leave(client: PeerId, linkId: LinkId): void {
-    if (this.#upload?.linkId === linkId) this.#upload = undefined;
+    for (const [jobId, upload] of this.#uploads) {
+      if (upload.linkId === linkId) this.#uploads.delete(jobId);
+    }
     this.#push({ type: "client_left", client, linkId });
   }
 
@@ -128,7 +123,7 @@ export class SimulatedJobService implements WatchedJobService {
     this.#isClosed = true;
     this.#push({ type: "stopping" });
     this.#isOver = true;
-    this.#bench.leave();
+    for (const bench of this.#benches.values()) bench.leave();
   }
 
   /** The machine loses power, after the worker was killed. */
@@ -174,7 +169,7 @@ export class SimulatedJobService implements WatchedJobService {
         return this.#tell(linkId, { type: "transfer_offer", job_id, purpose: "results", manifest });
       }
       case "prepare":
-        this.#held = { jobId: effect.jobId, sequence: undefined };
+        this.#held.set(effect.jobId, { ...effect, sequence: undefined });
         disk.create(effect.jobId, effect.owner, effect.spec);
         return;
       case "receive":
@@ -182,29 +177,31 @@ export class SimulatedJobService implements WatchedJobService {
       case "discard":
         return this.#discard(effect.jobId);
       case "take_up":
-        this.#held = { jobId: effect.jobId, sequence: disk.get(effect.jobId)?.events.length };
+        this.#held.set(effect.jobId, {
+          ...effect,
+          sequence: disk.get(effect.jobId)?.events.length,
+        });
         return;
-      case "note":
-        this.#held = { jobId: effect.event.job_id, sequence: effect.event.sequence };
+      case "note": {
+        const job = this.#held.get(effect.event.job_id);
+        if (job !== undefined) job.sequence = effect.event.sequence;
         return disk.get(effect.event.job_id)?.note(effect.event, effect.told);
+      }
       case "replay":
         return this.#replays.begin(effect);
       case "end_replay":
         return this.#replays.end(effect.linkId);
-      case "run": {
-        const folder = disk.get(effect.jobId);
-        if (folder === undefined) throw new Error("Expected a folder to run the job in");
-        return this.#bench.begin(folder, effect.told);
-      }
+      case "run":
+        return this.#run(effect);
       case "end":
-        return this.#bench.end(effect.how);
+        return this.#benches.get(effect.jobId)?.end(effect.how);
       case "release":
-        this.#held = undefined;
+        this.#held.delete(effect.jobId);
         return;
       case "dismiss":
         return disk.remove(effect.jobId);
       case "status":
-        return status(effect.status, effect.currentJob);
+        return status(effect.slots);
       case "wake":
         return later(effect.at - now(), () => this.#push({ type: "woke", slot: effect.slot }));
       case "drained":
@@ -216,8 +213,22 @@ export class SimulatedJobService implements WatchedJobService {
   }
 
   #conditionsFor(client: PeerId, jobId: JobId): JobConditions {
-    const { gpuFault, objectionTo } = this.#options;
-    return { gpuFault: gpuFault(), queueObjection: objectionTo(client, jobId) };
+    const gpus = this.#options.gpus();
+    const queueObjections = gpus.map((_, slot) => this.#options.objectionTo(client, jobId, slot));
+    return { gpus, queueObjections };
+  }
+
+  #run({ jobId, slots, told }: Effect<"run">): void {
+    const { disk, watcher } = this.#options;
+    const folder = disk.get(jobId);
+    if (folder === undefined) throw new Error("Expected a folder to run the job in");
+    const begins = () => {
+      watcher.begins(this, jobId, disk.runningOn(slots));
+      folder.slots = slots;
+    };
+    const bench = new JobBench({ ...this.#options, begins, happened: (what) => this.#push(what) });
+    this.#benches.set(jobId, bench);
+    bench.begin(folder, told);
   }
 
   #tell(linkId: LinkId, message: JobMessage | TransferMessage): void {
@@ -247,10 +258,10 @@ export class SimulatedJobService implements WatchedJobService {
     const { jobId, linkId } = upload;
     // There is a folder in which a job has run, and none can be made: the inputs never are complete.
     if (disk.get(jobId)?.events.length !== 0) return;
-    this.#upload = upload;
+    this.#uploads.set(jobId, upload);
     later(below(UPLOAD_MS_MAX, random), () => {
-      if (this.#upload !== upload) return;
-      this.#upload = undefined;
+      if (this.#uploads.get(jobId) !== upload) return;
+      this.#uploads.delete(jobId);
       this.#push({ type: "inputs_complete", jobId });
       this.#tell(linkId, { type: "transfer_done", job_id: jobId, purpose: "inputs" });
     });
@@ -258,14 +269,14 @@ export class SimulatedJobService implements WatchedJobService {
 
   #discard(jobId: JobId): void {
     const { disk } = this.#options;
-    const upload = this.#upload;
-    this.#upload = undefined;
+    const upload = this.#uploads.get(jobId);
+    this.#uploads.delete(jobId);
     if (upload !== undefined) {
       const reason = "The lease of the job ended";
       const ended = { job_id: jobId, purpose: "inputs", reason } as const;
       this.#tell(upload.linkId, { type: "transfer_failed", ...ended });
     }
-    this.#held = undefined;
+    this.#held.delete(jobId);
     // A folder that we could not make is not ours to remove.
     if (disk.get(jobId)?.events.length === 0) disk.remove(jobId);
   }

@@ -6,7 +6,7 @@ import type { Instant } from "../../../lib/base/time.ts";
 import type { WorkerJobs, WorkerJobsOptions } from "../../../lib/job/worker/worker_jobs.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
-import type { CurrentJob, WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
+import type { Properties } from "../../../lib/protocol/worker/worker.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { JobDisk } from "./job_disk.ts";
 import type { JobWatcher, Shown } from "./job_watcher.ts";
@@ -33,15 +33,15 @@ export interface JobSurroundings {
   /** Ends a link. */
   readonly drop: (linkId: LinkId, reason: string) => void;
   /** Tells the room what this worker does. */
-  readonly status: (status: WorkerStatus, currentJob: CurrentJob | null) => void;
+  readonly status: (slots: Shown) => void;
   readonly shown: () => Shown;
   /** What the room state has of the worker; absent where there is no room. */
   readonly known?: () => Shown | undefined;
   readonly settledAt: () => Instant;
   /** Why a free slot is not for that client's job: it is another's turn. */
-  readonly objectionTo: (client: PeerId, jobId: JobId) => string | undefined;
-  /** Why the machine's GPU cannot be used. */
-  readonly gpuFault: () => string | undefined;
+  readonly objectionTo: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
+  /** The properties of each of its GPUs, as they are now. */
+  readonly gpus: () => readonly Properties[];
   /** Whether a file that the job needs is not on the machine. */
   readonly lacksFileOf: (jobId: JobId) => boolean;
   /** The worker has drained, and ends. */

@@ -7,29 +7,32 @@ import type { JobInput } from "../../../lib/job/worker/job_input.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { JobEvent, JobMessage, JobRefusal } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
-import type { CurrentJob, WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
+import type { SlotWork } from "../../../lib/protocol/worker/worker.ts";
 
-/** What a worker does, as others are told. */
-export interface Shown {
-  readonly status: WorkerStatus;
-  readonly currentJob: CurrentJob | null;
+/** What each slot of a worker does, as others are told. */
+export type Shown = readonly SlotWork[];
+
+/** A job that holds slots. */
+export interface WatchedJob {
+  readonly jobId: JobId;
+  readonly slots: readonly number[];
+  /** The number of the last word of it, where it runs. */
+  sequence: number | undefined;
 }
 
 /** A job service, as a watcher sees it. */
 export interface WatchedJobService {
   /** The worker's name, the same in each of its lives. */
   readonly name: string;
-  /** The job that holds the slot, and the number of the last word of it, where it runs. */
-  readonly jobId: JobId | undefined;
-  readonly sequence: number | undefined;
+  readonly jobs: readonly WatchedJob[];
   /** Whether it takes no more jobs. */
   readonly isClosed: boolean;
   /** What it tells the room that it does. */
   readonly shown: Shown;
   /** What the room state has of it, as it stands here; absent where there is no room. */
   readonly known: Shown | undefined;
-  /** Why it cannot run that job now; `undefined` where it can. */
-  lackingFor(jobId: JobId): string | undefined;
+  /** Why it cannot run that job in those slots now; `undefined` where it can. */
+  lackingFor(jobId: JobId, slots: readonly number[], memoryMb: number): string | undefined;
   /** Since when it can be held to anything, in virtual time: before that it was paused, or slow. */
   readonly settledAt: Instant;
 }
@@ -42,7 +45,7 @@ export interface JobWatcher {
   settled(service: WatchedJobService): void;
   /** A worker says something on a link. */
   tells(service: WatchedJobService, linkId: LinkId, message: JobMessage | TransferMessage): void;
-  /** A trainer begins at `service`; `beside` is another one that runs on the machine. */
+  /** A trainer begins at `service`; `beside` is another one that runs on one of its GPUs. */
   begins(service: WatchedJobService, jobId: JobId, beside: JobId | undefined): void;
   /** A client heard a word of its job that it had not heard, and had heard all before it. */
   heard(client: PeerId, event: JobEvent): void;

@@ -27,8 +27,8 @@ export const PLANTED_IN_QUEUES: readonly PlantedFault[] = [
     name: "a hold never ends",
     replacements: [{
       file: "queue/slot_hold.ts",
-      sound: "this.#hold = { job, until: now + HOLD_MS };",
-      faulty: "this.#hold = { job, until: Infinity };",
+      sound: "until: now + HOLD_MS",
+      faulty: "until: Infinity",
     }],
     report: /for too long|still waits/,
   },
@@ -36,8 +36,8 @@ export const PLANTED_IN_QUEUES: readonly PlantedFault[] = [
     name: "a newcomer jumps the queue",
     replacements: [{
       file: "queue/slot_hold.ts",
-      sound: 'if (facts === undefined || facts.slot.status !== "available") return undefined;',
-      faulty: "if (facts !== undefined) return undefined;",
+      sound: "if (first === undefined || isIt(first)) return undefined;",
+      faulty: "if (first === undefined || slot >= 0) return undefined;",
     }],
     report: /takes job-\S+ before|is held for/,
     firstSeed: 12,

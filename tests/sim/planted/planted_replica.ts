@@ -40,8 +40,9 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
     name: "a job that a worker begins is not written down with its status",
     replacements: [{
       file: "replica/own_entry.ts",
-      sound: "this.#slot = { status, current_job: currentJob };",
-      faulty: 'this.#slot = { status, current_job: status === "busy" ? null : currentJob };',
+      sound: "this.#work = slots;",
+      faulty:
+        'this.#work = slots.map((one) => one.status === "busy" ? { ...one, current_job: null } : one);',
     }],
     report: /with job|its own entry/,
   },

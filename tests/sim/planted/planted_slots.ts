@@ -8,10 +8,8 @@ export const PLANTED_IN_SLOTS: readonly PlantedFault[] = [
     name: "a lease is granted twice",
     replacements: [{
       file: "slot/slot.ts",
-      sound:
-        'if (this.#state.name !== "free") return this.#reserveAgain(request, this.#state, now);',
-      faulty:
-        'if (this.#state.name === "running") return this.#reserveAgain(request, this.#state, now);',
+      sound: 'if (this.#state.name !== "free") return { code: "busy",',
+      faulty: 'if (this.#state.name === "running") return { code: "busy",',
     }],
     report: /is given to job-\S+ while job-\S+ holds it/,
   },

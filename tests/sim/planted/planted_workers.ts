@@ -30,8 +30,9 @@ export const PLANTED_IN_WORKERS: readonly PlantedFault[] = [
     name: "a worker that is started again tells what the trainer wrote from the beginning",
     replacements: [{
       file: "worker/job_slots.ts",
-      sound: 'this.#emit({ type: "run", jobId, owner, spec, told });',
-      faulty: 'this.#emit({ type: "run", jobId, owner, spec, told: { outputBytes: 0, rows: 0 } });',
+      sound: 'this.#emit({ type: "run", jobId, slots, owner, spec, told });',
+      faulty:
+        'this.#emit({ type: "run", jobId, slots, owner, spec, told: { outputBytes: 0, rows: 0 } });',
     }],
     report: /for epoch/,
   },
@@ -83,10 +84,10 @@ export const PLANTED_IN_BUSY_WORKERS: readonly PlantedFault[] = [
     name: "a GPU that fails while the machine is looked at is given to a job",
     replacements: [{
       file: "worker/job_inquiries.ts",
-      sound: "refused ?? refusalFor(spec, inputs, offer, conditions)",
-      faulty: "refused ?? refusalFor(spec, inputs, offer)",
+      sound: "if (isWanted) slots.reserve(client, question, conditions, now);",
+      faulty: "if (isWanted) slots.reserve(client, question, {}, now);",
     }],
-    report: /which it cannot run: The worker's GPU has failed/,
+    report: /which it cannot run: its GPU has failed/,
   },
   {
     name: "the late end of an older link is taken for that of the newer",

@@ -133,9 +133,10 @@ export class JobClient {
   }
 
   #newOwner(): JobOwner {
-    const { createClientJob, referee: watcher, timeline } = this.#world;
+    const { createClientJob, random, referee: watcher, timeline } = this.#world;
     return new JobOwner({
       jobId: this.#newJob(),
+      needs: { gpus: random.next() < 0.2 ? 2 : 1, min_gpu_memory_mb: below(3, random) * 8_000 },
       line: this.#line,
       terminalLine: this.#terminalLine,
       createClientJob,

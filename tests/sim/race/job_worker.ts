@@ -4,9 +4,11 @@
  */
 
 import { isPeerId, type JobId, type LinkId, type PeerId } from "../../../lib/base/id.ts";
-import { below } from "../../../lib/base/random.ts";
+import { below, pick } from "../../../lib/base/random.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
+import { FREE_SLOT } from "../../../lib/protocol/worker/slots.ts";
+import type { Properties } from "../../../lib/protocol/worker/worker.ts";
 import { JobDisk } from "../job/job_disk.ts";
 import { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
@@ -22,8 +24,6 @@ export interface ClientLink {
   readonly linkId: LinkId;
 }
 
-const FREE: Shown = { status: "available", currentJob: null };
-
 /** A worker. */
 export class JobWorker {
   readonly name: string;
@@ -32,10 +32,10 @@ export class JobWorker {
   readonly #disk = new JobDisk();
   /** The job service of its present life; absent while it is down. */
   #jobService: SimulatedJobService | undefined;
-  #shown = FREE;
+  #shown: Shown = [];
   /** The newest link of each client. */
   readonly #links = new Map<PeerId, ClientLink>();
-  #gpuFault: string | undefined;
+  readonly #gpus: Properties[];
 
   constructor(number: number, world: JobWorld) {
     this.name = `gpu-${number}`;
@@ -43,6 +43,8 @@ export class JobWorker {
     if (!isPeerId(peerId)) throw new Error(`Expected a peer id, got ${peerId}`);
     this.peerId = peerId;
     this.#world = world;
+    const memoryMb = number % 4 === 0 ? [24_000, 8_000, 24_000] : [24_000];
+    this.#gpus = memoryMb.map((gpu_memory_mb) => ({ gpu_memory_mb }));
     this.begin();
   }
 
@@ -58,7 +60,8 @@ export class JobWorker {
 
   /** Whether clients would ask it. */
   get seemsFree(): boolean {
-    return this.#jobService !== undefined && this.#shown.status === "available";
+    return this.#jobService !== undefined &&
+      this.#shown.some(({ status }) => status === "available");
   }
 
   /** Something of a client arrives. What an older link of it carried is lost. */
@@ -94,11 +97,12 @@ export class JobWorker {
     this.#jobService?.drain();
   }
 
-  /** The GPU cannot be used for a while. */
+  /** A GPU cannot be used for a while. */
   failGpu(): void {
     const { random, timeline } = this.#world;
-    this.#gpuFault = "The worker's GPU has failed";
-    timeline.after(below(GPU_FAULT_MS_MAX, random), () => this.#gpuFault = undefined);
+    const gpu = pick(this.#gpus, random) ?? {};
+    gpu["gpu_fault"] = "It fell off the bus";
+    timeline.after(below(GPU_FAULT_MS_MAX, random), () => delete gpu["gpu_fault"]);
   }
 
   /** Somebody kills the trainer with its supervisor. */
@@ -109,7 +113,7 @@ export class JobWorker {
   /** The process is started. */
   begin(): void {
     const { createJobs, random, referee, timeline } = this.#world;
-    this.#shown = FREE;
+    this.#shown = this.#gpus.map(() => FREE_SLOT);
     const jobService: SimulatedJobService = new SimulatedJobService({
       name: this.name,
       disk: this.#disk,
@@ -127,13 +131,13 @@ export class JobWorker {
       },
       // Whoever has a newer link knows that the older is over.
       drop: () => {},
-      status: (status, currentJob) => {
-        this.#shown = { status, currentJob };
+      status: (slots) => {
+        this.#shown = slots;
       },
       shown: () => this.#shown,
       settledAt: () => 0,
       objectionTo: () => undefined,
-      gpuFault: () => this.#gpuFault,
+      gpus: () => this.#gpus,
       lacksFileOf: (jobId) => this.#lacksFileOf(jobId),
       drained: () => this.crash(false),
     });

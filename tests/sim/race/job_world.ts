@@ -1,5 +1,5 @@
 /**
- * Ten slots and fifty clients that race for them, in virtual time: lines stall and break, clients and workers
+ * Ten workers, three with several GPUs, and fifty clients that race for their slots, in virtual time: lines stall and break, clients and workers
  * die and come back, workers drain, trainers are killed, GPUs fail. Knows no processes, files or links, and
  * nothing of what may not happen: that is `job_referee.ts`.
  */

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Instant } from "../../../lib/base/time.ts";
 import { electAdmin } from "../../../lib/mesh/election/candidate.ts";
+import { slotsOf } from "../../../lib/protocol/worker/slots.ts";
 import { gpuMemoryMb } from "../../../lib/protocol/worker/worker.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
@@ -58,17 +59,17 @@ export function pending(world: World): string | undefined {
       if (liveness !== "alive") return `${name} holds the living ${other.name} for ${liveness}`;
       if (!view.links.includes(other.peerId)) return `${name} has no link to ${other.name}`;
       const seen = view.entries.get(other.peerId);
-      if (seen?.status !== other.shownStatus || seen.incarnation !== other.incarnation) {
-        return `${name} sees ${other.name} as ${
-          seen?.status ?? "absent"
-        }, not ${other.shownStatus}`;
+      const [is, was] = [shownBy(other), seen && slotsOf(seen)].map(statusesOf);
+      if (was !== is || seen?.incarnation !== other.incarnation) {
+        return `${name} sees ${other.name} as ${was}, not ${is}`;
       }
     }
     const wrong = lives.map((other) => misreading(view, other)).find((word) => word !== undefined);
     if (wrong !== undefined) return `${name} ${wrong}`;
     const unserved = view.waiting.find(({ is_present }) => is_present);
     if (unserved !== undefined) return `${unserved.job_id} still waits, says ${name}`;
-    if (view.held !== undefined) return `${name} is held for ${view.held.job_id}`;
+    const [held] = view.held.values();
+    if (held !== undefined) return `${name} is held for ${held.job_id}`;
     if (view.dialling > 0) return `${name} still dials`;
     const [again] = view.retries.keys();
     if (again !== undefined) return `${name} will dial ${again} again`;
@@ -78,8 +79,8 @@ export function pending(world: World): string | undefined {
   for (const { name, request } of world.queuers) {
     if (request !== undefined) return `${name} waits for ${request.jobId}`;
   }
-  const runs = lives.find(({ jobService }) => jobService?.jobId !== undefined);
-  if (runs !== undefined) return `${runs.name} has ${runs.jobService?.jobId}`;
+  const runs = lives.find(({ jobService }) => jobService?.jobs[0] !== undefined);
+  if (runs !== undefined) return `${runs.name} has ${runs.jobService?.jobs[0]?.jobId}`;
   const { peerId, term } = world.server.admin;
   if (lives.length > 0 && peerId !== best) {
     return `The server holds ${peerId ?? "nobody"} for the admin, not ${best}`;
@@ -90,13 +91,27 @@ export function pending(world: World): string | undefined {
   return undefined;
 }
 
+/** What a worker's entry must say of its slots: free ones may be held for somebody's turn. */
+export function shownBy({ slots, view: { held } }: WorkerLife): WorkerLife["slots"] {
+  return slots.map((work, slot) => {
+    const job = held.get(slot);
+    return job === undefined ? work : { status: "reserved", current_job: job };
+  });
+}
+
+/** The status of each slot, as one text. */
+export function statusesOf(slots: WorkerLife["slots"] | undefined): string {
+  return slots?.map(({ status }) => status).join() ?? "absent";
+}
+
 /** What `view` has wrong of another's entry besides its status; `undefined` where nothing. */
 function misreading({ entries }: WorkerLife["view"], other: WorkerLife): string | undefined {
   const seen = entries.get(other.peerId);
-  const job = other.currentJob ?? other.view.held ?? null;
   if (seen === undefined) return `has no entry of ${other.name}`;
-  if (!isDeepStrictEqual(seen.current_job, job)) {
-    return `sees ${other.name} with job ${seen.current_job?.job_id}, not ${job?.job_id}`;
+  for (const [slot, { current_job: job }] of shownBy(other).entries()) {
+    const read = slotsOf(seen)[slot]?.current_job;
+    if (isDeepStrictEqual(read, job)) continue;
+    return `sees ${other.name} with job ${read?.job_id}, not ${job?.job_id}`;
   }
   return isDeepStrictEqual(seen.metadata, other.metadata)
     ? undefined

@@ -1,6 +1,7 @@
 /** A job gets a slot only where its machine can run it, and only while its client wants it. */
 
 import type { JobId } from "../../../lib/base/id.ts";
+import type { JobEffect } from "../../../lib/job/worker/job_effect.ts";
 import type { JobInput } from "../../../lib/job/worker/job_input.ts";
 import type { WatchedJobService } from "../job/job_watcher.ts";
 import { Violation } from "./violation.ts";
@@ -9,21 +10,30 @@ import { Violation } from "./violation.ts";
 export class JobGrants {
   /** The jobs that clients have let go of since they asked for them. */
   readonly #released = new Map<WatchedJobService, Set<JobId>>();
+  /** The GPU memory in MB that jobs asked for. */
+  readonly #memoryMb = new Map<JobId, number>();
 
   /** A client may say which jobs it wants. */
   hear(service: WatchedJobService, input: JobInput): void {
     const released = this.#released.get(service) ?? new Set<JobId>();
     this.#released.set(service, released);
     if (input.type === "client_inquired") released.delete(input.question.job_id);
+    if (input.type === "client_inquired" && input.question.type === "job_reserve") {
+      this.#memoryMb.set(input.question.job_id, input.question.min_gpu_memory_mb ?? 0);
+    }
     if (input.type === "client_said" && input.message.type === "job_release") {
       released.add(input.message.job_id);
     }
   }
 
   /** A worker gives its slot to a job. */
-  check(service: WatchedJobService, jobId: JobId): void {
+  check(
+    service: WatchedJobService,
+    { jobId, slots, spec: { gpus = 1 } }: Extract<JobEffect, { type: "prepare" }>,
+  ): void {
+    if (slots.length !== gpus) throw new Violation(`${jobId} gets ${slots.length} of ${gpus} GPUs`);
     const grant = `${service.name} gives its slot to ${jobId}`;
-    const lacking = service.lackingFor(jobId);
+    const lacking = service.lackingFor(jobId, slots, this.#memoryMb.get(jobId) ?? 0);
     if (lacking !== undefined) throw new Violation(`${grant}, which it cannot run: ${lacking}`);
     if (this.#released.get(service)?.has(jobId) !== true) return;
     throw new Violation(`${grant}, which its client has let go of`);

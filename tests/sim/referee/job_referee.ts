@@ -28,6 +28,7 @@ import type { TransferMessage } from "../../../lib/protocol/link/transfer_messag
 import { haveOneKey } from "../../../lib/protocol/name/identity.ts";
 import type { JobWatcher, WatchedJobService } from "../job/job_watcher.ts";
 import { JobGrants } from "./job_grants.ts";
+import { checkRoomState, checkShown } from "./shown_slots.ts";
 import { ToldOrder } from "./told_order.ts";
 import { Violation } from "./violation.ts";
 
@@ -41,6 +42,7 @@ const WAKES_MAX = 10;
 interface Holder {
   readonly client: PeerId | undefined;
   readonly jobId: JobId;
+  readonly slots: readonly number[];
   isRunning: boolean;
   /** When its client gave the last sign of life, in virtual time. */
   aliveAt: Instant;
@@ -74,7 +76,7 @@ export class JobReferee implements JobWatcher {
   /** By job and attempt: which worker has begun it. */
   readonly #begunAt = new Map<string, string>();
   readonly #told = new Map<JobId, Told>();
-  readonly #holders = new Map<WatchedJobService, Holder>();
+  readonly #holders = new Map<WatchedJobService, Map<JobId, Holder>>();
   /** Who asked for which job. */
   readonly #owners = new Map<JobId, JobOwner>();
   readonly #grants = new JobGrants();
@@ -98,17 +100,17 @@ export class JobReferee implements JobWatcher {
     for (const effect of effects) {
       switch (effect.type) {
         case "prepare":
-          this.#grants.check(service, effect.jobId);
+          this.#grants.check(service, effect);
           this.#owners.set(effect.jobId, effect.owner);
-          this.#holds(service, effect.jobId, effect.owner.client_id);
+          this.#holds(service, effect, effect.owner.client_id);
           break;
         case "take_up":
           this.#tally.takenUp++;
-          this.#holds(service, effect.jobId);
+          this.#holds(service, effect);
           break;
         case "discard":
           this.#tally.discarded++;
-          this.#holders.delete(service);
+          this.#holdersAt(service).delete(effect.jobId);
           break;
         case "note":
           this.#said(service, effect.event);
@@ -126,18 +128,8 @@ export class JobReferee implements JobWatcher {
   }
 
   settled(service: WatchedJobService): void {
-    const { isClosed, jobId, name, sequence, shown: { currentJob, status } } = service;
-    const does = jobId === undefined
-      ? "its slot is free"
-      : `its slot ${sequence === undefined ? "is leased to" : "runs"} ${jobId}`;
-    const held = sequence === undefined ? "reserved" : "busy";
-    const wanted = isClosed ? "draining" : jobId === undefined ? "available" : held;
-    const isTold = status === wanted || (isClosed && status === "left");
-    if (!isTold || (status !== "left" && currentJob?.job_id !== jobId)) {
-      const shown = `${status} with ${currentJob?.job_id ?? "no job"}`;
-      throw new Violation(`${name} shows itself ${shown}, although ${does}`);
-    }
-    if (this.#isNews) this.#checkRoom(service);
+    checkShown(service);
+    if (this.#isNews) checkRoomState(service);
     this.#isNews = false;
   }
 
@@ -191,10 +183,10 @@ export class JobReferee implements JobWatcher {
   /** Looks at the leases of `services`; to be called every now and then. */
   inspect(services: readonly WatchedJobService[]): void {
     for (const service of services) {
-      const holder = this.#holders.get(service);
-      if (holder === undefined || holder.isRunning) continue;
-      const silentMs = this.#now() - Math.max(holder.aliveAt, service.settledAt);
-      if (silentMs <= LEASE_MS + SLACK_MS) continue;
+      const holder = this.#holdersAt(service).values().find(({ isRunning, aliveAt }) =>
+        !isRunning && this.#now() - Math.max(aliveAt, service.settledAt) > LEASE_MS + SLACK_MS
+      );
+      if (holder === undefined) continue;
       const { client, jobId } = holder;
       throw new Violation(`${service.name} is still leased to ${jobId}, but ${client} is silent`);
     }
@@ -202,8 +194,8 @@ export class JobReferee implements JobWatcher {
 
   /** Why the jobs of `services`, which are all that live, are not at rest; `undefined` where they are. */
   unrest(services: readonly WatchedJobService[]): string | undefined {
-    const held = services.find(({ jobId }) => jobId !== undefined);
-    if (held !== undefined) return `${held.name} has ${held.jobId}`;
+    const held = services.find(({ jobs }) => jobs.length > 0);
+    if (held !== undefined) return `${held.name} has ${held.jobs[0]?.jobId}`;
     const closed = services.find(({ isClosed }) => isClosed);
     if (closed !== undefined) return `${closed.name} still drains`;
     for (const [jobId, { events, worker }] of this.#told) {
@@ -215,12 +207,10 @@ export class JobReferee implements JobWatcher {
     return undefined;
   }
 
-  /** The room state says at once what the slot does, or that it is held for somebody's turn. */
-  #checkRoom({ name, known, shown }: WatchedJobService): void {
-    if (known === undefined) return;
-    const isHeld = shown.status === "available" && known.status === "reserved";
-    if (isHeld || known.status === shown.status) return;
-    throw new Violation(`${name} is ${shown.status}, and ${known.status} in the room state`);
+  #holdersAt(service: WatchedJobService): Map<JobId, Holder> {
+    const holders = this.#holders.get(service) ?? new Map<JobId, Holder>();
+    this.#holders.set(service, holders);
+    return holders;
   }
 
   #checkPace(service: WatchedJobService): void {
@@ -236,26 +226,32 @@ export class JobReferee implements JobWatcher {
     if (input.type === "woke") return this.#checkPace(service);
     this.#grants.hear(service, input);
     const isSign = ["client_inquired", "client_said", "client_sent"].includes(input.type);
-    const holder = this.#holders.get(service);
-    if (isSign && "client" in input && holder?.client === input.client) {
-      holder.aliveAt = this.#now();
+    if (!isSign || !("client" in input)) return;
+    for (const holder of this.#holdersAt(service).values()) {
+      if (holder.client === input.client) holder.aliveAt = this.#now();
     }
   }
 
   #checkDrained(service: WatchedJobService): void {
-    const holder = this.#holders.get(service);
+    const [holder] = this.#holdersAt(service).values();
     if (holder === undefined) return;
     throw new Violation(`${service.name} says that it has drained, and has ${holder.jobId}`);
   }
 
   /** A job that is taken up from an earlier life runs, and needs no client. */
-  #holds(service: WatchedJobService, jobId: JobId, client?: PeerId): void {
-    const holder = this.#holders.get(service);
+  #holds(
+    service: WatchedJobService,
+    { jobId, slots }: Pick<Holder, "jobId" | "slots">,
+    client?: PeerId,
+  ): void {
+    const holder = this.#holdersAt(service).values().find((other) =>
+      other.jobId === jobId || other.slots.some((slot) => slots.includes(slot))
+    );
     if (holder !== undefined) {
       throw new Violation(`${service.name} is given to ${jobId} while ${holder.jobId} holds it`);
     }
     const isRunning = client === undefined;
-    this.#holders.set(service, { client, jobId, isRunning, aliveAt: this.#now() });
+    this.#holdersAt(service).set(jobId, { client, jobId, slots, isRunning, aliveAt: this.#now() });
   }
 
   /** A worker said something of a job. */
@@ -278,13 +274,13 @@ export class JobReferee implements JobWatcher {
     if (event.type === "job_lost") this.#tally.lost++;
     const isStopped = event.type === "job_done" && event.stopped_early;
     if (isStopped || event.type === "job_cancelled") this.#tally.ended++;
-    if (isVerdict(event)) this.#holders.delete(service);
+    if (isVerdict(event)) this.#holdersAt(service).delete(event.job_id);
   }
 
   #begun({ job_id, attempt }: JobEvent, service: WatchedJobService): void {
     const worker = service.name;
-    const holder = this.#holders.get(service);
-    if (holder?.jobId !== job_id) {
+    const holder = this.#holdersAt(service).get(job_id);
+    if (holder === undefined) {
       throw new Violation(`${worker} begins ${job_id} without a lease`);
     }
     holder.isRunning = true;

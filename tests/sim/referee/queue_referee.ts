@@ -7,6 +7,7 @@
  *     nobody else, but for those that let their turn pass a moment ago.
  *  3. A slot is held for a bounded time.
  *  4. What is written down of the queue has a limit.
+ *  5. A request for several GPUs is not overtaken at the worker that saves for it, and idles no other.
  */
 
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
@@ -15,7 +16,9 @@ import { HOLD_MS, PASS_MS } from "../../../lib/mesh/queue/slot_hold.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import { haveOneKey } from "../../../lib/protocol/name/identity.ts";
 import { shortcomingOf } from "../../../lib/protocol/worker/fitness.ts";
+import { rankGpus, saverFor } from "../../../lib/protocol/worker/gpu_fit.ts";
 import type { Waiting } from "../../../lib/protocol/worker/queue_message.ts";
+import { jobsOf } from "../../../lib/protocol/worker/slots.ts";
 import type { CurrentJob } from "../../../lib/protocol/worker/worker.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
@@ -28,11 +31,6 @@ const IDLE_MS_MAX = 2_000;
 /** Requests that wait at once: each client has one, and those that it gave up may stay behind. */
 const WAITING_MAX = 64;
 
-interface Hold {
-  readonly job: CurrentJob;
-  readonly since: Instant;
-}
-
 /** Watches the queue of one world. */
 export class QueueReferee {
   readonly #world: () => World;
@@ -41,7 +39,8 @@ export class QueueReferee {
    * the worker cannot know that elsewhere the time is over.
    */
   readonly #passed = new Map<WorkerLife, Map<JobId, Instant>>();
-  readonly #holds = new Map<WorkerLife, Hold>();
+  /** Each hold names its job by an object of its own. */
+  readonly #heldSince = new WeakMap<CurrentJob, Instant>();
   /** Since when a slot is free that somebody waits for. */
   readonly #idleSince = new Map<WorkerLife, Instant>();
 
@@ -55,19 +54,18 @@ export class QueueReferee {
       if (effect.type !== "log") continue;
       const { event, job_id } = effect.fields;
       if (event === "passed_over") this.#passedBy(life).set(jobIdIn(job_id, life), life.now);
-      if (event === "held") this.#checkHold(life);
+      if (event === "held") this.#checkHold(life, job_id);
     }
   }
 
-  /** A worker lets a client's job have its slot. */
-  jobTaken(life: WorkerLife, job: CurrentJob): void {
-    if (life.view.held !== undefined) {
-      if (life.view.held.job_id === job.job_id) return;
-      throw new Violation(`${life.name} is held for ${life.view.held.job_id}, takes ${job.job_id}`);
-    }
-    const first = this.#firstFor(life);
-    if (first !== undefined && !isIt(first, job)) {
-      throw new Violation(`${life.name} takes ${job.job_id} before ${first.job_id}`);
+  /** A worker lets a client's job have those slots. */
+  jobTaken(life: WorkerLife, job: CurrentJob, slots: readonly number[]): void {
+    for (const slot of slots) {
+      const held = life.view.held.get(slot);
+      if (held === undefined) this.#checkOrder(life, job, slot);
+      else if (held.job_id !== job.job_id) {
+        throw new Violation(`${life.name} is held for ${held.job_id}, takes ${job.job_id}`);
+      }
     }
   }
 
@@ -78,13 +76,11 @@ export class QueueReferee {
       if (waiting.length > WAITING_MAX) {
         throw new Violation(`${life.name} lists ${waiting.length} requests`);
       }
-      const before = this.#holds.get(life);
-      if (held === undefined) this.#holds.delete(life);
-      else if (before?.job !== held) this.#holds.set(life, { job: held, since: this.#now });
-      else if (life.state === "running") {
-        const since = Math.max(before.since, life.unsettledAt);
-        if (this.#now - since > HOLD_MS + SLACK_MS) {
-          throw new Violation(`${life.name} is held for ${held.job_id} for too long`);
+      for (const job of held.values()) {
+        const since = Math.max(this.#heldSince.get(job) ?? this.#now, life.unsettledAt);
+        this.#heldSince.set(job, since);
+        if (life.state === "running" && this.#now - since > HOLD_MS + SLACK_MS) {
+          throw new Violation(`${life.name} is held for ${job.job_id} for too long`);
         }
       }
       this.#checkIdle(life);
@@ -95,19 +91,35 @@ export class QueueReferee {
     return this.#world().timeline.now;
   }
 
-  #checkHold(life: WorkerLife): void {
-    const { held } = life.view;
-    if (held === undefined) return;
-    const first = this.#firstFor(life);
-    if (first === undefined || isIt(first, held)) return;
-    throw new Violation(`${life.name} takes ${held.job_id} before ${first.job_id}`);
+  #checkHold(life: WorkerLife, jobId: unknown): void {
+    for (const [slot, job] of life.view.held) {
+      if (job.job_id === jobId) this.#checkOrder(life, job, slot);
+    }
+  }
+
+  #checkOrder(life: WorkerLife, job: CurrentJob, slot: number): void {
+    const first = this.#lineAt(life, job).find(({ request, claimed }) =>
+      isIt(request, job) || claimed.includes(slot)
+    )?.request;
+    if (first === undefined || isIt(first, job)) return;
+    throw new Violation(`${life.name} takes ${job.job_id} before ${first.job_id}`);
+  }
+
+  /** The first request that the worker has enough free slots for, which no earlier one claims. */
+  #servableAt(life: WorkerLife): Waiting | undefined {
+    let free = (life.entry ?? []).flatMap(({ status }, slot) =>
+      status === "available" ? [slot] : []
+    );
+    for (const { request, fitting, claimed } of this.#lineAt(life)) {
+      const { length } = free.filter((slot) => fitting.includes(slot));
+      if (length >= (request.needs.gpus ?? 1)) return request;
+      free = free.filter((slot) => !claimed.includes(slot));
+    }
+    return undefined;
   }
 
   #checkIdle(life: WorkerLife): void {
-    const { entries, held } = life.view;
-    const isFree = life.state === "running" && held === undefined &&
-      entries.get(life.peerId)?.status === "available";
-    const first = isFree ? this.#firstFor(life) : undefined;
+    const first = life.state === "running" ? this.#servableAt(life) : undefined;
     if (first === undefined) {
       this.#idleSince.delete(life);
       return;
@@ -119,24 +131,34 @@ export class QueueReferee {
     }
   }
 
-  /** The request that the worker must take next, as far as it can know. */
-  #firstFor(life: WorkerLife): Waiting | undefined {
+  /**
+   * The requests that the worker could take, in order and as far as it can know: each with the slots that fit
+   * it, and those that no later one may get. `taken` counts although the worker serves it already.
+   */
+  #lineAt(life: WorkerLife, taken?: CurrentJob) {
     const { entries, liveness, waiting } = life.view;
     const passed = this.#passedBy(life);
     const living = (peerId: PeerId) => ["alive", "suspect"].includes(liveness.get(peerId) ?? "");
+    const self = life.unheld;
+    const others = [...entries.values()].filter(({ peer_id }) =>
+      peer_id !== life.peerId && living(peer_id)
+    );
+    const own = jobsOf(entries.get(life.peerId) ?? self).filter(({ job_id }) =>
+      job_id !== taken?.job_id
+    );
     const isServed = (request: Waiting) =>
-      [...entries.values()].some(({ peer_id, status, current_job }) =>
-        peer_id !== life.peerId && living(peer_id) && status !== "left" && current_job !== null &&
-        isIt(request, current_job)
-      );
-    const { peerId: peer_id, metadata } = life;
-    const self = { peer_id, metadata, status: "available" } as const;
+      [...own, ...others.flatMap(jobsOf)].some((job) => isIt(request, job));
     return waiting.filter((request) =>
       request.is_present && shortcomingOf(self, request.needs) === undefined &&
       life.now - (passed.get(request.job_id) ?? -Infinity) >= PASS_MS && !isServed(request)
-    ).toSorted((one, other) =>
-      one.ticket - other.ticket || (one.job_id < other.job_id ? -1 : 1)
-    )[0];
+    ).toSorted((one, other) => one.ticket - other.ticket || (one.job_id < other.job_id ? -1 : 1))
+      .map((request) => {
+        const { needs } = request;
+        const fitting = rankGpus(life.gpus, needs);
+        const able = [self, ...others].filter((entry) => shortcomingOf(entry, needs) === undefined);
+        const hasClaim = (needs.gpus ?? 1) === 1 || saverFor(able, needs) === self;
+        return { request, fitting, claimed: hasClaim ? fitting : [] };
+      });
   }
 
   #passedBy(life: WorkerLife): Map<JobId, Instant> {

@@ -26,7 +26,7 @@ Deno.test("who was passed over comes first again when 30 s are over by the worke
     );
     assert.ok(first !== undefined && second !== undefined, "Expected two requests that wait");
     const referee = new QueueReferee(() => world);
-    const takesSecond = () => referee.jobTaken(life, second);
+    const takesSecond = () => referee.jobTaken(life, second, [0]);
     assert.throws(takesSecond, /takes job-\S+ before/);
 
     const fields = { event: "passed_over", job_id: first.job_id };

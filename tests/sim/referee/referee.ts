@@ -32,6 +32,7 @@ import { SERVER } from "../network/signal_server.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
 import { excessOf } from "./bounds.ts";
+import { shownBy, statusesOf } from "./convergence.ts";
 import { ElectionWatch } from "./election_watch.ts";
 import { givenUp, hearsWell, PATIENCE_MS } from "./hearing.ts";
 import { isHermit } from "./hermit.ts";
@@ -117,7 +118,7 @@ export class Referee {
     if (input.type === "status_changed" || input.type === "started" || input.type === "stopping") {
       const key = `${life.peerId}/${life.incarnation}`;
       const set = this.#everSet.get(key) ?? new Set();
-      this.#everSet.set(key, set.add(input.type === "status_changed" ? input.status : life.status));
+      for (const { status } of life.slots) this.#everSet.set(key, set.add(status));
     }
     if (effects.some((effect) => effect.type === "log" && effect.fields["event"] === "held")) {
       this.#everSet.get(`${life.peerId}/${life.incarnation}`)?.add("reserved");
@@ -154,10 +155,13 @@ export class Referee {
           );
         }
       }
-      const own = view.entries.get(life.peerId);
-      if (life.state === "running" && life.process.caughtUp && own?.status !== life.shownStatus) {
+      const own = statusesOf(life.entry);
+      if (
+        life.state === "running" && life.process.caughtUp &&
+        own !== statusesOf(shownBy(life))
+      ) {
         throw new Violation(
-          `${life.name} set ${life.shownStatus}, but its own entry says ${own?.status}`,
+          `${life.name} set ${statusesOf(shownBy(life))}, but its own entry says ${own}`,
         );
       }
     }

@@ -83,7 +83,7 @@ export class Transcript {
       case "members_removed":
         return `hears that the owner has put ${input.peerIds.join(" and ")} out`;
       case "status_changed":
-        return `is ${input.status} now`;
+        return `is ${input.slots.map(({ status }) => status).join(", ")} now`;
       case "metadata_changed":
         return "says something else of itself now";
       case "unwatched":

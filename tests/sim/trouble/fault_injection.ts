@@ -171,7 +171,7 @@ export class FaultInjection {
   #killAtJob(): void {
     const { machines } = this.#world;
     const random = this.#random;
-    const atJob = machines.filter(({ life }) => life?.jobService?.jobId !== undefined);
+    const atJob = machines.filter(({ life }) => life?.jobService?.jobs[0] !== undefined);
     const machine = pick(atJob, random);
     if (machine === undefined) return;
     machine.life?.kill(random.next() < 0.3);

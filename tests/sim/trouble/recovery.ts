@@ -69,9 +69,9 @@ function settleQueue({ lives, queuers }: World): void {
     queuer.idle(0);
     queuer.revive();
     const { request } = queuer;
-    const fits = ({ peerId: peer_id, metadata }: WorkerLife) =>
+    const fits = ({ unheld }: WorkerLife) =>
       request !== undefined &&
-      shortcomingOf({ peer_id, metadata, status: "available" }, request.needs) === undefined;
+      shortcomingOf(unheld, request.needs) === undefined;
     if (!lives.some(fits)) queuer.withdraw();
   }
 }

@@ -5,7 +5,7 @@ import type { Random } from "../../../lib/base/random.ts";
 import type { MeshNode, NodeOptions } from "../../../lib/mesh/node.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
-import type { Metadata } from "../../../lib/protocol/worker/worker.ts";
+import type { Metadata, Properties } from "../../../lib/protocol/worker/worker.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { LinkLayer } from "../network/link_layer.ts";
 import type { SignalServer } from "../network/signal_server.ts";
@@ -47,4 +47,5 @@ export interface Person {
   readonly peerId: PeerId;
   readonly incarnation: number;
   readonly metadata: Metadata;
+  readonly gpus: readonly Properties[];
 }

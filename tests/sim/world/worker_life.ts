@@ -10,7 +10,14 @@ import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
 import { isClientMessage, isMeshMessage } from "../../../lib/protocol/link/link_message.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
-import type { CurrentJob, Metadata, WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
+import { FREE_SLOT, slotsOf } from "../../../lib/protocol/worker/slots.ts";
+import type {
+  CurrentJob,
+  Metadata,
+  Properties,
+  WorkerEntry,
+  WorkerStatus,
+} from "../../../lib/protocol/worker/worker.ts";
 import { createStandInSigner, standInKey } from "../base/stand_in_signer.ts";
 import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
@@ -32,8 +39,8 @@ export class WorkerLife implements LinkUser, SocketUser {
   readonly role = "worker";
   /** Where it runs jobs; absent in a room without them. */
   readonly jobService: SimulatedJobService | undefined;
-  status: WorkerStatus = "available";
-  currentJob: CurrentJob | null = null;
+  readonly gpus: readonly Properties[];
+  slots: Shown;
   readonly #around: Surroundings;
   #timers = 0;
   #socket: Socket | undefined;
@@ -44,6 +51,8 @@ export class WorkerLife implements LinkUser, SocketUser {
     this.peerId = person.peerId;
     this.incarnation = person.incarnation;
     this.metadata = person.metadata;
+    this.gpus = person.gpus;
+    this.slots = person.gpus.map(() => FREE_SLOT);
     this.#around = around;
     this.process = new WorkerProcess(around.timeline, around.random);
     const signer = createStandInSigner(person.peerId);
@@ -81,17 +90,22 @@ export class WorkerLife implements LinkUser, SocketUser {
     return this.process.unsettledAt;
   }
 
-  /** What its entry must say that it does: a free slot may be held for somebody's turn. */
-  get shownStatus(): WorkerStatus {
-    return this.status === "available" && this.view.held !== undefined ? "reserved" : this.status;
+  /** What its first slot does. */
+  get status(): WorkerStatus {
+    return (this.slots[0] ?? FREE_SLOT).status;
+  }
+
+  /** Its entry, but for slots that are held for somebody's turn. */
+  get unheld(): WorkerEntry {
+    const { peerId: peer_id, incarnation, metadata, gpus } = this;
+    const slots = this.slots.map((work, slot) => ({ ...work, properties: gpus[slot] ?? {} }));
+    return { ...FREE_SLOT, peer_id, incarnation, metadata, slots };
   }
 
   /** What the room state has of it, as it stands here; absent before it is up. */
   get entry(): Shown | undefined {
     const entry = this.#isUp ? this.view.entries.get(this.peerId) : undefined;
-    return entry === undefined
-      ? undefined
-      : { status: entry.status, currentJob: entry.current_job };
+    return entry && slotsOf(entry);
   }
 
   /** What its node knows. */
@@ -109,7 +123,7 @@ export class WorkerLife implements LinkUser, SocketUser {
     // Before the room sees it: nobody may be given a slot that a job of an earlier life holds.
     this.jobService?.takeUp();
     this.#isUp = true;
-    if (this.status !== "available") this.work(this.status, this.currentJob);
+    if (this.slots.some(({ status }) => status !== "available")) this.workIn(this.slots);
     this.take({ type: "started" });
     this.#connect();
   }
@@ -143,24 +157,27 @@ export class WorkerLife implements LinkUser, SocketUser {
     }
   }
 
+  /** All its slots do the same from now on. */
+  work(status: WorkerStatus, current_job: CurrentJob | null): void {
+    this.workIn(this.slots.map(() => ({ status, current_job })));
+  }
+
   /**
    * Its work changes. Its node hears that in the same turn, however slow the machine is: slot and node are
    * one process, and a client that asks for the slot must not find the two of different minds.
    */
-  work(status: WorkerStatus, currentJob: CurrentJob | null): void {
+  workIn(slots: Shown): void {
     if (this.state === "dead") return;
-    this.status = status;
-    this.currentJob = currentJob;
+    this.slots = slots;
     if (this.state === "paused") throw new Error("Expected a process that is not stopped");
-    if (this.#isUp) this.#step({ type: "status_changed", status, currentJob });
+    if (this.#isUp) this.#step({ type: "status_changed", slots });
   }
 
   /** SIGTERM: it says goodbye, and ends a moment later. */
   stop(): void {
     if (this.state !== "running") return;
     this.jobService?.stop();
-    this.status = "left";
-    this.currentJob = null;
+    this.slots = [{ status: "left", current_job: null }];
     this.take({ type: "stopping" });
     this.#around.timeline.after(100, () => this.kill());
   }

@@ -36,15 +36,16 @@ Deno.test("the first that a worker writes of itself names the job that it comes 
   const world = new World({ seed: 1, gpuMemoryMb: [80_000, 40_000], queuers: 2 });
   try {
     world.startAll();
-    const atJob = () => world.machines.find(({ life }) => (life?.jobService?.sequence ?? 0) > 1);
+    const atJob = () =>
+      world.machines.find(({ life }) => (life?.jobService?.jobs[0]?.sequence ?? 0) > 1);
     world.timeline.run(60_000, () => atJob() === undefined);
     const machine = atJob();
     assert.ok(machine !== undefined, "Expected a job that runs");
-    const jobId = machine.life?.jobService?.jobId;
+    const jobId = machine.life?.jobService?.jobs[0]?.jobId;
     machine.life?.kill();
     world.start(machine);
     const { entry, view } = world.worker(machine.peerId);
-    assert.deepEqual([entry?.status, entry?.currentJob?.job_id], ["busy", jobId]);
+    assert.deepEqual([entry?.[0]?.status, entry?.[0]?.current_job?.job_id], ["busy", jobId]);
     assert.equal(view.size.changes, 1, "a change before it would say that the worker is free");
   } finally {
     world.dispose();

@@ -29,6 +29,7 @@ export interface WorldOptions {
   readonly seed: number;
   /** GPU memory in MB, one a machine; they are called w0, w1, … */
   readonly gpuMemoryMb: readonly number[];
+  readonly hasSeveralGpus?: boolean;
   /** One way between two machines, in milliseconds. */
   readonly latencyMs?: number;
   readonly watcher?: Watcher;
@@ -79,7 +80,8 @@ export class World {
       roomId,
       watcher: options.clientWatcher ?? { answerDue: () => {}, linkAnswerDue: () => {} },
     });
-    this.machines = options.gpuMemoryMb.map((memoryMb, index) => newMachine(index, memoryMb));
+    const { gpuMemoryMb, hasSeveralGpus } = options;
+    this.machines = gpuMemoryMb.map((mb, index) => newMachine(index, mb, hasSeveralGpus));
     const { timeline, links, wire } = this;
     const { createJobs, jobWatcher: watcher = NOBODY, queuers = 0 } = options;
     // Of their own chance, so that rooms without jobs stay as they are.
@@ -96,6 +98,7 @@ export class World {
       (_, index) =>
         new QueueingClient(index, {
           ...jobs,
+          hasSeveralGpus,
           createClientJob: options.createClientJob ?? ((job) => new ClientJob(job)),
           server: this.server,
           roomId,
@@ -163,8 +166,8 @@ export class World {
   start(machine: Machine, clockSetBack = false): void {
     if (machine.isGone || machine.life !== undefined && machine.life.state !== "dead") return;
     const incarnation = clockSetBack ? --machine.lowest : ++machine.highest;
-    const { peerId, metadata } = machine;
-    machine.life = new WorkerLife({ peerId, metadata, incarnation }, this.#surroundings);
+    const { peerId, metadata, gpus } = machine;
+    machine.life = new WorkerLife({ peerId, metadata, gpus, incarnation }, this.#surroundings);
     machine.life.start();
   }
 

@@ -1,0 +1,150 @@
+/** Which GPUs of this machine a worker offers, from its flags, its settings and the driver. */
+
+import { Failure } from "../../base/failure.ts";
+import { SLOTS_MAX } from "../../base/limits.ts";
+import type { Log } from "../../base/log.ts";
+import type { Config } from "../../runtime/config/config.ts";
+import type { Gpu, GpuReading } from "../../runtime/gpu/gpu.ts";
+import { holdGpu } from "../../runtime/gpu/gpu_lock.ts";
+import {
+  type Inventory,
+  type InventoryOptions,
+  takeInventory,
+} from "../../runtime/gpu/inventory.ts";
+import { namesSlice } from "../../runtime/gpu/visibility.ts";
+import type { OfferedSlot } from "../../runtime/worker_slots.ts";
+import { Mistake } from "../terminal/mistake.ts";
+
+/** A worker's slots. Disposing of them unlocks their GPUs and closes the driver. */
+export interface GpuSetup extends AsyncDisposable {
+  /** At least one. */
+  readonly slots: readonly OfferedSlot[];
+}
+
+/** Where GPUs are looked for and locked. */
+export interface GpuSetupOptions extends InventoryOptions {
+  /** The folder of the lock files. */
+  readonly locks: string;
+  readonly log: Log;
+}
+
+/**
+ * Finds and locks the worker's GPUs. Settings override what the driver says of memory and model. Without
+ * a driver and settings there is one slot of 0 MB.
+ *
+ * @param indexes The GPUs that were asked for. None means all that work and that no other worker offers.
+ * @throws {Mistake} Where such a GPU is missing, hidden or broken, or the driver does not answer.
+ * @throws {Failure} Where another worker offers it.
+ */
+export async function gpuSetup(
+  indexes: readonly number[],
+  config: Config,
+  options: GpuSetupOptions,
+): Promise<GpuSetup> {
+  await using held = new AsyncDisposableStack();
+  const slots = await findSlots([...new Set(indexes)], config, { ...options, held });
+  return Object.assign(held.move(), { slots });
+}
+
+type Search = GpuSetupOptions & { readonly held: AsyncDisposableStack };
+
+async function findSlots(
+  indexes: readonly number[],
+  config: Config,
+  search: Search,
+): Promise<readonly OfferedSlot[]> {
+  const memoryMb = config.get("worker.gpu_memory_mb")?.value;
+  const model = config.get("worker.gpu_model")?.value;
+  const isAll = indexes.length === 0;
+  if (memoryMb !== undefined && isAll) return [{ memoryMb, model }];
+  const inventory = await takeInventory(search);
+  const why = inventory.why.join("; ");
+  if (inventory.state === "failed") {
+    throw new Mistake(
+      `Expected the NVIDIA driver to tell of its GPUs, got: ${why}; repair the driver, or state the GPU with --gpu-memory MB, 0 for none`,
+    );
+  }
+  const none = (reason: string) => {
+    search.log.write("info", `No GPU: ${reason}`);
+    return [{ memoryMb: 0, model }];
+  };
+  if (inventory.state === "none") {
+    if (isAll) return none(why);
+    throw new Mistake(
+      `Expected the NVIDIA driver to tell of GPU ${
+        indexes[0]
+      }, got: ${why}; install the driver, or give --gpu-memory MB instead of --gpu`,
+    );
+  }
+  const { source, by, gpus, visible } = inventory;
+  search.held.defer(() => source.close());
+  if (namesSlice(by)) {
+    throw new Mistake(
+      `Expected a whole GPU, got a slice of one in ${by}; state its memory with --gpu-memory MB and without --gpu, and jobs use that slice`,
+    );
+  }
+  const wanted = isAll ? visible : indexes.map((index) => gpuNumbered(index, inventory));
+  if (wanted.length === 0) return none(`${by ?? "the environment"} shows none of ${gpus.length}`);
+  return (await lockGpus(wanted, isAll, search)).map((gpu) => {
+    search.log.write("info", `GPU ${gpu.index} (${gpu.model}, ${gpu.uuid}), by ${source.way}`);
+    return {
+      memoryMb: memoryMb ?? gpu.memoryTotalMb,
+      model: model ?? gpu.model,
+      device: { source, gpu },
+    };
+  });
+}
+
+/** Locks `wanted`. With `maySkip`, those that are broken or taken are left out as long as one remains. */
+async function lockGpus(
+  wanted: readonly GpuReading[],
+  maySkip: boolean,
+  { held, locks, log }: Search,
+): Promise<readonly Gpu[]> {
+  if (wanted.length > SLOTS_MAX) {
+    throw new Mistake(
+      `Expected at most ${SLOTS_MAX} GPUs for one worker, got ${wanted.length}; divide them among workers with --gpu N`,
+    );
+  }
+  const locked: Gpu[] = [];
+  const skipped: GpuReading[] = [];
+  for (const gpu of wanted.toSorted((one, other) => one.index - other.index)) {
+    if (gpu.state === "well" && held.use(await holdGpu(locks, gpu)) !== undefined) locked.push(gpu);
+    else skipped.push(gpu);
+  }
+  for (const gpu of skipped) {
+    if (!maySkip || locked.length === 0) throw unusable(gpu);
+    const why = gpu.state === "well" ? "another worker of this machine offers it" : gpu.reason;
+    log.write("warning", `GPU ${gpu.index} is left out: ${why}`);
+  }
+  return locked;
+}
+
+function unusable(gpu: GpuReading): Error {
+  if (gpu.state === "failed") {
+    return new Mistake(
+      `Expected GPU ${gpu.index} to work, got: ${gpu.reason}; choose another with --gpu N, or state it with --gpu-memory MB, 0 for none`,
+    );
+  }
+  return new Failure(
+    "no_place",
+    `Expected GPU ${gpu.index} for this worker alone, got one that another worker of this machine offers; ` +
+      "a worker takes all GPUs unless it is given --gpu N: stop that one, or share the GPU with --gpu-memory MB",
+  );
+}
+
+function gpuNumbered(
+  index: number,
+  { gpus, visible, by }: Extract<Inventory, { state: "found" }>,
+): GpuReading {
+  const reading = visible.find((gpu) => gpu.index === index);
+  if (reading !== undefined) return reading;
+  const has = gpus.some((gpu) => gpu.index === index)
+    ? `${numbers(visible)}, since ${by} hides the others`
+    : numbers(gpus);
+  throw new Mistake(`Expected one of this machine's GPUs for --gpu (${has}), got ${index}`);
+}
+
+function numbers(gpus: readonly GpuReading[]): string {
+  return gpus.length === 0 ? "none" : gpus.map((gpu) => gpu.index).join(", ");
+}

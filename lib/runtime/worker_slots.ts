@@ -1,0 +1,121 @@
+/** What a worker knows of each of its slots: its GPU, its job and when it will be free. Decides nothing. */
+
+import type { JobId } from "../base/id.ts";
+import type { Log } from "../base/log.ts";
+import type { Clock, Instant } from "../base/time.ts";
+import { freeProperties, isFreeTimeNews, type ToldFreeTime } from "../protocol/worker/free_time.ts";
+import { rankGpus } from "../protocol/worker/gpu_fit.ts";
+import type { Properties, SlotWork } from "../protocol/worker/worker.ts";
+import { type GpuSlot, GpuWatch } from "./gpu/gpu_watch.ts";
+import { gpuProperties, type GpuStatus } from "./gpu/status_throttle.ts";
+import { JobGpu } from "./jobs/job_gpu.ts";
+
+/** A slot as a worker offers it. */
+export interface OfferedSlot {
+  /** GPU memory in MB; 0 where there is no GPU. */
+  readonly memoryMb: number;
+  readonly model: string | undefined;
+  /** Absent where there is no GPU, or none that may be asked: then it is the worker's only slot. */
+  readonly device?: GpuSlot;
+}
+
+/** What the slots work with. */
+export interface WorkerSlotsOptions {
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Their properties have changed enough to tell the room. */
+  readonly changed: () => void;
+}
+
+interface Slot extends OfferedSlot {
+  watch?: GpuWatch;
+  /** As the room was told. */
+  status?: GpuStatus;
+  freeTime: ToldFreeTime;
+}
+
+/** The slots of one worker. */
+export class WorkerSlots {
+  /** The GPU of each; none where no driver may be asked. */
+  readonly gpus: readonly JobGpu[];
+  /** What each does; `undefined` while all are still free. */
+  work: readonly SlotWork[] | undefined;
+  readonly #slots: readonly Slot[];
+  readonly #options: WorkerSlotsOptions;
+
+  constructor(offered: readonly OfferedSlot[], options: WorkerSlotsOptions) {
+    const freeTime = { freeAtMs: undefined, atMs: -Infinity };
+    this.#options = options;
+    this.#slots = offered.map((slot) => ({ ...slot, freeTime }));
+    this.gpus = this.#slots.flatMap((slot) => {
+      // A fault counts at once here, even while the room has not been told.
+      const properties = () =>
+        propertiesOf(slot, slot.status && { ...slot.status, fault: slot.watch?.fault ?? null });
+      return slot.device === undefined ? [] : [new JobGpu(slot.device, { ...options, properties })];
+    });
+  }
+
+  /** What the room is told of each. */
+  get properties(): readonly Properties[] {
+    return this.#slots.map((slot) => propertiesOf(slot, slot.status));
+  }
+
+  /** The jobs that hold any of them. */
+  get jobIds(): readonly JobId[] {
+    return [...new Set(this.work?.flatMap(({ current_job: job }) => job?.job_id ?? []))];
+  }
+
+  /** The GPU to try a trainer on: the best one, and an idle one if there is any. */
+  get trialGpu(): JobGpu | undefined {
+    const ranked = rankGpus(this.properties, { min_gpu_memory_mb: 0 });
+    return this.gpus[ranked.find((slot) => !this.#isBusy(slot)) ?? ranked[0] ?? 0];
+  }
+
+  /** Watches the GPUs from now on. `own` gives the process ids of the worker and its jobs. */
+  async watch(own: () => readonly number[]): Promise<void> {
+    const { clock, log, changed } = this.#options;
+    for (const [position, slot] of this.#slots.entries()) {
+      if (slot.device === undefined) continue;
+      const isBusy = () => this.#isBusy(position);
+      const tell = (status: GpuStatus) => {
+        slot.status = status;
+        changed();
+      };
+      slot.watch = await GpuWatch.begin(slot.device, { clock, log, own, isBusy, tell });
+      slot.status = slot.watch.first;
+    }
+  }
+
+  /** Each is expected to be free at that time, where it is known. */
+  expect(freeAt: readonly (Instant | undefined)[]): void {
+    const { clock, changed } = this.#options;
+    const [now, atMs] = [clock.now(), clock.wallMs()];
+    let isNews = false;
+    for (const [position, slot] of this.#slots.entries()) {
+      const at = freeAt[position];
+      const freeAtMs = at === undefined ? undefined : atMs + at - now;
+      if (!isFreeTimeNews(slot.freeTime, freeAtMs, atMs)) continue;
+      slot.freeTime = { freeAtMs, atMs };
+      isNews = true;
+    }
+    if (isNews) changed();
+  }
+
+  /** Stops watching. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#slots.map(({ watch }) => watch?.[Symbol.asyncDispose]()));
+  }
+
+  #isBusy(position: number): boolean {
+    return (this.work?.[position]?.current_job ?? null) !== null;
+  }
+}
+
+function propertiesOf(slot: Slot, status: GpuStatus | undefined): Properties {
+  return {
+    gpu_memory_mb: slot.memoryMb,
+    gpu_model: slot.model ?? "none",
+    ...(slot.device && status && gpuProperties(slot.device.gpu, status)),
+    ...freeProperties(slot.freeTime.freeAtMs),
+  };
+}

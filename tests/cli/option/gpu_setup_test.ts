@@ -1,0 +1,104 @@
+/** Which GPUs a worker takes, and that no two workers take the same. */
+
+import { deepEqual, match, rejects } from "node:assert/strict";
+import { join } from "node:path";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { type GpuSetup, gpuSetup } from "../../../lib/cli/option/gpu_setup.ts";
+import { Config } from "../../../lib/runtime/config/config.ts";
+import { withFolder } from "../../runtime/condition.ts";
+import { smiAnswers, stubSmi } from "../../runtime/gpu/stub_driver.ts";
+
+const STATED = new Config([{
+  "worker.gpu_memory_mb": { value: 9, from: "--gpu-memory" },
+  "worker.gpu_model": { value: "A5000", from: "--gpu-model" },
+}]);
+const LOST = "0, GPU-0, 550.1, [GPU is lost], 0, 0, 0, T4";
+const t4 = (index: number) => `${index}, GPU-${index}, 550.1, 15360, 100, 15260, 0, T4`;
+
+type Take = (indexes: number[], given?: { visible?: string; config?: Config }) => Promise<GpuSetup>;
+
+/** A test on a machine with those GPUs; without any, it has no driver. */
+function test(name: string, gpus: string[], body: (take: Take, notes: string[]) => Promise<void>) {
+  Deno.test(
+    `GPU setup: ${name}`,
+    { ignore: Deno.build.os === "windows" },
+    () =>
+      withFolder(async (folder) => {
+        if (gpus.length > 0) await stubSmi(folder, smiAnswers(gpus));
+        const notes: string[] = [];
+        await body((indexes, { visible, config = new Config([]) } = {}) =>
+          gpuSetup(indexes, config, {
+            libraries: [],
+            smiFolders: [folder],
+            env: (name) => name === "CUDA_VISIBLE_DEVICES" ? visible : undefined,
+            locks: join(folder, "locks"),
+            log: { ...SILENT_LOG, write: (_level, message) => void notes.push(message) },
+          }), notes);
+      }),
+  );
+}
+
+/** The slots of a worker that starts and ends again. */
+async function offered(taking: Promise<GpuSetup>): Promise<string[]> {
+  await using setup = await taking;
+  return setup.slots.map(({ device, memoryMb, model = "-" }) =>
+    `${device?.gpu.uuid ?? "-"} ${memoryMb} ${model}`
+  );
+}
+
+test("a machine without a driver says so and works", [], async (take, notes) => {
+  deepEqual(await offered(take([], { config: STATED })), ["- 9 A5000"]);
+  deepEqual(await offered(take([])), ["- 0 -"]);
+  match(notes.join(), /^No GPU: .*There is no program nvidia-smi$/);
+  await rejects(take([0]), { exitCode: 2, message: /tell of GPU 0, .*--gpu-memory MB instead/ });
+});
+
+test("all that are visible, or those that are named", [0, 1, 2].map(t4), async (take, notes) => {
+  deepEqual(await offered(take([], { visible: "" })), ["- 0 -"]);
+  deepEqual(notes, ["No GPU: CUDA_VISIBLE_DEVICES= shows none of 3"]);
+  deepEqual(await offered(take([], { visible: "2,1" })), ["GPU-1 15360 T4", "GPU-2 15360 T4"]);
+  deepEqual(await offered(take([2, 0, 2])), ["GPU-0 15360 T4", "GPU-2 15360 T4"]);
+  deepEqual(await offered(take([1], { config: STATED })), ["GPU-1 9 A5000"]);
+  await rejects(take([0, 3]), { exitCode: 2, message: /\(0, 1, 2\), got 3/ });
+});
+
+test(
+  "a broken GPU is left out, unless it is named or the only one",
+  [LOST, t4(1)],
+  async (take, notes) => {
+    deepEqual(await offered(take([])), ["GPU-1 15360 T4"]);
+    match(notes.join(), /GPU 0 is left out: .*lost/);
+    const broken = { exitCode: 2, message: /GPU 0 to work, got: .*lost/ };
+    await rejects(take([0, 1]), broken);
+    await rejects(take([], { visible: "0" }), broken);
+  },
+);
+
+test("no GPU is offered twice", [0, 1].map(t4), async (take, notes) => {
+  const taken = { kind: "no_place", message: /another worker of this machine offers/ };
+  await using _perCard = await take([1]);
+  await rejects(take([0, 1]), taken);
+  deepEqual(await offered(take([])), ["GPU-0 15360 T4"]);
+  match(notes.join(), /GPU 1 is left out: another worker/);
+  await using _rest = await take([]);
+  await rejects(take([0]), taken);
+  await rejects(take([]), taken);
+});
+
+test("a MIG slice needs its memory stated", [0, 1].map(t4), async (take) => {
+  const visible = "MIG-41b8-0";
+  const slice = {
+    exitCode: 2,
+    message: /a slice of one in CUDA_VISIBLE_DEVICES=MIG-41b8-0; .*--gpu-mem/,
+  };
+  for (const indexes of [[], [1]]) await rejects(take(indexes, { visible }), slice);
+  deepEqual(await offered(take([], { visible, config: STATED })), ["- 9 A5000"]);
+});
+
+test(
+  "more GPUs than a worker has slots are refused",
+  [...Array(17).keys()].map(t4),
+  async (take) => {
+    await rejects(take([]), { exitCode: 2, message: /at most 16 GPUs for one worker, got 17/ });
+  },
+);
