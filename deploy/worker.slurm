@@ -11,5 +11,5 @@
 exec sleap-rtc worker \
   --invite-file "${SLEAP_RTC_INVITE_FILE:-$HOME/.lab-invite}" \
   --name "slurm-$SLURM_JOB_ID" \
-  --folder "$HOME/.sleap-rtc/slurm/$SLURM_JOB_ID" \
+  --folder "$HOME/.local/share/sleap-rtc/slurm/$SLURM_JOB_ID" \
   --drain-timeout 15

@@ -42,7 +42,8 @@ const parser = merge(
       8080,
     ),
     data: optional(option("--data", path({ metavar: "FOLDER", type: "directory" }), {
-      description: message`Where rooms and keys are kept (by default ~/.sleap-rtc/signal)`,
+      description:
+        message`Where rooms and keys are kept (by default ~/.local/share/sleap-rtc/signal)`,
     })),
     json: withDefault(
       flag("--json", { description: message`Print the ready line as a JSON object` }),

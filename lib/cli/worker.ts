@@ -33,7 +33,8 @@ const parser = merge(
         message`What people call this worker (by default this machine's name, with -gpuN for --gpu N)`,
     })),
     folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
-      description: message`Where state and jobs are kept (by default ~/.sleap-rtc/workers/NAME)`,
+      description:
+        message`Where state and jobs are kept (by default ~/.local/share/sleap-rtc/workers/NAME)`,
     })),
     gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
       description:

@@ -8,6 +8,7 @@ import { choice } from "@optique/core/valueparser";
 import type { Log } from "../../base/log.ts";
 import type { Config, Environment } from "../../runtime/config/config.ts";
 import { LOCAL_CONFIG } from "../../runtime/config/config_file.ts";
+import { userFolders } from "../../runtime/config/user_folders.ts";
 import { Sandbox, type SandboxOptions } from "../../runtime/trainer/sandbox.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import type { RoomFlags } from "./room_option.ts";
@@ -56,5 +57,7 @@ export async function openSandbox(
 export function secretFiles(flags: RoomFlags, env: Environment): string[] {
   const { inviteFile, tokenFile, secretFile } = flags;
   const files = [inviteFile, tokenFile, secretFile, env("SLEAP_RTC_CONFIG"), LOCAL_CONFIG];
+  const folders = userFolders(env);
+  if (folders !== undefined) files.push(resolve(folders.config, "config.toml"));
   return files.flatMap((file) => file === undefined || file === "-" ? [] : [resolve(file)]);
 }

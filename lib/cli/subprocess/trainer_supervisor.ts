@@ -17,7 +17,9 @@ const parser = object({
 export const trainerSupervisorCommand = defineCommand({
   name: "trainer-supervisor",
   purpose: "Start a job's trainer and write down how it ends; workers use it",
-  examples: ["sleap-rtc trainer-supervisor --run ~/.sleap-rtc/workers/WORKER/jobs/JOB/run"],
+  examples: [
+    "sleap-rtc trainer-supervisor --run ~/.local/share/sleap-rtc/workers/WORKER/jobs/JOB/run",
+  ],
   exits: [],
   parser,
   async run(given) {

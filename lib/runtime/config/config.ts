@@ -89,7 +89,7 @@ function settingsOf(layer: Layer): Setting[] {
 
 /**
  * Gathers all settings: `flags`, then the environment, then the file that `SLEAP_RTC_CONFIG` names,
- * or else `sleap-rtc.toml` here, or else `config.toml` in the installation's folder.
+ * or else `sleap-rtc.toml` here, or else `config.toml` in the folder for settings.
  *
  * @param flags The settings that the command line gave, each with its flag.
  * @param warn Takes a sentence where the file holds a secret and others can read it.

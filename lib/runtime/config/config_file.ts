@@ -6,24 +6,27 @@ import { warnIfShared } from "../system/private_file.ts";
 import {
   ConfigError,
   type Environment,
-  installationFolder,
   isSetting,
   type Layer,
   SECRET_SETTINGS,
   type Setting,
   SETTING_NAMES,
+  settingsFolder,
   type Sourced,
 } from "./setting.ts";
 
 /** What the configuration file is called in the folder where a command is started. */
 export const LOCAL_CONFIG = "sleap-rtc.toml";
 
+/** The tables of the Python original, whose files have the same names as ours. */
+const ORIGINAL_KEYS = ["default", "environments", "path_mappings", "worker.io"];
+
 /** The configuration file, in bytes. Higher: a wrong path reads more before it is refused. */
 const FILE_BYTES_MAX = 256 * 1024;
 
 /**
  * The settings of the file that `SLEAP_RTC_CONFIG` names, or else of `sleap-rtc.toml` here, or else of
- * `config.toml` in the installation's folder; none where there is none.
+ * `config.toml` in the folder for settings; none where there is none. Skips the Python original's.
  *
  * @throws {ConfigError} Where a named file is not there, cannot be read, or is not as wanted.
  */
@@ -39,9 +42,10 @@ export async function fileLayer(
       `Expected a configuration file at ${named} (from SLEAP_RTC_CONFIG), got none; create it or unset the variable`,
     );
   }
-  for (const path of [LOCAL_CONFIG, join(installationFolder(env), "config.toml")]) {
+  for (const path of [LOCAL_CONFIG, join(settingsFolder(env), "config.toml")]) {
     const text = await readIfThere(path);
-    if (text !== undefined) return await watched(parseLayer(text, path), path, warn);
+    if (text === undefined || isOfOriginal(text, path)) continue;
+    return await watched(parseLayer(text, path), path, warn);
   }
   return {};
 }
@@ -84,14 +88,9 @@ async function readIfThere(path: string): Promise<string | undefined> {
  * @throws {ConfigError} Where it is not TOML, or has a key that nobody knows.
  */
 export function parseLayer(text: string, path: string): Layer {
-  let table: Record<string, unknown>;
-  try {
-    table = parseToml(text);
-  } catch (error) {
-    throw new ConfigError(`Expected TOML in ${path}, got text that is not`, { cause: error });
-  }
   const layer: Partial<Record<Setting, Sourced<unknown>>> = {};
-  for (const [name, value] of flatten(table)) {
+  for (const [name, value] of entriesOf(text, path)) {
+    if (ORIGINAL_KEYS.includes(name)) continue;
     if (!isSetting(name)) {
       const known = [...SETTING_NAMES].join(", ");
       throw new ConfigError(`Expected one of ${known} in ${path}, got the key ${name}`);
@@ -101,7 +100,23 @@ export function parseLayer(text: string, path: string): Layer {
   return layer;
 }
 
-function flatten(table: Readonly<Record<string, unknown>>): [string, unknown][] {
+/**
+ * Whether a file has settings of the Python original and none of ours.
+ *
+ * @throws {ConfigError} Where it is not TOML.
+ */
+export function isOfOriginal(text: string, path: string): boolean {
+  const names = entriesOf(text, path).map(([name]) => name);
+  return names.some((name) => ORIGINAL_KEYS.includes(name)) && !names.some(isSetting);
+}
+
+function entriesOf(text: string, path: string): [string, unknown][] {
+  let table: Record<string, unknown>;
+  try {
+    table = parseToml(text);
+  } catch (error) {
+    throw new ConfigError(`Expected TOML in ${path}, got text that is not`, { cause: error });
+  }
   return Object.entries(table).flatMap(([name, value]): [string, unknown][] =>
     name === "worker" && typeof value === "object" && value !== null && !Array.isArray(value)
       ? Object.entries(value).map(([inner, part]) => [`worker.${inner}`, part])

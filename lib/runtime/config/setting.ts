@@ -3,7 +3,6 @@
  * do with them.
  */
 
-import { join } from "node:path";
 import { z } from "zod";
 import { ICE_SERVERS_MAX, iceServerSchema } from "../../protocol/signal/ice_server.ts";
 import type { RoomId } from "../../base/id.ts";
@@ -15,6 +14,7 @@ import {
   roomTokenSchema,
   serverUrlSchema,
 } from "../../protocol/signal/invite.ts";
+import { type UserFolders, userFolders } from "./user_folders.ts";
 
 /** Mounts of one worker: their labels are in its entry. */
 const MOUNTS_MAX = 32;
@@ -135,15 +135,20 @@ export type Layer = Readonly<Partial<Record<Setting, Sourced<unknown>>>>;
 /** Reads one environment variable. Empty counts as unset. */
 export type Environment = (name: string) => string | undefined;
 
-/** The folder of this installation: `SLEAP_RTC_HOME`, or `.sleap-rtc` in the home folder. */
+/** Where this installation keeps its keys and state. */
 export function installationFolder(env: Environment): string {
-  const named = env("SLEAP_RTC_HOME");
-  if (named !== undefined && named !== "") return named;
-  const home = env("HOME") ?? env("USERPROFILE");
-  if (home === undefined || home === "") {
-    throw new ConfigError(
-      "Expected HOME or SLEAP_RTC_HOME in the environment, got neither; set SLEAP_RTC_HOME to a folder of your own",
-    );
-  }
-  return join(home, ".sleap-rtc");
+  return requireFolders(env).data;
+}
+
+/** Where this installation's `config.toml` is. */
+export function settingsFolder(env: Environment): string {
+  return requireFolders(env).config;
+}
+
+function requireFolders(env: Environment): UserFolders {
+  const folders = userFolders(env);
+  if (folders !== undefined) return folders;
+  throw new ConfigError(
+    "Expected HOME or SLEAP_RTC_HOME in the environment, got neither; set SLEAP_RTC_HOME to a folder of your own",
+  );
 }

@@ -174,7 +174,7 @@ Deno.test("the file is the named one, or the installation's", async () => {
 
 Deno.test("the installation's folder can be named, and needs a home otherwise", () => {
   equal(installationFolder(environment({ SLEAP_RTC_HOME: "h", HOME: "x" })), "h");
-  ok(installationFolder(environment({ HOME: "x" })).endsWith(".sleap-rtc"));
+  ok(installationFolder(environment({ HOME: "x" })).endsWith("sleap-rtc"));
   throws(() => installationFolder(environment({})), { name: "ConfigError" });
 });
 

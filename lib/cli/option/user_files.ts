@@ -1,0 +1,22 @@
+/** What every command does before it reads this user's keys and settings. */
+
+import { migrate } from "../../runtime/config/migration.ts";
+import { userFolders } from "../../runtime/config/user_folders.ts";
+import type { Io } from "../terminal/io.ts";
+
+/** Brings the files of an earlier version to their new place. Where that fails, says why and gives false. */
+export async function prepareUserFiles(io: Pick<Io, "env" | "err">): Promise<boolean> {
+  const folders = userFolders(io.env);
+  if (folders === undefined) return true;
+  try {
+    await migrate(folders, io.err);
+    return true;
+  } catch (error) {
+    const { legacy, data } = folders;
+    io.err(
+      `Error: Expected to move keys and settings from ${legacy} to ${data}, got ${error}; ` +
+        `set SLEAP_RTC_HOME=${legacy} to keep using the old folder`,
+    );
+    return false;
+  }
+}
