@@ -1,6 +1,7 @@
 /** The program: hands the command line to the command that it names, and ends with its exit code. */
 
-import { enter } from "./lib/cli/entrance.ts";
+import process from "node:process";
+import { enter, standInName } from "./lib/cli/entrance.ts";
 import { systemIo } from "./lib/cli/terminal/io.ts";
 
 /** What a shell reports for a program whose reader went away (SIGPIPE). */
@@ -8,7 +9,7 @@ const EXIT_READER_GONE = 141;
 
 if (import.meta.main) {
   try {
-    Deno.exit(await enter(Deno.args, systemIo()));
+    Deno.exit(await enter([...standInName(process.argv0), ...Deno.args], systemIo()));
   } catch (error) {
     if (error instanceof Deno.errors.BrokenPipe) Deno.exit(EXIT_READER_GONE);
     throw error;

@@ -35,3 +35,14 @@ export class Failure extends Error {
     this.kind = kind;
   }
 }
+
+/** A job that its worker has reported as failed. */
+export class TrainerFailure extends Failure {
+  /** The trainer's; null where it never ran or a signal ended it. */
+  readonly exitCode: number | null;
+
+  constructor(message: string, exitCode: number | null) {
+    super("job_failed", message);
+    this.exitCode = exitCode;
+  }
+}

@@ -26,6 +26,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "version",
   "trainer-supervisor",
   "job-stages",
+  "notifier",
 ];
 
 function entry(name: string, purpose: string, load: () => Promise<Command>): CommandEntry {
@@ -180,6 +181,14 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     ...entry(
+      "notifier",
+      "Send the notification on the standard input; --notify uses it",
+      async () => (await import("./subprocess/notifier.ts")).notifierCommand,
+    ),
+    isHidden: true,
+  },
+  {
+    ...entry(
       "job-stages",
       "Run the stages of a job one after the other",
       async () => (await import("./subprocess/job_stages.ts")).jobStagesCommand,
@@ -238,7 +247,9 @@ export function overviewLines(): string[] {
     "",
     "Settings come from options, else SLEAP_RTC_SERVER, SLEAP_RTC_INVITE (or SLEAP_RTC_ROOM_ID,",
     "SLEAP_RTC_ROOM_TOKEN, SLEAP_RTC_ROOM_SECRET), else the TOML file that SLEAP_RTC_CONFIG names",
-    "(otherwise sleap-rtc.toml here, or config.toml in ~/.sleap-rtc).",
+    "(otherwise sleap-rtc.toml here, or config.toml in ~/.config/sleap-rtc on Linux).",
+    "",
+    "Through a link named sleap-nn or sleap, it runs their command lines in the room.",
     "",
     "`sleap-rtc COMMAND --help` says more, with examples and exit codes.",
   ];

@@ -1,11 +1,13 @@
-/** The command `completion`: the script that lets a shell complete commands and options. */
+/** The command `completion`: the script that lets a shell complete commands, options and names. */
 
-import { or } from "@optique/core/constructs";
+import { bash, fish, nu, pwsh, zsh } from "@optique/core/completion";
+import { object, or } from "@optique/core/constructs";
 import { runParser } from "@optique/core/facade";
 import { text } from "@optique/core/message";
-import { object } from "@optique/core/constructs";
+import { type Suggestion, suggestSync } from "@optique/core/parser";
 import { command } from "@optique/core/primitives";
 import type { Command, CommandEntry } from "./command/command.ts";
+import { nameKindOf } from "./option/name_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
@@ -30,7 +32,15 @@ export function completionCommand(commands: readonly CommandEntry[]): Command {
           const { name, purpose, parser } = await load();
           return command(name, parser, { brief: [text(purpose)] });
         });
-      runParser(or(...await Promise.all(loaded)), "sleap-rtc", [NAME, ...args], {
+      const parser = or(...await Promise.all(loaded));
+      const [shellName, first, ...rest] = args;
+      const shell = [bash, zsh, fish, nu, pwsh].find(({ name }) => name === shellName);
+      if (shell !== undefined && first !== undefined) {
+        const suggestions = await withNames(suggestSync(parser, [first, ...rest]), args, io);
+        if (suggestions.length > 0) io.out([...shell.encodeSuggestions(suggestions)].join(""));
+        return EXIT.ok;
+      }
+      runParser(parser, "sleap-rtc", [NAME, ...args], {
         completion: { command: true, onShow: () => void (ended = EXIT.ok) },
         help: { option: { names: ["--help", "-h"] }, onShow: () => void (ended = EXIT.ok) },
         brief: [text(PURPOSE)],
@@ -43,4 +53,26 @@ export function completionCommand(commands: readonly CommandEntry[]): Command {
       return ended;
     },
   };
+}
+
+/** `suggestions`, with the names of jobs or workers where the parser asks for those. */
+async function withNames(
+  suggestions: readonly Suggestion[],
+  words: readonly string[],
+  io: Io,
+): Promise<Suggestion[]> {
+  const ordinary = suggestions.filter((suggestion) => nameKindOf(suggestion) === undefined);
+  const kind = suggestions.map(nameKindOf).find((kind) => kind !== undefined);
+  const [, option = "", typed = ""] = /^(--[\w-]+=)?(.*)/.exec(words.at(-1) ?? "") ?? [];
+  if (kind === undefined || typed.startsWith("-")) return ordinary;
+  const { knownNames } = await import("./job/known_names.ts");
+  const names = [...await knownNames(kind, words, io)].filter(([name]) => name.startsWith(typed));
+  return [
+    ...names.map(([name, state]): Suggestion => ({
+      kind: "literal",
+      text: option + name,
+      description: [text(state)],
+    })),
+    ...ordinary,
+  ];
 }

@@ -20,6 +20,7 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonText } from "./terminal/terminal_text.ts";
 import { missingHint } from "./view/missing_worker.ts";
+import { nameValue } from "./option/name_value.ts";
 
 const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "left"] as const;
 
@@ -42,7 +43,7 @@ const parser = merge(
     })),
   }),
   object({
-    from: optional(option("--from", string({ metavar: "WORKER" }), {
+    from: optional(option("--from", nameValue("WORKER"), {
       description:
         message`Ask this worker over a link, admin or not (by default the admin, by the server)`,
     })),

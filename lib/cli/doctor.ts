@@ -4,7 +4,6 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag } from "@optique/core/primitives";
-import { string } from "@optique/core/valueparser";
 import type { Finding } from "../client/doctor/finding.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_session.ts";
@@ -14,6 +13,7 @@ import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT, exitCodeOf } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { cleanText, jsonText, paint, wrapText } from "./terminal/terminal_text.ts";
+import { nameValue } from "./option/name_value.ts";
 
 /** Columns of the word before each finding. */
 const WORD_COLUMNS = 9;
@@ -22,7 +22,7 @@ const STYLES = { ok: "green", warning: "yellow", error: "red" } as const;
 
 const parser = merge(
   object("Check", {
-    worker: optional(argument(string({ metavar: "WORKER" }), {
+    worker: optional(argument(nameValue("WORKER"), {
       description: message`The worker to reach (by default one that is there)`,
     })),
     rtc: rtcOption,

@@ -6,10 +6,24 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { cleanText } from "./terminal/terminal_text.ts";
 
+/** The programs that this one stands in for. */
+const STAND_IN = /^sleap(-nn)?$/;
+
+/** The word that a link adds to the command line: `sleap-nn ARGS` is `sleap-rtc sleap-nn ARGS`. */
+export function standInName(calledAs: string): string[] {
+  const name = calledAs.toLowerCase().replace(/^.*[/\\]|\.exe$/g, "");
+  return STAND_IN.test(name) ? [name] : [];
+}
+
 /** Runs the command that `args` name and returns its exit code. */
 export async function enter(args: readonly string[], io: Io): Promise<number> {
+  const [first = "", ...others] = args;
+  if (STAND_IN.test(first)) return await (await import("./drop_in.ts")).dropIn(first, others, io);
   const { entry, stranger, rest } = chooseCommand(args);
   if (entry !== undefined) {
+    const { prepareUserFiles } = await import("./option/user_files.ts");
+    // Hidden commands run in jobs, which do not inherit SLEAP_RTC_HOME.
+    if (!entry.isHidden && !await prepareUserFiles(io)) return EXIT.usage;
     const command = await entry.load();
     if (!entry.keepsRights) await (await import("../runtime/system/rights.ts")).giveUpRights();
     return await command.execute(rest, io);

@@ -5,8 +5,6 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
-import type { JobResult } from "../client/job/following.ts";
-import type { PredictionCount } from "../runtime/inputs/prediction_count.ts";
 import { defineCommand } from "./command/command.ts";
 import { Detachment } from "./job/detachment.ts";
 import {
@@ -19,12 +17,12 @@ import {
 } from "./job/job_option.ts";
 import { withJobs } from "./job/job_session.ts";
 import { showJob } from "./job/shown_job.ts";
-import { tellEnd } from "./job/told_end.ts";
+import { doneReporter, tellEnd } from "./job/told_end.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jobReport } from "./view/job_report.ts";
+import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
   object("Job", {
@@ -43,6 +41,7 @@ const parser = merge(
       false,
     ),
   }),
+  unattendedOptions,
   roomOptions,
   logOptions,
 );
@@ -67,7 +66,7 @@ export const followCommand = defineCommand({
     "terminated",
   ],
   parser,
-  async run(given, io) {
+  run: unattended(async (given, io) => {
     const jobId = await jobOf(given.job, io);
     return await withJobs(given, io, async (options) => {
       const { followJob } = await import("../client/job/job_attachment.ts");
@@ -76,8 +75,7 @@ export const followCommand = defineCommand({
       const outputFolder = resolve(given.output ?? known?.output_folder ?? jobId);
       const layout = given.output === undefined ? known?.layout : undefined;
       const home = given.fromStart ? undefined : await jobResultAtHome(known, outputFolder, layout);
-      const report = (result: JobResult, found: PredictionCount | undefined) =>
-        jobReport(result, given.json, found);
+      const report = doneReporter(given.json, io);
       if (home !== undefined) {
         await tellEnd(home, report, given.json, io);
         return EXIT.ok;
@@ -100,5 +98,5 @@ export const followCommand = defineCommand({
         io,
       );
     });
-  },
+  }),
 });

@@ -19,6 +19,10 @@ import { cleanText, fitText, jsonText } from "./terminal/terminal_text.ts";
 
 const parser = merge(
   object({
+    watch: withDefault(
+      flag("--watch", { description: message`Keep the list up to date until Ctrl-C` }),
+      false,
+    ),
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
   roomOptions,
@@ -29,11 +33,19 @@ const parser = merge(
 export const jobsCommand = defineCommand({
   name: "jobs",
   purpose: "List the jobs of a room, and those that were sent from here",
-  examples: ["sleap-rtc jobs", "sleap-rtc jobs --json"],
+  examples: ["sleap-rtc jobs", "sleap-rtc jobs --watch", "sleap-rtc jobs --json"],
   exits: ["serverUnreachable", "refused", "protocol", "terminated"],
   parser,
   run: (given, io) =>
     withJobs({ ...given, rtc: undefined }, io, async (options) => {
+      const lines = (jobs: readonly ListedJob[], now = Date.now()) =>
+        given.json
+          ? [jsonText({ jobs: jobs.map((job) => jobFacts(job, now)) })]
+          : jobLines(jobs, now, io);
+      if (given.watch) {
+        const { watchJobs } = await import("./watch/jobs_watch.ts");
+        return await watchJobs({ json: given.json, lines }, options, io);
+      }
       const { discoverWorkers } = await import("../client/room/discovery.ts");
       const { listJobs } = await import("../client/job/job_list.ts");
       const { room, identity, records } = options;
@@ -45,9 +57,7 @@ export const jobsCommand = defineCommand({
         roomId: room.roomId,
         self: identity.peerIdOf("self"),
       });
-      const now = Date.now();
-      if (given.json) io.out(jsonText({ jobs: jobs.map((job) => jobFacts(job, now)) }));
-      else for (const line of jobLines(jobs, now, io)) io.out(line);
+      for (const line of lines(jobs)) io.out(line);
       return EXIT.ok;
     }),
 });

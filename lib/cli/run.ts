@@ -10,6 +10,7 @@ import { defineCommand } from "./command/command.ts";
 import { sendJob, submissionOptions } from "./job/job_submission.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
+import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
   object("Program", {
@@ -19,6 +20,7 @@ const parser = merge(
     files: multiple(argument(path({ metavar: "FILE", type: "file" })), { min: 1 }),
     ...submissionOptions,
   }),
+  unattendedOptions,
   roomOptions,
   logOptions,
 );
@@ -42,8 +44,8 @@ export const runCommand = defineCommand({
     "terminated",
   ],
   parser,
-  async run(given, io) {
+  run: unattended(async (given, io) => {
     const { prepareCommand } = await import("./job/command_request.ts");
     return await sendJob(given, io, (maps) => prepareCommand(given, maps));
-  },
+  }),
 });

@@ -15,6 +15,7 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption } from "./option/runner_option.ts";
 import { Mistake } from "./terminal/mistake.ts";
+import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
   object("Predictions", {
@@ -75,6 +76,7 @@ const parser = merge(
     ...submissionOptions,
   }),
   object({ options: trackingOptions }),
+  unattendedOptions,
   roomOptions,
   logOptions,
 );
@@ -104,7 +106,7 @@ export const trackCommand = defineCommand({
     "terminated",
   ],
   parser,
-  async run(given, io) {
+  run: unattended(async (given, io) => {
     const { namedFiles } = await import("./batch/named_files.ts");
     const prepare: Prepare = async (file, maps) => {
       const { prepareTracking } = await import("./job/tracking_request.ts");
@@ -124,5 +126,5 @@ export const trackCommand = defineCommand({
       );
     }
     return await sendJob({ ...given, file }, io, (maps) => prepare(file, maps));
-  },
+  }),
 });

@@ -12,6 +12,7 @@ import { sendJob, submissionOptions } from "./job/job_submission.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trainRunnerOption } from "./option/runner_option.ts";
+import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** Where it ends: the parser's own words round the least of them to 0. */
 const LEARNING_RATE = {
@@ -65,6 +66,7 @@ const parser = merge(
     ),
     ...submissionOptions,
   }),
+  unattendedOptions,
   roomOptions,
   logOptions,
 );
@@ -77,6 +79,7 @@ export const trainCommand = defineCommand({
     "sleap-rtc train labels.pkg.slp --config centroid.yaml",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --config centered_instance.yaml",
     "sleap-rtc train labels.slp --config bottomup.yaml --map /home/ann/videos=lab:videos --dry-run",
+    "sleap-rtc train labels.pkg.slp --config centroid.yaml --detach --notify desktop",
     "sleap-rtc train monday.slp tuesday.slp --config bottomup.yaml",
     "sleap-rtc train labels.pkg.slp --runner demo --epochs 20 --predict",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --min-gpu-memory 16000 --json",
@@ -92,10 +95,10 @@ export const trainCommand = defineCommand({
     "terminated",
   ],
   parser,
-  async run(given, io) {
+  run: unattended(async (given, io) => {
     return await sendJob(given, io, async (maps) => {
       const { prepareTraining } = await import("./job/training_request.ts");
       return await prepareTraining(given, maps);
     });
-  },
+  }),
 });

@@ -66,11 +66,13 @@ export async function sendBatch(
         return await dryRunJob(request, options, given.json, io);
       }
     }
+    io.reached?.({ standing: "waiting" });
     const views = await predict(videos, { given, settings, options, prepare }, io);
     const reason = reasonOfAll(views);
     if (reason !== undefined) throw reason;
     if (!given.json) tellSummary(views, io);
     if (views.some(({ standing }) => standing !== "predicted")) throw batchFailure(views);
+    io.reached?.({ standing: "done", summary: batchReport(views, false) });
     io.out(batchReport(views, given.json));
     return EXIT.ok;
   });

@@ -117,11 +117,12 @@ async function execute<T extends object>(
   } catch (error) {
     // Nobody reads any more, and so nobody is there to be told.
     if (error instanceof Deno.errors.BrokenPipe) throw error;
-    return await tell(error, given, io);
+    return await tellFailure(error, given, io);
   }
 }
 
-async function tell(error: unknown, given: object, io: Io): Promise<number> {
+/** Reports what a command threw, and gives the exit code for it. */
+export async function tellFailure(error: unknown, given: object, io: Io): Promise<number> {
   const isJson = "json" in given && given.json === true;
   const interruption = io.interruption();
   const verdict = interruption.aborted

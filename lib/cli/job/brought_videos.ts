@@ -4,6 +4,7 @@
  */
 
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
+import type { PathMap } from "../../protocol/job/mount.ts";
 import type { InputFile } from "../../runtime/inputs/input_bundle.ts";
 import { inputNameOf } from "../../runtime/inputs/path_resolution.ts";
 import { findVideos } from "../../runtime/inputs/video_search.ts";
@@ -38,15 +39,20 @@ const LARGE_BYTES = 1e9;
  *
  * @param options.frames The frames that the job needs, where those can be told.
  * @param options.sent How many videos come along anyhow.
+ * @param options.moved Where videos are said to be on this machine.
  */
 export async function videoBringer(
   job: SentJob,
   labels: readonly JobLabels[],
-  { frames, sent }: { readonly frames: EmbeddedFrames | undefined; readonly sent: number },
+  { frames, sent, moved }: {
+    readonly frames: EmbeddedFrames | undefined;
+    readonly sent: number;
+    readonly moved?: readonly PathMap[];
+  },
 ): Promise<PreparedJob["bringVideos"]> {
   const found: FoundLabels[] = [];
   for (const { input, videos } of labels) {
-    const places = await findVideos(input.local, videos);
+    const places = await findVideos(input.local, videos, moved);
     found.push({ input, videos: videos.map((video, index) => ({ ...video, at: places[index] })) });
   }
   const outside = found.flatMap((each) => each.videos).filter(({ files }) => files.length > 0);

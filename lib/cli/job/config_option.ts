@@ -34,6 +34,8 @@ export interface NamedFile {
 /** What else the command line says. */
 interface Surroundings {
   readonly configs: readonly string[];
+  /** What to use in place of the text of the one configuration. */
+  readonly text?: string | undefined;
   readonly hasValidation: boolean;
   readonly hasCheckpoint: boolean;
 }
@@ -54,7 +56,7 @@ export async function configsOf(
     : await configsAmong(bundle);
   const configs: ConfigSource[] = [];
   for (const { path, local } of sources) {
-    const text = await readConfig(local);
+    const text = given.text ?? await readConfig(local);
     if (given.configs.length === 0 && !isMeantForTraining(text)) continue;
     configs.push(checkedConfig({ file: path, local, text, index: configs.length }, given, facts));
   }

@@ -6,7 +6,7 @@
 import type { JobId } from "../../base/id.ts";
 import { Failure } from "../../base/failure.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { Writers } from "../terminal/io.ts";
+import type { JobMilestone, Writers } from "../terminal/io.ts";
 import { jsonText } from "../terminal/terminal_text.ts";
 
 /** One job, as a command sees it come and go. */
@@ -19,6 +19,12 @@ export class Detachment {
   /** @param jobId The job, where it has started before: it is gone to as soon as its worker is. */
   constructor(jobId?: JobId) {
     this.#jobId = jobId;
+  }
+
+  /** How far the job is; undefined while it is neither queued nor started. */
+  get milestone(): JobMilestone | undefined {
+    if (this.#jobId === undefined || this.#standing === "before") return undefined;
+    return { jobId: this.#jobId, standing: this.#standing === "waiting" ? "waiting" : "running" };
   }
 
   /** Takes the next event. */

@@ -42,6 +42,8 @@ export interface PreparedJob extends SentJob, AsyncDisposable {
   readonly unpacked?: UnpackedArchive | undefined;
   /** Whether the trainer's own lines are told, also to somebody who has not asked for them. */
   readonly isOutputShown?: boolean;
+  /** Whether other videos are meant than the labels name, so that those on a worker will not do. */
+  readonly hasMovedVideos?: boolean;
   /** What was found, a sentence each. */
   readonly facts: readonly string[];
   /** Makes the same job with the videos that its labels name, where this machine has any of them. */
@@ -78,7 +80,8 @@ export async function withBundle(
   }
 }
 
-async function asMistake<T>(path: string, work: () => Promise<T>): Promise<T> {
+/** Does `work` on the input at `path`. What is wrong with that input is thrown as a {@linkcode Mistake}. */
+export async function asMistake<T>(path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
-import { integer, string } from "@optique/core/valueparser";
+import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -12,20 +12,24 @@ import type { JobRecord } from "../../client/job/job_records.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
+import { nameValue } from "../option/name_value.ts";
 
 /** For how long a lost worker is looked for, where nobody says otherwise. */
 export const REATTACH_MS = 10 * SECOND_MS;
+
+/** The least `--reattach`, in seconds, where nobody is there to type `follow` after a break in the network. */
+export const UNATTENDED_REATTACH = 3_600;
 
 /** Jobs of one name that are listed, to choose from. */
 const LISTED_MAX = 5;
 
 /** `JOB`. */
-export const jobArgument = argument(string({ metavar: "JOB" }), {
+export const jobArgument = argument(nameValue("JOB"), {
   description: message`The job, as train and jobs name it, or the name of its run`,
 });
 
 /** `JOB`, where the one that was sent last may be meant. */
-export const lastJobArgument = optional(argument(string({ metavar: "JOB" }), {
+export const lastJobArgument = optional(argument(nameValue("JOB"), {
   description:
     message`The job, as train and jobs name it, or the name of its run (by default the last that was sent from here)`,
 }));

@@ -19,18 +19,19 @@ import type { Io } from "../terminal/io.ts";
 import { reattachMsOf, reattachOption, requireNewFolder } from "./job_option.ts";
 import { type JobSessionFlags, type JobSessionOptions, withJobs } from "./job_session.ts";
 import { Mistake } from "../terminal/mistake.ts";
-import { littleRoomFact, resultPlaceFor } from "./result_place.ts";
+import { littleRoomFact, type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import { mapOption, mountsOf, sharedMountOption } from "../option/mount_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
-import { jobReport } from "../view/job_report.ts";
+import { doneReporter } from "./told_end.ts";
+import { nameValue } from "../option/name_value.ts";
 
 /** The options of every command that sends a job. */
 export const submissionOptions = {
   runName: optional(option("--run-name", string({ metavar: "NAME" }), {
     description: message`What the run is called (by default as the labels)`,
   })),
-  worker: optional(option("--worker", string({ metavar: "WORKER" }), {
+  worker: optional(option("--worker", nameValue("WORKER"), {
     description: message`The worker to use, as discover names it (by default the best free one)`,
   })),
   minGpuMemory: optional(option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
@@ -90,6 +91,13 @@ export interface SubmissionFlags extends JobSessionFlags {
   readonly json: boolean;
 }
 
+/** For a command that places results and shows its job in a way of its own. */
+export interface JobHandling {
+  place(job: PreparedJob): ResultPlace;
+  /** Gives the exit code. */
+  submit(request: JobRequest, options: JobSessionOptions): Promise<number>;
+}
+
 /**
  * Prepares a job and sends it, or only asks who would run it. Returns the exit code.
  *
@@ -101,13 +109,15 @@ export async function sendJob(
   given: SubmissionFlags,
   io: Io,
   prepare: (maps: readonly PathMap[]) => Promise<PreparedJob>,
+  handling?: JobHandling,
 ): Promise<number> {
   await using earlyDigest = await earlyDigestOf(given.file);
   const settings = await submissionSettings(given, io);
   await using job = await prepare(settings.maps);
-  const place = given.output === undefined
-    ? await resultPlaceFor(given.file, { ...job, runName: given.runName, now: new Date() })
-    : { outputFolder: given.output };
+  const place = handling?.place(job) ??
+    (given.output === undefined
+      ? await resultPlaceFor(given.file, { ...job, runName: given.runName, now: new Date() })
+      : { outputFolder: given.output });
   const { mounts } = settings;
   const { unpacked } = job;
   const requestFor = (sent: SentJob) =>
@@ -121,12 +131,12 @@ export async function sendJob(
     await using seen = await jobAsSeen(job, requestFor, options, io);
     await giveUpRights();
     const request = requestFor(seen);
-    return given.dryRun
-      ? await dryRunJob(request, options, given.json, io)
-      : await submitAndShow(request, options, {
-        ...given,
-        verbose: given.verbose || job.isOutputShown === true,
-      }, io);
+    if (given.dryRun) return await dryRunJob(request, options, given.json, io);
+    if (handling !== undefined) return await handling.submit(request, options);
+    return await submitAndShow(request, options, {
+      ...given,
+      verbose: given.verbose || job.isOutputShown === true,
+    }, io);
   });
 }
 
@@ -200,13 +210,15 @@ export async function jobAsSeen(
 ): Promise<SentJob & AsyncDisposable> {
   const asItIs = { ...job, [Symbol.asyncDispose]: () => Promise.resolve() };
   if (job.bringVideos === undefined) return asItIs;
+  const tell = (fact: string) => io.err(cleanText(fact));
+  const bringing = { env: io.env, signal: options.signal, tell };
+  if (job.hasMovedVideos === true) return await job.bringVideos(bringing);
   const { dryRun } = await import("../../client/job/dry_run.ts");
   const { answers, chosen } = await dryRun(requestFor(job), { ...options, watch: () => {} });
-  const tell = (fact: string) => io.err(cleanText(fact));
   if (chosen !== undefined) tell("Workers find the videos of the labels: none is sent");
   const isMissed = answers.some(({ missing }) => missing.length > 0);
   if (chosen !== undefined || !isMissed) return asItIs;
-  return await job.bringVideos({ env: io.env, signal: options.signal, tell });
+  return await job.bringVideos(bringing);
 }
 
 /** Only asks who would run `request`, and tells. Gives the exit code. */
@@ -236,7 +248,7 @@ async function submitAndShow(
     {
       detachment: new Detachment(),
       run: (watch) => submitJob(request, { ...options, watch }),
-      report: (result, found) => jobReport(result, given.json, found),
+      report: doneReporter(given.json, io),
     },
     given,
     io,

@@ -49,7 +49,7 @@ export async function resultPlaceFor(
   if (file !== undefined) {
     return { outputFolder: await projectFolderOf(file), layout: projectLayout(naming) };
   }
-  return { outputFolder: `${naming.spec.run_name}_${timestamp(naming.now)}` };
+  return { outputFolder: `${naming.spec.run_name}_${runTimestamp(naming.now)}` };
 }
 
 /**
@@ -57,7 +57,7 @@ export async function resultPlaceFor(
  * `predictions/mice.slp.260807_175658.predictions.slp`, in the folder of the project.
  */
 export function projectLayout({ spec, models, runName, now }: ResultNaming): ResultLayout {
-  const name = runName ?? timestamp(now);
+  const name = runName ?? runTimestamp(now);
   const predictions = `predictions/${basename(spec.package)}.${name}.`;
   if (models === undefined) return [{ from: "", to: predictions }];
   const { types, labelledFrames } = models;
@@ -117,7 +117,7 @@ async function isWritable(folder: string): Promise<boolean> {
 }
 
 /** The local time as `260131_142501`. */
-function timestamp(date: Date): string {
+export function runTimestamp(date: Date): string {
   const two = (part: number) => String(part % 100).padStart(2, "0");
   const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(two).join("");
   return `${day}_${[date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join("")}`;

@@ -39,6 +39,7 @@ export async function showJob<Result extends ResultsHere>(
   try {
     const result = await run((event) => {
       detachment?.watch(event);
+      if (detachment?.milestone !== undefined) io.reached?.(detachment.milestone);
       screen.watch(event);
     });
     screen.close();
@@ -54,7 +55,7 @@ export async function showJob<Result extends ResultsHere>(
 }
 
 /** Where videos are missing, the table of them. */
-async function tellMissing(error: unknown, isJson: boolean, io: Io): Promise<void> {
+export async function tellMissing(error: unknown, isJson: boolean, io: Io): Promise<void> {
   const { RefusedByWorkers } = await import("../../client/job/refusal.ts");
   if (!(error instanceof RefusedByWorkers)) return;
   if (isJson) {

@@ -4,11 +4,13 @@
  */
 
 import { dirname, join } from "node:path";
+import type { JobResult } from "../../client/job/following.ts";
 import type { HomeResults } from "../../client/job/result_folder.ts";
 import type { PredictionCount } from "../../runtime/inputs/prediction_count.ts";
 import { shellWord } from "../command/room_hint.ts";
-import type { Writers } from "../terminal/io.ts";
+import type { Io, Writers } from "../terminal/io.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
+import { jobReport } from "../view/job_report.ts";
 import { lookingLines, predictionsIn } from "./sleap_label.ts";
 
 /** Results that are here. */
@@ -27,6 +29,18 @@ export async function tellEnd<Result extends ResultsHere>(
   const found = await foundIn(result, io);
   io.out(report(result, found));
   if (!isJson) { for (const line of adviceOn(result, found)) io.err(cleanText(line)); }
+}
+
+/** The last line of a job that ended well. Those who wait for the job hear of it, too. */
+export function doneReporter(
+  isJson: boolean,
+  io: Io,
+): (result: JobResult, found: PredictionCount | undefined) => string {
+  return (result, found) => {
+    const { jobId, folder } = result;
+    io.reached?.({ standing: "done", jobId, folder, summary: jobReport(result, false, found) });
+    return jobReport(result, isJson, found);
+  };
 }
 
 /** What is in the predictions among the results; `undefined` where there are none that can be read. */

@@ -32,6 +32,10 @@ export interface TrainingFlags {
   readonly moreFiles: readonly string[];
   readonly runner: string;
   readonly configs: readonly string[];
+  /** What to use in place of the text of the one configuration. */
+  readonly configText?: string;
+  /** Videos, or prefixes of their paths, and where they are on this machine. */
+  readonly movedVideos?: readonly PathMap[];
   readonly epochs: number | undefined;
   readonly gpus?: number | undefined;
   readonly batchSize: number | undefined;
@@ -76,13 +80,14 @@ export async function prepareTraining(
       frames: readsVideos ? "anywhere" : "inside",
     });
     const more = await furtherLabels(flags.moreFiles, "more", facts);
-    const valLabels = flags.valLabels.length > 0
+    const valLabels = flags.valLabels.length > 0 || flags.configText !== undefined
       ? flags.valLabels
       : await validationNamedIn(flags.configs);
     const configs = hasConfigurations
       ? await configsOf(
         {
           configs: flags.configs,
+          text: flags.configText,
           hasValidation: valLabels.length > 0,
           hasCheckpoint: flags.resume !== undefined,
         },
@@ -149,14 +154,17 @@ export async function prepareTraining(
         ...new Map(named.map(({ input }) => [input.path, input])).values(),
       ],
     };
+    const moved = flags.movedVideos ?? [];
     const bringVideos = await videoBringer(job, labels, {
       frames: flags.predict ? "user+suggestions" : "user",
       sent: sent.length,
+      moved,
     });
     return {
       ...job,
       others: [...sent.flat(), ...job.others],
       bringVideos,
+      hasMovedVideos: moved.length > 0,
       facts: [
         packageFact("Package", labelsName(flags.file, bundle), facts),
         ...more.map((each) => packageFact("Package", each.input.local, each.facts)),

@@ -12,6 +12,7 @@ import type {
 import { PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
 import type { Config, Setting } from "../../runtime/config/config.ts";
 import { MountTable } from "../../runtime/inputs/mount_table.ts";
+import { isSelf } from "../../runtime/system/self_command.ts";
 import { pythonOf } from "../../runtime/trainer/trainer_python.ts";
 import { findProgram } from "../../runtime/trainer/trainer_search.ts";
 import { packageVersion } from "../../runtime/trainer/trainer_version.ts";
@@ -68,6 +69,11 @@ async function installed(
     throw new Mistake(
       `Expected ${program.name} on PATH, beside ${program.besides.join(" or ")}, or in an ` +
         `environment of uv, pipx or conda, got none; ${program.advice}`,
+    );
+  }
+  if (configured !== undefined && await isSelf(path)) {
+    throw new Mistake(
+      `Expected the real ${program.name} at ${path} (from ${configured.from}), got sleap-rtc under its name; name the one in SLEAP's environment`,
     );
   }
   const version = await packageVersion(path, program.name);

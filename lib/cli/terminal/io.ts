@@ -10,6 +10,17 @@ export interface Writers {
   err(line: string): void;
 }
 
+/** How far a command's job has come. */
+export interface JobMilestone {
+  readonly standing: "waiting" | "running" | "done";
+  /** Absent where the command has several jobs. */
+  readonly jobId?: string;
+  /** One line about a job that is done. */
+  readonly summary?: string;
+  /** Where its results are. */
+  readonly folder?: string;
+}
+
 /** What a command may touch of its process. */
 export interface Io extends Writers {
   /** Writes text as it is, to move the cursor. Only where {@linkcode Io.isTerminal} holds. */
@@ -40,6 +51,8 @@ export interface Io extends Writers {
   insistence(): AbortSignal;
   /** Takes the whole terminal. Only where {@linkcode Io.isTerminal} holds. */
   holdTerminal(listener: TerminalListener): TerminalHold;
+  /** Tells those who wait for the job: `--detach` and `--notify`. */
+  reached?(milestone: JobMilestone): void;
 }
 
 /** Bytes that are read of the standard input. Higher: a wrong pipe is read for longer. */

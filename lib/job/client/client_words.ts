@@ -1,6 +1,6 @@
 /** In which words a client's job tells what becomes of it. Decides nothing. */
 
-import { Failure } from "../../base/failure.ts";
+import { Failure, TrainerFailure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { JobEvent } from "../../protocol/link/job_message.ts";
 import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
@@ -22,7 +22,7 @@ export function newsOf(event: JobEvent): JobNews | Failure {
     case "job_done":
       return { type: "trained", durationMs: event.duration_ms };
     case "job_failed":
-      return new Failure("job_failed", event.reason);
+      return new TrainerFailure(event.reason, event.exit_code);
     case "job_cancelled": {
       const left = event.reason === undefined ? "" : `; ${event.reason}`;
       const message = `The job was cancelled, with \`sleap-rtc cancel\`${left}`;

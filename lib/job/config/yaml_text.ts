@@ -108,3 +108,37 @@ export function changeTexts(text: string, change: (value: string) => string): st
   });
   return isChanged ? document.toString({ lineWidth: 0 }) : undefined;
 }
+
+/** A change of one key. */
+export interface YamlEdit {
+  readonly path: readonly string[];
+  /** The new value; a table is merged into the one that is there. Absent to remove the key. */
+  readonly yaml?: string;
+}
+
+/**
+ * `text` after `edits`, in their order.
+ *
+ * @throws {Error} Where a value is no YAML, or an edit does not fit what is there.
+ */
+export function editYaml(text: string, edits: readonly YamlEdit[]): string {
+  const document = parseDocument(text, OPTIONS);
+  const set = (path: readonly string[], node: unknown): void => {
+    if (isMap(node) && isMap(document.getIn(path))) {
+      return node.items.forEach(({ key, value }) => set([...path, String(key)], value));
+    }
+    const parent = path.slice(0, -1);
+    if (parent.length > 0 && (document.getIn(parent) ?? null) === null) {
+      set(parent, document.createNode({}));
+    }
+    document.setIn(path, node);
+  };
+  for (const { path, yaml } of edits) {
+    const value = yaml === undefined ? undefined : parseDocument(yaml, OPTIONS);
+    const [error] = value?.errors ?? [];
+    if (error !== undefined) throw new Error(`${path.join(".")}: ${error.message}`);
+    if (value === undefined) document.deleteIn(path);
+    else set(path, value.contents);
+  }
+  return document.toString({ lineWidth: 0 });
+}

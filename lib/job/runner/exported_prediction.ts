@@ -26,7 +26,7 @@ export function exportedPredictionOf(script: string): ExportedPrediction | undef
     /^\s*sleap(-nn)? (predict|track) /.test(line)
   );
   if (line === undefined) return undefined;
-  const words = wordsOf(line);
+  const words = shellWords(line);
   const valuesOf = (name: string) =>
     words.flatMap((word, index) => word === name ? [words[index + 1] ?? ""] : []);
   const [peak] = valuesOf("--peak_threshold").map(Number);
@@ -57,7 +57,7 @@ function optionsOf(words: readonly string[]): TrackingOptions {
 }
 
 /** The words of a shell's line, as SLEAP quotes them (`shlex.join`). */
-function wordsOf(line: string): string[] {
+export function shellWords(line: string): string[] {
   return [...line.matchAll(/(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g)].map(([word]) =>
     word.replace(
       /'([^']*)'|"([^"]*)"|\\(.)/g,

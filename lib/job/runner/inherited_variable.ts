@@ -5,6 +5,9 @@
  * Names that end in `*` stand for all that begin so, since each library adds some with every version.
  */
 
+/** Set in every job, so that this program under a trainer's name does not send the job to the room again. */
+export const LOCAL_VARIABLE = "SLEAP_RTC_LOCAL";
+
 /** What a process of any kind needs to find its libraries, its home, its user and its language. */
 export const INHERITED = [
   "PATH",

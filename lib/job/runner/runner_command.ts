@@ -3,7 +3,7 @@
  * inherited. Knows no job and no trainer's arguments.
  */
 
-import { INHERITED, INHERITED_BY_PYTHON } from "./inherited_variable.ts";
+import { INHERITED, INHERITED_BY_PYTHON, LOCAL_VARIABLE } from "./inherited_variable.ts";
 
 /** Where a job's files are on this worker. All absolute, all within the job's folder. */
 export interface RunnerPaths {
@@ -69,7 +69,7 @@ export function pythonCommand(executable: string, args: readonly string[]): Runn
     environment: {
       inherit: [...INHERITED, ...INHERITED_BY_PYTHON],
       // Unbuffered, so that lines arrive when they are written; UTF-8, so that they can be read.
-      set: { PYTHONUNBUFFERED: "1", PYTHONIOENCODING: "utf-8" },
+      set: { PYTHONUNBUFFERED: "1", PYTHONIOENCODING: "utf-8", [LOCAL_VARIABLE]: "1" },
     },
   };
 }

@@ -76,19 +76,48 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   no_empty_frames: { kind: "flag", purpose: "Leave out frames without an animal" },
 };
 
+/**
+ * Further options that jobs carry for callers of `sleap-nn` itself, and whose values it judges. None of
+ * them may name a file or a URL: a job reaches only its own inputs.
+ */
+const PASSED_FLAGS = `gui ensure_rgb no-ensure_rgb ensure_grayscale no-ensure_grayscale
+  centroid_only use_kalman link_tracklets mask_cleanup merge_fragments full_res_masks`;
+const PASSED_VALUES = `max_height max_width input_scale crop_size anchor_part runtime
+  video_dataset video_input_format integral_refinement integral_patch_size
+  max_edge_length_ratio dist_penalty_weight n_points min_instance_peaks min_line_scores
+  centroid_peak_threshold centroid_output filter_min_visible_nodes filter_min_visible_node_fraction
+  filter_min_mean_node_score filter_min_instance_score filter_min_centroid_distance
+  of_img_scale of_window_size of_max_levels oks_stddev
+  kf_track_features kf_init_frame_count kf_node_indices kf_reset_gap_size
+  fg_threshold min_mask_area center_nms_kernel mask_cleanup_radius distance_gate_alpha
+  merge_method merge_w_valley merge_w_offset merge_dilate mask_output polygon_epsilon
+  save_embeddings appearance_weight appearance_threshold euclidean_scale bbox_nms_iou
+  tracker track_buffer min_hits track_high_threshold track_low_threshold new_track_threshold
+  min_match_similarity`;
+
+/** Every option that a job may carry. */
+export const OPTION_KINDS: ReadonlyMap<string, TrackingOptionKind | "text"> = new Map<
+  string,
+  TrackingOptionKind | "text"
+>([
+  ...Object.entries(TRACKING_OPTIONS).map(([name, { kind }]) => [name, kind] as const),
+  ...PASSED_FLAGS.split(/\s+/).map((name) => [name, "flag"] as const),
+  ...PASSED_VALUES.split(/\s+/).map((name) => [name, "text"] as const),
+]);
+
 /** The highest whole number: more animals than any frame has, more frames than any window. */
 const COUNT_MAX = 100_000;
 
 /** What a job may say of them. */
 export const trackingOptionsSchema = z.strictObject(
   Object.fromEntries(
-    Object.entries(TRACKING_OPTIONS).map(([name, { kind }]) => [name, schemaOf(kind).optional()]),
+    [...OPTION_KINDS].map(([name, kind]) => [name, schemaOf(kind).optional()]),
   ),
 );
 /** The options that are set, by their names. */
 export type TrackingOptions = Readonly<Record<string, string | number | true | undefined>>;
 
-function schemaOf(kind: TrackingOptionKind): z.ZodType<string | number | true> {
+function schemaOf(kind: TrackingOptionKind | "text"): z.ZodType<string | number | true> {
   switch (kind) {
     case "flag":
       return z.literal(true);
@@ -96,6 +125,8 @@ function schemaOf(kind: TrackingOptionKind): z.ZodType<string | number | true> {
       return z.int().min(0).max(COUNT_MAX);
     case "part":
       return z.number().min(0).max(1);
+    case "text":
+      return z.string().max(100).regex(/^(?!-\D)[\w ,./+-]+$/, "Expected a number or a plain name");
     default:
       return z.enum(kind);
   }
@@ -109,7 +140,7 @@ export function trackingOptionArgs(options: TrackingOptions): string[] {
   const wanted = options["max_tracks"] === undefined
     ? options
     : { ...options, candidates_method: "local_queues" };
-  return Object.keys(TRACKING_OPTIONS).flatMap((name) => {
+  return [...OPTION_KINDS.keys()].flatMap((name) => {
     const value = wanted[name];
     if (value === undefined) return [];
     return value === true ? [`--${name}`] : [`--${name}`, String(value)];

@@ -22,14 +22,18 @@ const ANCESTORS_MAX = 4;
  * Where each of `videos` is here, file by file; `undefined` for one that is not here whole.
  *
  * @param labels The file that names them.
+ * @param moved Paths, or their prefixes, and what somebody has said to use instead.
  */
 export async function findVideos(
   labels: string,
   videos: readonly ListedVideo[],
+  moved: readonly PathMap[] = [],
 ): Promise<(readonly string[] | undefined)[]> {
   const search = new VideoSearch(dirname(resolve(labels)));
   const found: (readonly string[] | undefined)[] = [];
-  for (const { files } of videos) found.push(await search.find(files));
+  const movedTo = (file: string) =>
+    moved.find(({ from }) => from === file)?.to ?? mappedPaths(file, moved)[0] ?? file;
+  for (const { files } of videos) found.push(await search.find(files.map(movedTo)));
   // One clip.mp4 beside the labels cannot be that of two folders.
   const meant = new Map<string | undefined, Set<string | undefined>>();
   for (const [index, files] of found.entries()) {

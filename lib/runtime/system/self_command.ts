@@ -1,7 +1,7 @@
 /** How to start this very program again, as a process of its own. */
 
 import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** An executable, and the arguments before the subcommand. */
@@ -22,6 +22,13 @@ export function selfCommand(script = "main.ts"): SelfCommand {
   // Named, since the process may start in a folder where no configuration would be found.
   const config = ["--config", join(root, "deno.json")];
   return { executable, leading: ["run", "--quiet", "-A", ...config, join(root, script)] };
+}
+
+/** Whether the program at `path` is this one under another name: a link to any version, or a copy of this. */
+export async function isSelf(path: string): Promise<boolean> {
+  if (basename(await Deno.realPath(path)).startsWith("sleap-rtc")) return true;
+  // Python's launchers have a few kilobytes, so the size tells.
+  return (await Deno.stat(path)).size === (await Deno.stat(Deno.execPath())).size;
 }
 
 /** The folders that this program is read from while it runs, besides the executable. */

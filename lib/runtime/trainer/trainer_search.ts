@@ -4,6 +4,7 @@ import { realpath } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import type { RunnerProgram } from "../../job/runner/runner.ts";
 import { executablesOnPath } from "../system/executable.ts";
+import { isSelf } from "../system/self_command.ts";
 
 const IS_WINDOWS = Deno.build.os === "windows";
 /** Where an environment of Python keeps its programs. */
@@ -18,13 +19,21 @@ export async function findProgram(
   return undefined;
 }
 
+/** Every program of that name, by absolute path, the likeliest first; never this one standing in for it. */
+export async function* findPrograms(
+  program: Omit<RunnerProgram, "advice">,
+  env: (name: string) => string | undefined,
+): AsyncGenerator<string, void> {
+  for await (const path of candidates(program, env)) if (!await isSelf(path)) yield path;
+}
+
 /**
- * Every program of that name, by absolute path, the likeliest first. PATH has it in an environment that
+ * PATH has it in an environment that
  * is active. `uv tool install "sleap[nn]"` puts `sleap` alone there, whose environment has both.
  * A service and a login without a shell's start-up files have neither on PATH: then the environments
  * are looked at that uv, pipx and conda have made for this user.
  */
-export async function* findPrograms(
+async function* candidates(
   { name, besides, tools }: Omit<RunnerProgram, "advice">,
   env: (name: string) => string | undefined,
 ): AsyncGenerator<string, void> {

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import type { Stage } from "./stage.ts";
 
 const PROGRAM = `#!/bin/sh
+[ -f "$5/$3" ] && epochs=$(sed -n 's/.*max_epochs: \\([0-9]*\\).*/\\1/p' "$5/$3")
 for argument in "$@"; do
   case "$argument" in
     ++trainer_config.ckpt_dir=*) output=\${argument#*=} ;;

@@ -1,0 +1,80 @@
+/** One command line of sleap-nn in the room: from its words to the trainer's exit code. */
+
+import { merge, object } from "@optique/core/constructs";
+import { formatMessage } from "@optique/core/message";
+import { parseSync } from "@optique/core/parser";
+import { TrainerFailure } from "../../base/failure.ts";
+import { shellWords } from "../../job/runner/exported_prediction.ts";
+import { failureReportOf } from "../command/failure_report.ts";
+import { UNATTENDED_REATTACH } from "../job/job_option.ts";
+import { sendJob, type SubmissionFlags, submissionOptions } from "../job/job_submission.ts";
+import { logOptions } from "../option/log_option.ts";
+import { roomOptions } from "../option/room_option.ts";
+import { prepareUserFiles } from "../option/user_files.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { type EndSignal, SignalTrap } from "../terminal/signal_trap.ts";
+import { jsonText } from "../terminal/terminal_text.ts";
+import { mapsOf } from "../option/mount_option.ts";
+import { predictCall } from "./predict_call.ts";
+import { RemoteTrainer } from "./remote_trainer.ts";
+import { trainCall } from "./train_call.ts";
+
+const OPTIONS_VARIABLE = "SLEAP_RTC_OPTIONS";
+const parser = merge(object(submissionOptions), roomOptions, logOptions);
+
+/** Runs `sleap-nn COMMAND ARGS…` on a worker. Gives the exit code, or ends by the signal that it was sent. */
+export async function runInRoom(command: string, args: readonly string[], io: Io): Promise<number> {
+  if (!await prepareUserFiles(io)) return EXIT.usage;
+  const trainer = new RemoteTrainer(io);
+  const signals: EndSignal[] = [];
+  using trap: SignalTrap = new SignalTrap((signal) => {
+    const count = signals.push(signal);
+    if (count === 1) trainer.end();
+    else if (count === 2) trainer.leave();
+    else trap.endBy(signal);
+  });
+  let exitCode: number;
+  try {
+    const given = flagsIn(io.env(OPTIONS_VARIABLE) ?? "");
+    const call = await (command === "train" ? trainCall(args) : predictCall(command, args));
+    exitCode = await sendJob(
+      given,
+      trainer.io,
+      (maps) => call.prepare([...mapsOf(given.maps), ...maps]),
+      {
+        place: call.place,
+        submit: (request, options) => trainer.run(call, request, options),
+      },
+    );
+  } catch (error) {
+    if (error instanceof Deno.errors.BrokenPipe) throw error;
+    const isLeft = trainer.io.interruption().aborted;
+    exitCode = isLeft ? EXIT.interrupted : await report(error, args.includes("--gui"), trainer.io);
+  }
+  return signals[0] === undefined ? exitCode : await trap.endBy(signals[0]);
+}
+
+/** Our own options. They come from the environment, since the command line is the trainer's. */
+function flagsIn(text: string): SubmissionFlags & { readonly maps: readonly string[] } {
+  const parsed = parseSync(parser, shellWords(text));
+  if (!parsed.success) throw new Mistake(`${OPTIONS_VARIABLE}: ${formatMessage(parsed.error)}`);
+  const { output, runName, json, reattach } = parsed.value;
+  if (output !== undefined || runName !== undefined || json) {
+    throw new Mistake(
+      `Expected no --output, --run-name or --json in ${OPTIONS_VARIABLE}, got one; the trainer's own command line decides those`,
+    );
+  }
+  return { ...parsed.value, reattach: Math.max(reattach, UNATTENDED_REATTACH) };
+}
+
+/** Says what went wrong, to SLEAP's window as well, and gives the exit code. */
+async function report(error: unknown, isForWindow: boolean, io: Io): Promise<number> {
+  const { kind, message, exitCode } = await failureReportOf(error);
+  io.err(`Error: ${message}`);
+  // A worker must not turn a failure into a success, and 256 would be one.
+  if (error instanceof TrainerFailure) return (error.exitCode ?? 0) & 0xff || exitCode;
+  if (isForWindow) io.out(jsonText({ error: true, type: kind, message }));
+  return exitCode;
+}

@@ -1,0 +1,105 @@
+/** A job that behaves like a trainer on this computer: its output, its files, and how it is stopped. */
+
+import { join } from "node:path";
+import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { JobResult } from "../../client/job/following.ts";
+import { endJob } from "../../client/job/job_attachment.ts";
+import type { JobRequest } from "../../client/job/job_request.ts";
+import { submitJob } from "../../client/job/submission.ts";
+import { printable } from "../../job/output/output_lines.ts";
+import { Detachment } from "../job/detachment.ts";
+import type { JobSessionOptions } from "../job/job_session.ts";
+import { tellMissing } from "../job/shown_job.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { cleanText } from "../terminal/terminal_text.ts";
+import { plainLines } from "../view/job_display.ts";
+import { advance, BLANK_VIEW, type JobView } from "../view/job_view.ts";
+import { LossViewer } from "./loss_viewer.ts";
+import type { TrainerCall } from "./trainer_call.ts";
+
+/** Runs one job. */
+export class RemoteTrainer {
+  /** For our own lines, which are marked so that they can be told from the trainer's. */
+  readonly io: Io;
+  readonly #streams: Io;
+  readonly #leaving = new AbortController();
+  #view: JobView = BLANK_VIEW;
+  /** Until the trainer has started, to leave is to end the job. */
+  #end: () => void = () => this.leave();
+
+  constructor(io: Io) {
+    this.#streams = io;
+    const err = (line: string) => io.err(`sleap-rtc: ${line}`);
+    this.io = { ...io, err, interruption: () => this.#leaving.signal };
+  }
+
+  /** Ends the job early. A training still brings its model home. */
+  end(): void {
+    this.#end();
+    this.#end = () => {};
+  }
+
+  /** Stops waiting for the job. */
+  leave(): void {
+    this.#leaving.abort();
+  }
+
+  /**
+   * Stays with the job until its files are in place. Gives the exit code.
+   *
+   * @throws {Failure} Where it did not come to whole results.
+   */
+  async run(call: TrainerCall, request: JobRequest, options: JobSessionOptions): Promise<number> {
+    using viewer = new LossViewer(call.viewer, () => this.end(), options.log);
+    const detachment = new Detachment();
+    const watch = (event: SubmissionEvent) => {
+      if (event.type === "started") this.#end = () => this.#askToEnd(call, options);
+      if (event.type === "trained") {
+        this.#end = () => this.io.err("Fetching the results; Ctrl-C again leaves");
+      }
+      detachment.watch(event);
+      viewer.watch(event);
+      this.#show(event);
+    };
+    try {
+      await overwrite(await submitJob(request, { ...options, watch }), call);
+      return EXIT.ok;
+    } catch (error) {
+      await tellMissing(error, false, this.io);
+      detachment.tell(error, false, this.io);
+      throw error;
+    }
+  }
+
+  /** How the job then ends is heard by `run`. */
+  #askToEnd({ ending }: TrainerCall, options: JobSessionOptions): void {
+    const { jobId } = this.#view;
+    if (jobId === undefined) return this.leave();
+    this.io.err(`Asking the worker to ${ending} ${jobId}; Ctrl-C again leaves without waiting`);
+    endJob(jobId, ending, { ...options, watch: () => {} }).catch((error: unknown) => {
+      if (!options.signal.aborted) this.io.err(cleanText(`Could not ${ending} ${jobId}: ${error}`));
+    });
+  }
+
+  #show(event: SubmissionEvent): void {
+    const before = this.#view;
+    this.#view = advance(before, event, performance.now());
+    if (event.type === "output" && event.isOfWorker !== true) {
+      this.#streams[event.stream === "stdout" ? "out" : "err"](printable(event.text));
+    } else if (event.type !== "epoch") {
+      const style = { isVerbose: false, epochStep: 1 };
+      for (const line of plainLines(before, event, this.#view, style)) this.io.err(line);
+    }
+  }
+}
+
+/** A result whose name was taken has the job's id in it. sleap-nn would have replaced the older file. */
+async function overwrite({ jobId, folder, files }: JobResult, call: TrainerCall): Promise<void> {
+  for (const { path } of files) {
+    const name = path.replace(`.${jobId}`, "");
+    if (name !== path && call.overwrites(name)) {
+      await Deno.rename(join(folder, path), join(folder, name));
+    }
+  }
+}

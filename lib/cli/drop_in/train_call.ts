@@ -1,0 +1,155 @@
+/** The command `sleap-nn train …` as a job. Overrides are applied here: workers take configurations, not command lines. */
+
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { z } from "zod";
+import { overrideOf } from "../../job/config/hydra_override.ts";
+import { editYaml, readYaml } from "../../job/config/yaml_text.ts";
+import type { PathMap } from "../../protocol/job/mount.ts";
+import { decode } from "../../protocol/name/decode.ts";
+import { readVideos } from "../../runtime/inputs/training_package/video_list.ts";
+import { readConfig } from "../job/config_option.ts";
+import { asMistake, type PreparedJob, runNameOf } from "../job/input_option.ts";
+import { type ResultPlace, runTimestamp } from "../job/result_place.ts";
+import { prepareTraining } from "../job/training_request.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { type ClickLine, readClickLine } from "./click_line.ts";
+import { viewerPortsSchema } from "./loss_viewer.ts";
+import type { TrainerCall } from "./trainer_call.ts";
+
+const GRAMMAR = {
+  options: {
+    config: 1,
+    config_name: 1,
+    config_dir: 1,
+    video_paths: 1,
+    video_path_map: 2,
+    prefix_map: 2,
+  },
+  aliases: { "-c": "config_name", "-d": "config_dir", "-v": "video_paths" },
+};
+const YAML_FILE = /\.ya?ml$/;
+const MODEL_FILE = /^((training|initial)_config\.yaml|training_log\.csv|last\.ckpt)$/;
+
+/** sleap-nn takes an empty text and `None` for nothing. */
+const textSchema = z.union([z.string(), z.number()]).nullish()
+  .transform((value) => String(value ?? "").replace(/^None$/, "") || undefined)
+  .refine((text) => !text?.includes("${"), "Expected a plain value, got an interpolation");
+const pathsSchema = z.preprocess((value) => [value].flat(), z.array(textSchema))
+  .transform((paths) => paths.filter((path) => path !== undefined)).default([]);
+
+/** What a configuration says about this computer. */
+const localSchema = z.object({
+  data_config: z.object({ train_labels_path: pathsSchema, val_labels_path: pathsSchema }).nullish(),
+  trainer_config: z.object({
+    ckpt_dir: textSchema,
+    run_name: textSchema,
+    resume_ckpt_path: textSchema,
+    zmq: viewerPortsSchema.nullish(),
+  }).nullish(),
+});
+
+/**
+ * @param args The words after `train`.
+ * @throws {Mistake} Where they or the configuration cannot be used.
+ */
+export async function trainCall(args: readonly string[]): Promise<TrainerCall> {
+  const line = readClickLine(args, GRAMMAR);
+  const { config, overrides } = configNamedBy(line);
+  const configText = overridden(await readConfig(config), overrides, config);
+  const local = decode(yamlValue(configText, config), localSchema);
+  if (!local.ok) throw new Mistake(`${local.reason} (${config})`);
+  const { data_config: data, trainer_config: trainer } = local.value;
+  const [file, ...moreFiles] = data?.train_labels_path ?? [];
+  if (file === undefined) {
+    throw new Mistake(
+      `Expected labels to train on in ${config}, got none; add 'data_config.train_labels_path=[labels.slp]'`,
+    );
+  }
+  const valLabels = data?.val_labels_path ?? [];
+  const flags = {
+    ...{ file, moreFiles, valLabels, configText, configs: [config] },
+    ...{ epochs: undefined, batchSize: undefined, learningRate: undefined },
+    runner: "sleap-nn",
+    runName: runNameOf(trainer?.run_name ?? file),
+    resume: trainer?.resume_ckpt_path,
+    predict: false,
+    maps: [],
+    movedVideos: await movedVideos(line, [file, ...moreFiles, ...valLabels]),
+  };
+  return {
+    prepare: (maps) => prepareTraining(flags, maps),
+    place: (job) =>
+      modelPlace(resolve(trainer?.ckpt_dir ?? ".", trainer?.run_name ?? defaultName(job)), job),
+    overwrites: (name) => MODEL_FILE.test(name),
+    ending: "stop",
+    viewer: trainer?.zmq ?? {},
+  };
+}
+
+function configNamedBy({ options, positionals }: ClickLine) {
+  const [first = "", ...rest] = positionals;
+  if (YAML_FILE.test(first)) return { config: first, overrides: rest };
+  const [path, name, folder = "."] = ["config", "config_name", "config_dir"]
+    .map((option) => options.get(option)?.at(-1));
+  const config = path ?? (name && join(folder, YAML_FILE.test(name) ? name : `${name}.yaml`));
+  if (config) return { config, overrides: positionals };
+  throw new Mistake("Expected a configuration, got none; run `sleap-nn train CONFIG.yaml`");
+}
+
+function yamlValue(text: string, file: string): unknown {
+  const read = readYaml(text);
+  if ("value" in read) return read.value;
+  throw new Mistake(`Expected YAML in ${file}, got an error in line ${read.line}: ${read.reason}`);
+}
+
+function overridden(text: string, overrides: readonly string[], file: string): string {
+  // A fault of the file itself is reported with its own line.
+  yamlValue(text, file);
+  const edits = overrides.map((word) => {
+    const edit = overrideOf(word);
+    if (edit !== undefined) return edit;
+    throw new Mistake(`Expected an override such as trainer_config.max_epochs=5, got \`${word}\``);
+  });
+  try {
+    return editYaml(text, edits);
+  } catch (cause) {
+    throw new Mistake(`Expected overrides that fit ${file}, got one that does not`, { cause });
+  }
+}
+
+/** Where the command line says that the videos of `labels` are. */
+async function movedVideos({ options }: ClickLine, labels: readonly string[]): Promise<PathMap[]> {
+  const pairs = [...options.get("video_path_map") ?? [], ...options.get("prefix_map") ?? []];
+  const paths = options.get("video_paths") ?? [];
+  for (const file of paths.length === 0 ? [] : labels) {
+    const videos = await asMistake(file, () => readVideos(file));
+    if (videos.length !== paths.length) {
+      throw new Mistake(
+        `Expected ${videos.length} --video-paths, one for each video of ${file}, got ${paths.length}`,
+      );
+    }
+    pairs.push(
+      ...videos.flatMap(({ files: [old] }, index) => old ? [old, paths[index] ?? ""] : []),
+    );
+  }
+  return pairs.flatMap((from, index) =>
+    index % 2 === 0 ? { from, to: resolve(pairs[index + 1] ?? "") } : []
+  );
+}
+
+function defaultName({ models }: PreparedJob): string {
+  return `${runTimestamp(new Date())}.${models?.types[0]}.n=${models?.labelledFrames}`;
+}
+
+/** Like sleap-nn, adds to a folder that has no model, and numbers a new one beside one that has. */
+function modelPlace(wanted: string, { spec }: PreparedJob): ResultPlace {
+  let folder = wanted;
+  if (existsSync(join(wanted, "best.ckpt"))) {
+    for (let number = 1; existsSync(folder); number++) folder = `${wanted}-${number}`;
+  }
+  // Results are moved by the first two parts of their paths: with `./` a new folder comes all at once.
+  const to = `${existsSync(folder) ? "" : "./"}${basename(folder)}/`;
+  const layout = [{ from: `${spec.run_name}/`, to }, { from: "", to }];
+  return { outputFolder: dirname(folder), layout };
+}

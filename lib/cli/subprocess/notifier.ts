@@ -1,0 +1,44 @@
+/** The hidden command `notifier`: waits to hear how a job ended, and tells the targets of `--notify`. */
+
+import { object } from "@optique/core/constructs";
+import { z } from "zod";
+import { defineCommand } from "../command/command.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import {
+  deliver,
+  type JobNotification,
+  notificationSchema,
+  TARGETS_VARIABLE,
+} from "../unattended/notification.ts";
+
+const ORPHANED: JobNotification = {
+  status: "lost",
+  text: "The command that followed a job was killed; `sleap-rtc follow` comes back to the job",
+  job_id: null,
+  folder: null,
+  exit_code: null,
+};
+
+/** `sleap-rtc notifier`. */
+export const notifierCommand = defineCommand({
+  name: "notifier",
+  purpose: "Send the notification on the standard input; --notify uses it",
+  examples: ["sleap-rtc notifier < notification.json"],
+  exits: [],
+  parser: object({}),
+  async run(_, io) {
+    const targets = z.array(z.string()).parse(JSON.parse(io.env(TARGETS_VARIABLE) ?? "[]"));
+    const text = await io.stdin();
+    const notification = text === ""
+      ? ORPHANED
+      : notificationSchema.nullable().parse(JSON.parse(text));
+    if (notification === null) return EXIT.ok;
+    const results = await Promise.allSettled(
+      targets.map((target) => deliver(target, notification)),
+    );
+    for (const result of results) {
+      if (result.status === "rejected") io.err(`A notification failed: ${result.reason.message}`);
+    }
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,42 @@
+/** Ctrl-C and SIGTERM for a command that stands in for another process, and must end as that would. */
+
+import { constants } from "node:os";
+import { setTimeout as pause } from "node:timers/promises";
+import { SECOND_MS } from "../../base/time.ts";
+
+const IS_WINDOWS = Deno.build.os === "windows";
+const LIBC = Deno.build.os === "darwin" ? "libSystem.B.dylib" : "libc.so.6";
+const SIGNALS: readonly EndSignal[] = IS_WINDOWS ? ["SIGINT"] : ["SIGINT", "SIGTERM"];
+
+/** A signal that asks a process to end. */
+export type EndSignal = "SIGINT" | "SIGTERM";
+
+/** Catches both signals until it is disposed of. Must be made before the process gives up its rights. */
+export class SignalTrap implements Disposable {
+  readonly #listeners: (readonly [EndSignal, () => void])[];
+  // `Deno.kill` needs the right to run programs, even for this very process.
+  readonly #libc = IS_WINDOWS
+    ? undefined
+    : Deno.dlopen(LIBC, { raise: { parameters: ["i32"], result: "i32" } });
+
+  constructor(hear: (signal: EndSignal) => void) {
+    this.#listeners = SIGNALS.map((signal) => [signal, () => hear(signal)]);
+    for (const listener of this.#listeners) Deno.addSignalListener(...listener);
+  }
+
+  /** Ends this process by `signal`: after Ctrl-C a shell leaves a loop only if its child died of it. */
+  async endBy(signal: EndSignal): Promise<never> {
+    this.#stopListening();
+    if (this.#libc?.symbols.raise(constants.signals[signal]) === 0) await pause(SECOND_MS);
+    Deno.exit(128 + constants.signals[signal]);
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopListening();
+    this.#libc?.close();
+  }
+
+  #stopListening(): void {
+    for (const listener of this.#listeners.splice(0)) Deno.removeSignalListener(...listener);
+  }
+}

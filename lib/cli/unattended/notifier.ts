@@ -1,0 +1,82 @@
+/**
+ * Notifies for the command that follows the job. That one gives up the right to run programs before it
+ * talks to workers, so it first starts a process that knows the targets and waits to hear how it ended.
+ */
+
+import { SECOND_MS } from "../../base/time.ts";
+import { selfCommand } from "../../runtime/system/self_command.ts";
+import { TrainerOutput } from "../../runtime/trainer/trainer_output.ts";
+import { failureReportOf } from "../command/failure_report.ts";
+import type { Io, JobMilestone } from "../terminal/io.ts";
+import { checkTarget, type JobNotification, TARGETS_VARIABLE } from "./notification.ts";
+
+/**
+ * Does `work`, and then notifies `named`, or else `SLEAP_RTC_NOTIFY`. Not after Ctrl-C: the job goes on.
+ * A notification that fails is reported and leaves the exit code alone.
+ *
+ * @throws {Mistake} Before the work, where a target cannot be notified from this computer.
+ */
+export async function withNotifications(
+  named: readonly string[],
+  io: Io,
+  work: (io: Io) => Promise<number>,
+): Promise<number> {
+  const usual = io.env("SLEAP_RTC_NOTIFY");
+  const targets = named.length === 0 && usual ? [usual] : named;
+  if (targets.length === 0) return await work(io);
+  for (const target of targets) await checkTarget(target, io.env);
+  const notify = startNotifier(targets, io);
+  let last: JobMilestone = { standing: "waiting" };
+  const reached = (milestone: JobMilestone) => {
+    last = milestone;
+    io.reached?.(milestone);
+  };
+  const facts = () => ({ job_id: last.jobId ?? null, folder: last.folder ?? null });
+  try {
+    // Not a copy, which would keep the size that the terminal has now.
+    const exitCode = await work(Object.setPrototypeOf({ reached }, io));
+    await notify({ ...facts(), status: "done", text: last.summary ?? "Done", exit_code: exitCode });
+    return exitCode;
+  } catch (error) {
+    const { kind, message, exitCode } = await failureReportOf(error);
+    const status = STATUS[kind] ?? "failed";
+    const text = `${last.jobId ?? "Job"} ${status}: ${message}`;
+    await notify(
+      io.interruption().aborted ? null : { ...facts(), status, text, exit_code: exitCode },
+    );
+    throw error;
+  }
+}
+
+/** By the kind of failure, where that does not mean that the job has failed. */
+const STATUS: Readonly<Record<string, JobNotification["status"]>> = {
+  job_cancelled: "cancelled",
+  worker_lost: "lost",
+};
+
+/** Gives the function that sends one notification, or none, and waits until that is done. */
+function startNotifier(targets: readonly string[], io: Io) {
+  const { executable, leading } = selfCommand();
+  const child = new Deno.Command(executable, {
+    args: [...leading, "notifier"],
+    // A command that sends a job of its own must not be run again for that one.
+    env: { [TARGETS_VARIABLE]: JSON.stringify(targets), SLEAP_RTC_NOTIFY: "" },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  return async (notification: JobNotification | null): Promise<void> => {
+    const outputs = [child.stdout, child.stderr].map((stream) =>
+      new TrainerOutput(stream, ({ text }) => io.err(text))
+    );
+    const read = Promise.all(outputs.map((output) => output.read()));
+    await new Blob([JSON.stringify(notification)]).stream().pipeTo(child.stdin).catch((error) => {
+      // Ctrl-C ends the notifier, too.
+      if (notification !== null) io.err(`Nobody was notified: ${error}`);
+    });
+    await child.status;
+    // A command may have left a process behind that holds the streams.
+    const timer = setTimeout(() => outputs.forEach((output) => output.stop()), SECOND_MS);
+    await read.finally(() => clearTimeout(timer));
+  };
+}

@@ -1,0 +1,38 @@
+/** The loss window's sockets, against the bytes of ZMTP 3. */
+
+import { ok } from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { LossViewer } from "../../../lib/cli/drop_in/loss_viewer.ts";
+
+function hello(type: string, more = ""): Buffer {
+  const greeting = "\xff\0\0\0\0\0\0\0\x01\x7f\x03\x01NULL".padEnd(64, "\0");
+  return Buffer.from(
+    `${greeting}\x04\x19\x05READY\x0bSocket-Type\0\0\0\x03${type}${more}`,
+    "latin1",
+  );
+}
+
+Deno.test("the window hears of the training, and its Stop is heard in any pieces", async () => {
+  using control = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  using progress = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const stopped = Promise.withResolvers<void>();
+  const ports = { controller_port: control.addr.port, publish_port: progress.addr.port };
+  using viewer = new LossViewer(ports, stopped.resolve, SILENT_LOG);
+  viewer.watch({ type: "trained", durationMs: 1 });
+
+  using button = await control.accept();
+  for (const byte of hello("PUB", '\0\x13{"command": "stop"}')) {
+    await button.write(Uint8Array.of(byte));
+  }
+  await stopped.promise;
+
+  const plot = await progress.accept();
+  await plot.write(hello("SUB"));
+  let heard = "";
+  for await (const bytes of plot.readable) {
+    heard += Buffer.from(bytes).toString("latin1");
+    if (heard.endsWith("}")) break;
+  }
+  ok(heard.endsWith('PUB\x02\0\0\0\0\0\0\0\x2b{"what":"","logs":null,"event":"train_end"}'), heard);
+});

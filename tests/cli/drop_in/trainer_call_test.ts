@@ -1,0 +1,104 @@
+/** The command lines that SLEAP, its packages and the Python original write, as jobs. */
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { join, resolve } from "node:path";
+import { predictCall } from "../../../lib/cli/drop_in/predict_call.ts";
+import { enter, standInName } from "../../../lib/cli/entrance.ts";
+import { placeOfResult } from "../../../lib/client/job/result_layout.ts";
+import { wishArgs } from "../../../lib/job/runner/sleap_nn_command.ts";
+import { trackingSchema } from "../../../lib/job/runner/sleap_nn_job.ts";
+import { findVideos } from "../../../lib/runtime/inputs/video_search.ts";
+import { findProgram } from "../../../lib/runtime/trainer/trainer_search.ts";
+import { fakeIo } from "../fake_io.ts";
+
+async function inFolder(body: (folder: string) => Promise<void>) {
+  const folder = await Deno.makeTempDir();
+  try {
+    for (const name of ["clip.mp4", "best.ckpt", "training_config.yaml", "sleap-nn"]) {
+      await Deno.writeTextFile(join(folder, name), "data_config: {}", { mode: 0o755 });
+    }
+    await body(folder);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+Deno.test("the name of a link says what the program stands in for", () => {
+  const names = ["/bin/sleap-nn", "sleap", "C:\\bin\\SLEAP-NN.exe", "/sleap/sleap-rtc", "deno"];
+  deepEqual(names.map(standInName), [["sleap-nn"], ["sleap"], ["sleap-nn"], [], []]);
+});
+
+Deno.test("a worker passes over a link to this program", () =>
+  inFolder(async (folder) => {
+    await Deno.mkdir(join(folder, "links"));
+    await Deno.symlink(Deno.execPath(), join(folder, "links/sleap-nn"));
+    const env = (name: string) => name === "PATH" ? `${folder}/links:${folder}` : undefined;
+    const program = { name: "sleap-nn", besides: [], tools: [], advice: "" };
+    equal(await findProgram(program, env), join(folder, "sleap-nn"));
+  }));
+
+Deno.test("predictions get the caller's options, and the trainer's file names", () =>
+  inFolder(async (folder) => {
+    const cases = [
+      ["predict --gui --frames 0,-99 --device mps", "--frames 0-99 --gui", "clip.mp4.slp"],
+      [
+        "track -t -n2 --crop_size=96",
+        "--tracking --max_instances 2 --crop_size 96",
+        "clip.predictions.slp",
+      ],
+      [
+        "track --no-ensure_rgb -b 1 -b 8 -o /out/x.slp",
+        "--batch_size 8 --no-ensure_rgb",
+        "/out/x.slp",
+      ],
+    ] as const;
+    for (const [line, passed, output] of cases) {
+      const [command = "", ...args] = line.split(" ");
+      const call = await predictCall(command, [
+        ...args,
+        "-i",
+        join(folder, "clip.mp4"),
+        "-m",
+        folder,
+      ]);
+      await using job = await call.prepare([]);
+      equal(wishArgs(trackingSchema.parse(job.spec)).join(" "), passed);
+      const { outputFolder, layout = [] } = call.place(job);
+      equal(join(outputFolder, placeOfResult("predictions.slp", layout)), resolve(folder, output));
+      ok(!call.overwrites("clip.mp4"));
+    }
+  }));
+
+Deno.test("videos are taken from where the command line says", () =>
+  inFolder(async (folder) => {
+    const clip = join(folder, "clip.mp4");
+    for (
+      const [file, from, to] of [["/a/b.avi", "/a/b.avi", clip], [
+        "D:\\a\\clip.mp4",
+        "D:\\a",
+        folder,
+      ]] as const
+    ) {
+      deepEqual(await findVideos("/nowhere/x.slp", [{ files: [file] }], [{ from, to }]), [[clip]]);
+    }
+  }));
+
+Deno.test("a wrong line is refused before anything is sent", () =>
+  inFolder(async (folder) => {
+    const cases = [
+      ["train", /Expected a configuration/],
+      ["train -c training_config -d .", /Expected labels to train on/],
+      ["train -c training_config -d . labels.slp", /Expected an override/],
+      ["train -c training_config -d . trainer_config.ckpt_dir=${x}", /interpolation/],
+      ["train --prefix-map a", /2 values after --prefix-map/],
+      ["predict --head_ckpt_path x", /got --head_ckpt_path.*SLEAP_RTC_LOCAL=1/],
+      ["predict -i a -m b -b many", /a number after --batch_size/],
+      ["predict -i ./clip.mp4 -m . --anchor_part --overlay_path", /plain name/],
+    ] as const;
+    for (const [line, complaint] of cases) {
+      const io = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
+      const args = line.split(" ").map((word) => word.replace(/^\./, folder));
+      equal(await enter(["sleap-nn", ...args], io), 2, line);
+      match(io.errLines.join("\n"), complaint);
+    }
+  }));

@@ -1,0 +1,34 @@
+/** Notifications that meet trouble. */
+
+import { deepEqual, rejects } from "node:assert/strict";
+import { checkTarget, deliver } from "../../../lib/cli/unattended/notification.ts";
+
+const DONE = {
+  status: "done",
+  text: "$(exit 1)'",
+  job_id: null,
+  folder: null,
+  exit_code: 0,
+} as const;
+
+Deno.test("a webhook is tried again while it is down, and its path is in no error", async () => {
+  const statuses = [503, 200, 404, 200];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(null, { status: statuses.shift() ?? 500 }),
+  );
+  const host = `127.0.0.1:${server.addr.port}`;
+  await deliver(`http://${host}/secret`, DONE);
+  await rejects(deliver(`http://${host}/secret`, DONE), { message: `${host}: HTTP 404` });
+  deepEqual(statuses, [200]);
+});
+
+Deno.test("a command gets the text as data, and its failure is reported", async () => {
+  await rejects(deliver("exit ${#SLEAP_RTC_MESSAGE}", DONE), /exit code 10/);
+});
+
+Deno.test("a target that cannot work is refused at the start", async () => {
+  for (const target of ["", "ann@lab.org", "https://", "desktop"]) {
+    await rejects(checkTarget(target, () => undefined), /--notify/);
+  }
+});
