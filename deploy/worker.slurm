@@ -6,10 +6,12 @@
 # SIGTERM two minutes before the end: the worker takes no more jobs, and says so to the room.
 #SBATCH --signal=B:TERM@120
 
+# Keep --time-limit three minutes below --time: it is what the worker promises to jobs.
 # exec makes the worker the process that Slurm signals. Of the 30 s that Slurm leaves it (KillWait), a running
 # training may go on for half, and has 10 s to end.
 exec sleap-rtc worker \
   --invite-file "${SLEAP_RTC_INVITE_FILE:-$HOME/.lab-invite}" \
   --name "slurm-$SLURM_JOB_ID" \
   --folder "$HOME/.local/share/sleap-rtc/slurm/$SLURM_JOB_ID" \
+  --time-limit 23h57m \
   --drain-timeout 15

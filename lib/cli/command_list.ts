@@ -8,6 +8,7 @@ import type { Command, CommandEntry } from "./command/command.ts";
 const KEEP_RIGHTS: readonly string[] = [
   "signal",
   "worker",
+  "pool",
   "room",
   "discover",
   "top",
@@ -59,6 +60,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     "worker",
     "Offer this machine's GPUs to a room",
     async () => (await import("./worker.ts")).workerCommand,
+  ),
+  entry(
+    "pool",
+    "Start workers in Slurm when jobs wait for them",
+    async () => (await import("./pool.ts")).poolCommand,
   ),
   entry(
     "drain",

@@ -10,17 +10,19 @@ import { path } from "@optique/run/valueparser";
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
-import type { Layer, SandboxChoice } from "../runtime/config/config.ts";
 import type { Leaving } from "../runtime/jobs/leaving.ts";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
+import { systemClock } from "../runtime/system/clock.ts";
 import { defineCommand } from "./command/command.ts";
+import { lifetimeOptions } from "./option/lifetime_option.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
-import { mapOption, mapsOf, mountOption, mountsOf } from "./option/mount_option.ts";
-import { type RoomFlags, roomLayer, roomOptions } from "./option/room_option.ts";
+import { mapOption, mountOption } from "./option/mount_option.ts";
+import { roomLayer, roomOptions } from "./option/room_option.ts";
 import { runnerChoice } from "./option/runner_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option.ts";
 import { openMounts, runnerSetup, slotPlace } from "./option/worker_setup.ts";
+import { workerLayer } from "./option/worker_layer.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { Mistake } from "./terminal/mistake.ts";
@@ -105,6 +107,7 @@ const parser = merge(
       false,
     ),
   }),
+  lifetimeOptions,
   roomOptions,
   logOptions,
 );
@@ -142,6 +145,7 @@ export const workerCommand = defineCommand({
     const { logRights } = await import("../runtime/system/rights.ts");
     const { selfPlaces } = await import("../runtime/system/self_command.ts");
     const { gpuSetup } = await import("./option/gpu_setup.ts");
+    const { LifetimeWatch } = await import("../runtime/pool/lifetime_watch.ts");
     const { runWorker } = await import("../runtime/worker.ts");
     const { log, stop } = await openLog(given, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
@@ -174,6 +178,7 @@ export const workerCommand = defineCommand({
         ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax * 1e9 }),
         inputsBytesMax: given.inputsMax === undefined ? undefined : given.inputsMax * 1e9,
         leaving,
+        manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
         directPort: given.noDirect ? undefined : given.directPort,
         ready: (facts: ReadyFacts) => tellReady(facts, given.json, io),
         log,
@@ -212,36 +217,4 @@ function tellReady(facts: ReadyFacts, isJson: boolean, io: Io): void {
   if (isJson) return io.out(jsonText({ event: "ready", ...facts }));
   const room = cleanText(facts.room_name ?? facts.room_id);
   io.out(`Worker ${workerName(facts.peer_id)} ready in room ${room} (${facts.rtc})`);
-}
-
-function workerLayer(
-  given: RoomFlags & {
-    readonly name: string | undefined;
-    readonly folder: string | undefined;
-    readonly gpuMemory: number | undefined;
-    readonly gpuModel: string | undefined;
-    readonly sleapNn: string | undefined;
-    readonly sandbox: SandboxChoice | undefined;
-    readonly tags: readonly string[];
-    readonly mounts: readonly string[];
-    readonly maps: readonly string[];
-  },
-): Layer {
-  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, tags } = given;
-  const [mounts, maps] = [mountsOf(given.mounts), mapsOf(given.maps)];
-  return {
-    ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
-    ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),
-    ...(gpuMemory === undefined
-      ? {}
-      : { "worker.gpu_memory_mb": { value: gpuMemory, from: "--gpu-memory" } }),
-    ...(gpuModel === undefined
-      ? {}
-      : { "worker.gpu_model": { value: gpuModel, from: "--gpu-model" } }),
-    ...(sleapNn === undefined ? {} : { "worker.sleap_nn": { value: sleapNn, from: "--sleap-nn" } }),
-    ...(sandbox === undefined ? {} : { "worker.sandbox": { value: sandbox, from: "--sandbox" } }),
-    ...(mounts.length === 0 ? {} : { "worker.mounts": { value: mounts, from: "--mount" } }),
-    ...(maps.length === 0 ? {} : { maps: { value: maps, from: "--map" } }),
-    ...(tags.length === 0 ? {} : { "worker.tags": { value: [...tags], from: "--tag" } }),
-  };
 }

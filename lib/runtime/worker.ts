@@ -22,6 +22,7 @@ import { DiskLook } from "./inputs/disk_look.ts";
 import { tellPeer } from "./network/link_speech.ts";
 import { MeshPeer } from "./network/mesh_peer.ts";
 import { DirectPort } from "./path/direct_port.ts";
+import { Management } from "./pool/management.ts";
 import { WorkerBooks } from "./record/worker_books.ts";
 import { loadAutomerge } from "./system/automerge_module.ts";
 import { systemClock } from "./system/clock.ts";
@@ -97,6 +98,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   const executables = { ...options.executables, self: selfCommand() };
   const tried = trialOf(options.runners);
+  const management = new Management(options.manager, over);
   const jobService = new JobService({
     folder: options.folder,
     sandbox: options.sandbox,
@@ -106,6 +108,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     runners: options.runners,
     mounts: options.mounts,
     maps: options.maps,
+    findJob: options.manager?.findJob,
     clock: systemClock,
     log,
     gpus: slots.gpus,
@@ -120,6 +123,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     status: (work) => {
       slots.work = work;
       tellRoom(work);
+      management.noteActivity();
     },
     expect: (freeAt) => slots.expect(freeAt),
   });
@@ -131,6 +135,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   // Before the room sees us: nobody may be given a slot that a job of an earlier life holds.
   await jobService.takeUp();
+  jobService.maintain(options.manager?.refusal, "pool");
   await slots.watch(() => [Deno.pid, ...jobService.pids]);
   const known = Promise.withResolvers<void>();
   // A job of an earlier life shows that its trainer works, and needs the GPU for itself.
@@ -187,7 +192,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     doing: slots.work,
     handlers: {
       records: books,
-      registered: (roomName) => {
+      registered: (roomName, workersMax) => {
+        management.begin({ peer, jobService, workersMax, describe });
         const named = roomName === undefined ? {} : { room_name: roomName };
         const facts = { peer_id: peerId, room_id: room.roomId, ...named, rtc: backend.name };
         known.promise.then(() => options.ready(facts));
@@ -237,6 +243,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     const stays = leaving.job === "stays" && !insistence.aborted;
     await jobService.stop(stays ? "leave_job" : "end_job");
     await peer.leave();
+    await management.end();
   }
 }
 

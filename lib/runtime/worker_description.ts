@@ -9,6 +9,7 @@ import { gpuMemoryMb, type Metadata, type Properties } from "../protocol/worker/
 import type { BackendName } from "../rtc/link/link.ts";
 import type { RoomAccess } from "./config/config.ts";
 import type { MountTable } from "./inputs/mount_table.ts";
+import type { WorkerManager } from "./pool/worker_manager.ts";
 import type { Sandbox } from "./trainer/sandbox.ts";
 import { MACHINE, machineMark } from "./network/machine_mark.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
@@ -29,6 +30,7 @@ export interface WorkerFacts {
   readonly mounts: MountTable;
   /** Within what jobs run; they see all that this process sees where it is undefined. */
   readonly sandbox: Sandbox | undefined;
+  readonly manager?: WorkerManager;
 }
 
 /** What changes. */
@@ -57,6 +59,7 @@ export function describeWorker(
       ...summaryOf(gpus),
       ...trainer,
       ...holdProperties(hold),
+      ...facts.manager?.properties,
       sleap_rtc_version: SOFTWARE_VERSION,
       ...capabilityProperties(),
       supported_job_types: ["training", "inference"],

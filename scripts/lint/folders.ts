@@ -10,6 +10,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "lib/cli": {
     room: ["command", "option", "view", "terminal"],
     record: ["job", "option", "view", "terminal"],
+    pool: ["option", "terminal"],
     drop_in: ["job", "command", "option", "view", "terminal"],
     subprocess: ["unattended", "command", "terminal"],
     unattended: ["job", "command", "terminal"],
@@ -63,6 +64,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     link: [],
   },
   "lib/runtime": {
+    pool: ["jobs", "network", "system"],
     jobs: ["trainer", "inputs", "transfer", "network", "gpu", "system"],
     record: ["network", "config", "system"],
     trainer: ["inputs", "transfer", "system"],

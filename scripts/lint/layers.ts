@@ -34,6 +34,7 @@ const BELOW = {
     "lib/base",
   ],
   "lib/runtime": [
+    "lib/pool",
     "lib/rtc",
     "lib/mesh",
     "lib/job",
@@ -44,6 +45,7 @@ const BELOW = {
   ],
   "lib/rtc": ["lib/mesh", "lib/job", "lib/transfer", "lib/protocol", "lib/base"],
   "lib/mesh": ["lib/protocol", "lib/base"],
+  "lib/pool": ["lib/protocol", "lib/base"],
   "lib/job": ["lib/protocol", "lib/base"],
   "lib/transfer": ["lib/protocol", "lib/base"],
   "lib/protocol": ["lib/base"],

@@ -6,7 +6,7 @@
 import { rule } from "./rule.ts";
 import { onMention } from "./specifier.ts";
 
-const PURE_FOLDERS = ["lib/base/", "lib/mesh/", "lib/job/", "lib/transfer/"];
+const PURE_FOLDERS = ["lib/base/", "lib/mesh/", "lib/job/", "lib/pool/", "lib/transfer/"];
 
 /** Each forbidden global, and what stands in for it. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([

@@ -1,7 +1,8 @@
-/** All that is simulated by one seed: a room, and a link. */
+/** All that is simulated by one seed: a room, a pool, and a link. */
 
 import { Digest } from "./base/digest.ts";
 import { simulateLink } from "./link/link_simulation.ts";
+import { simulatePool } from "./pool/pool_simulation.ts";
 import { type Outcome, simulate } from "./simulation.ts";
 
 /** Runs one seed. Automerge must be ready. */
@@ -13,7 +14,7 @@ export async function simulateSeed(
   const link = await simulateLink({ seed, trace });
   return {
     seed,
-    violation: room.violation ?? link.violation,
+    violation: room.violation ?? link.violation ?? simulatePool(seed),
     virtualMs: room.virtualMs + link.virtualMs,
     digest: new Digest().add(room.digest).add(link.digest).hex,
   };

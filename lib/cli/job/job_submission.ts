@@ -20,6 +20,7 @@ import { reattachMsOf, reattachOption, requireNewFolder } from "./job_option.ts"
 import { type JobSessionFlags, type JobSessionOptions, withJobs } from "./job_session.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { littleRoomFact, type ResultPlace, resultPlaceFor } from "./result_place.ts";
+import { jobTimeOption } from "../option/lifetime_option.ts";
 import { mapOption, mountsOf, sharedMountOption } from "../option/mount_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
@@ -37,6 +38,7 @@ export const submissionOptions = {
   minGpuMemory: optional(option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
     description: message`Only workers with at least this much GPU memory`,
   })),
+  durationMs: jobTimeOption,
   output: optional(option("--output", path({ metavar: "FOLDER", type: "directory" }), {
     description:
       message`A new folder for the results (by default models and predictions beside the project)`,
@@ -81,6 +83,7 @@ export interface SubmissionFlags extends JobSessionFlags {
   readonly runName: string | undefined;
   readonly worker: string | undefined;
   readonly minGpuMemory: number | undefined;
+  readonly durationMs?: number | undefined;
   readonly output: string | undefined;
   readonly mounts: readonly string[];
   readonly dryRun: boolean;
@@ -189,6 +192,7 @@ export function requestOf(
     madeOf,
     ...place,
     reattachMs: reattachMsOf(given),
+    durationMs: given.durationMs,
     isFresh: given.noCache,
     mayWait: !given.noWait,
     spec,

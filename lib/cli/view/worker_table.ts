@@ -4,10 +4,12 @@ import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
+import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { count, formatMemory } from "./amount.ts";
+import { poolLines } from "./pool_view.ts";
 import { versionColumn, versionNote } from "./room_version.ts";
 import { type Column, tableLines } from "./table.ts";
 import { cleanText, paint, wrapText } from "../terminal/terminal_text.ts";
@@ -111,7 +113,7 @@ function footerOf(
     const what = cleanText(`${runner} cannot train there: ${fault}`);
     footer.push(`${nameOf(peer_id)}: ${what}`);
   }
-  footer.push(...commandLines(workers, nameOf));
+  footer.push(...commandLines(workers, nameOf), ...poolLines(workers, nameOf));
   if (list.stale) {
     const age = formatDuration(list.stale_ms);
     footer.push(
@@ -156,6 +158,7 @@ export function isAvailable({ status, alive, metadata: { properties } }: WorkerV
 
 /** What a worker is doing, and what is wrong with it. */
 export function statusText(view: WorkerView): string {
+  if (isPool(view)) return view.alive ? "pool" : "pool (silent)";
   if (!view.alive && view.status !== "left") return `${view.status} (silent)`;
   if (isTryingTrainer(view)) return `${view.status} (trying its trainer)`;
   const { properties } = view.metadata;

@@ -9,6 +9,7 @@ import type { JobRefusedAnswer, JobSuitableAnswer } from "../../job/client/job_q
 import { JobState } from "../../job/client/job_state.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { newJobId } from "../../runtime/system/chance.ts";
@@ -71,6 +72,7 @@ export class EligibilityCheck {
   readonly #options: EligibilityOptions;
   readonly #needs: Needs;
   readonly #known = new Map<PeerId, Known>();
+  readonly #ruledOutPools = new Set<PeerId>();
 
   /** @param needs What the job needs of every worker. */
   constructor(options: EligibilityOptions, needs: Needs) {
@@ -79,8 +81,11 @@ export class EligibilityCheck {
   }
 
   /** That worker would not run the job as it is, as was learnt elsewhere. */
-  refused({ peer_id, incarnation }: WorkerView, refusal: Failure): void {
-    this.#known.set(peer_id, { incarnation, refusal });
+  refused(worker: WorkerView, refusal: Failure): void {
+    this.#known.set(worker.peer_id, { incarnation: worker.incarnation, refusal });
+    // Otherwise its pool would start one worker after another for a job that each refuses.
+    const pool = poolOf(worker);
+    if (pool !== undefined) this.#ruledOutPools.add(pool);
   }
 
   /**
@@ -99,14 +104,17 @@ export class EligibilityCheck {
    * @throws The signal's reason, where it is aborted.
    */
   async needs(workers: readonly WorkerView[]): Promise<Needs> {
-    for (const { peer_id: worker, incarnation } of this.#unknown(workers)) {
+    for (const view of this.#unknown(workers)) {
+      const { peer_id: worker, incarnation } = view;
       const refused = lastingRefusal(await askEligibility(worker, this.#options));
-      const refusal = refused === undefined ? undefined : refusalFailure(worker, refused);
-      this.#known.set(worker, { incarnation, refusal });
+      if (refused === undefined) this.#known.set(worker, { incarnation, refusal: undefined });
+      else this.refused(view, refusalFailure(worker, refused));
     }
     const refusals = this.#refusals();
     if (refusals.length === 0) return this.#needs;
-    const open = [...this.#known].flatMap(([worker, { refusal }]) => refusal ? [] : [worker]);
+    const open = [...this.#known].flatMap(([worker, { refusal }]) =>
+      refusal || this.#ruledOutPools.has(worker) ? [] : [worker]
+    );
     if (open.length === 0) throw refusalOfAll(refusals);
     return { ...this.#needs, workers: open.slice(-NAMED_WORKERS_MAX) };
   }

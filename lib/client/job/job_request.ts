@@ -35,6 +35,8 @@ export interface JobRequest {
   readonly worker?: string;
   /** GPU memory in MB that the worker must have at least. */
   readonly minGpuMemoryMb?: number;
+  /** How long the job takes in ms, by its owner's estimate. */
+  readonly durationMs?: number | undefined;
   /** A folder that is new or empty. It is there when the results are whole, and not before. */
   readonly outputFolder: string;
   /** How they come to stand in it, where they belong into a folder that has others, too. */
@@ -125,10 +127,11 @@ export function requestDigest({ spec }: Pick<JobRequest, "spec">, inputs: Manife
 
 /** Which worker the request is for. */
 export function wishOf(
-  { worker, minGpuMemoryMb, spec: { runner, gpus } }: AddressedRequest,
+  { durationMs, worker, minGpuMemoryMb, spec: { runner, gpus } }: AddressedRequest,
 ): WorkerWish {
   return {
     runner,
+    ...(durationMs !== undefined && { durationMs }),
     ...(gpus === undefined ? {} : { gpus }),
     ...(worker === undefined ? {} : { worker }),
     ...(minGpuMemoryMb === undefined ? {} : { minGpuMemoryMb }),

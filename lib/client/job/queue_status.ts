@@ -117,7 +117,7 @@ function obstacleOf(
     case "draining":
       return is("unfit", "takes no more jobs");
     case "maintenance":
-      return is("away", pauseOf(worker));
+      return is("away", pauseOf(worker, Date.now()));
     case "left":
       return is("away", "has left");
     default:

@@ -3,7 +3,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
-import { pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
+import { isAskedFor, pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -18,6 +18,8 @@ export interface WorkerWish {
   readonly minGpuMemoryMb?: number;
   /** How many GPUs it takes at once; 1 where left out. */
   readonly gpus?: number;
+  /** Time in ms that it must have left. */
+  readonly durationMs?: number | undefined;
   /** The runner that it must have. */
   readonly runner: string;
 }
@@ -54,13 +56,14 @@ export function chooseWorkers(
 }
 
 /** What `wish` needs, as it is told to workers. */
-export function needsOf({ worker, minGpuMemoryMb, runner, gpus }: WorkerWish): Needs {
+export function needsOf({ worker, minGpuMemoryMb, runner, gpus, durationMs }: WorkerWish): Needs {
   return {
     runner,
     min_gpu_memory_mb: minGpuMemoryMb ?? 0,
     free_gpu_memory_mb: runnerCalled(runner)?.freeGpuMemoryMb ?? 0,
     ...(gpus === undefined ? {} : { gpus }),
     worker: worker ?? null,
+    ...(durationMs !== undefined && { duration_ms: durationMs }),
   };
 }
 
@@ -71,11 +74,11 @@ export function mismatchOf(
   nowMs = Date.now(),
 ): string | undefined {
   const needs = needsOf(wish);
-  if (needs.worker !== null && worker.peer_id !== needs.worker) return "was not asked for";
+  if (!isAskedFor(worker, needs)) return "was not asked for";
   if (!worker.alive) return "does not respond";
   const shortcoming = shortcomingOf(worker, needs);
   const slot = awaitedSlotOf(worker, needs);
   if (slot.status === "available" || shortcoming !== undefined) return shortcoming;
-  if (slot.status === "maintenance") return pauseOf(worker);
+  if (slot.status === "maintenance") return pauseOf(worker, nowMs);
   return `is ${slot.status}${freeText(freeAtMsOf(slot), nowMs)}`;
 }

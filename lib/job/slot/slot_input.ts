@@ -25,8 +25,8 @@ export type Verdict =
   /** Nobody saw how. */
   | { readonly type: "lost"; readonly reason: string };
 
-/** What can be in a slot's way: what is left of a job, maintenance, or a trainer that is being tried. */
-export type SlotObstacle = JobId | "maintenance" | "trial";
+/** What can be in a slot's way: what is left of a job, maintenance, a trainer on trial, or being a pool. */
+export type SlotObstacle = JobId | "maintenance" | "trial" | "pool";
 
 /** One thing that happened to the slot. */
 export type SlotInput =

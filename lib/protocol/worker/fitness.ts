@@ -1,13 +1,21 @@
 /** Whether a worker could run a job, were it free. One rule for clients that choose and workers that wait on them. */
 
+import { formatDuration } from "../../base/time.ts";
 import { gpuLackOf } from "./gpu_fit.ts";
 import type { Listed } from "./match.ts";
+import { announcementOf, isPool, poolOf, poolText, prospectOf } from "./pool.ts";
 import type { Needs } from "./queue_message.ts";
+import { timeLeftMs } from "./time_left.ts";
 
-/** What `worker` lacks for `needs`, to follow its name in a sentence; `undefined` where it fits. */
-export function shortcomingOf(worker: Listed, needs: Needs): string | undefined {
-  if (needs.worker !== null && worker.peer_id !== needs.worker) return "was not asked for";
-  if (needs.workers?.includes(worker.peer_id) === false) return "would not run it";
+/** What `member` lacks for `needs`, to follow its name in a sentence; `undefined` where it fits. */
+export function shortcomingOf(member: Listed, needs: Needs): string | undefined {
+  const worker = prospectOf(member);
+  if (!isAskedFor(worker, needs)) return "was not asked for";
+  if (needs.workers?.some((id) => goesBy(worker, id)) === false) return "would not run it";
+  if (timeLeftMs(worker) < (needs.duration_ms ?? 0)) {
+    const left = formatDuration(timeLeftMs(worker));
+    return isPool(worker) ? `gives a job at most ${left}` : `has only ${left} left`;
+  }
   const lack = gpuLackOf(worker, needs);
   if (lack !== undefined) return lack;
   const { trainer_fault: trainerFault, tried_runner: tried } = worker.metadata.properties;
@@ -20,8 +28,19 @@ export function shortcomingOf(worker: Listed, needs: Needs): string | undefined 
   return `has no runner ${needs.runner}`;
 }
 
+/** Whether a job is open to `worker`: it names no worker, this one, or this one's pool. */
+export function isAskedFor(worker: Listed, needs: Needs): boolean {
+  return needs.worker === null || goesBy(worker, needs.worker);
+}
+
+function goesBy(worker: Listed, peerId: string): boolean {
+  return peerId === worker.peer_id || peerId === poolOf(worker);
+}
+
 /** Why a worker in maintenance takes no job now, to follow its name in a sentence. */
-export function pauseOf(worker: Pick<Listed, "metadata">): string {
+export function pauseOf(worker: Pick<Listed, "metadata">, nowMs: number): string {
+  const pool = announcementOf(worker);
+  if (pool !== undefined) return poolText(pool, nowMs);
   return isTryingTrainer(worker) ? "is trying its trainer" : "is in maintenance";
 }
 

@@ -26,6 +26,8 @@ export const needsSchema = z.object({
   free_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1).optional(),
   /** GPUs of one worker that it takes at once; 1 where left out. */
   gpus: z.int().min(1).max(SLOTS_MAX).optional(),
+  /** Time in ms that the worker must have left; absent if unknown, or if the job can resume elsewhere. */
+  duration_ms: z.int().min(0).max(2 ** 31 - 1).optional(),
   /** The one worker that may run it; null where any may. */
   worker: peerIdSchema.nullable(),
   /** Those that may run it, where others have refused it: they do not find its videos. */

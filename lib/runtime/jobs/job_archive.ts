@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { CLIENTS_MAX } from "../../base/limits.ts";
 import { DAY_MS } from "../../base/time.ts";
 import type { JobOwner, JobVerdict, RecordedJob } from "../../job/worker/job_record.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -16,19 +17,26 @@ const JOB_KEPT_MS = 7 * DAY_MS;
 /** For how long a part of a file waits for its transfer to be taken up again. */
 const PART_KEPT_MS = DAY_MS;
 
+/** Finds another worker's folder of jobs from which a finished job can be served. */
+export type JobFinder = (jobId: JobId) => Promise<string | undefined>;
+
 /** The jobs of one worker, those of its earlier lives among them. */
 export class JobArchive {
   readonly #jobsFolder: string;
   readonly #partsFolder: string;
+  readonly #findJob: JobFinder | undefined;
+  /** Where the jobs lie that were found elsewhere, the last asked for last. They are only read. */
+  readonly #found = new Map<JobId, string>();
 
-  constructor(jobsFolder: string, partsFolder: string) {
+  constructor(jobsFolder: string, partsFolder: string, findJob?: JobFinder) {
+    this.#findJob = findJob;
     this.#jobsFolder = jobsFolder;
     this.#partsFolder = partsFolder;
   }
 
   /** The folder of a job, whether it is there or not. */
   folderOf(jobId: JobId): JobFolder {
-    return new JobFolder(this.#jobsFolder, jobId);
+    return new JobFolder(this.#found.get(jobId) ?? this.#jobsFolder, jobId);
   }
 
   /**
@@ -49,9 +57,10 @@ export class JobArchive {
     jobId: JobId,
     lateVerdict: () => JobVerdict | undefined = () => undefined,
   ): Promise<RecordedJob> {
-    const folder = this.folderOf(jobId);
     let owner: JobOwner | undefined;
     try {
+      await this.#lookElsewhere(jobId);
+      const folder = this.folderOf(jobId);
       owner = await folder.owner();
       if (owner === undefined) return { state: "absent" };
       return { state: "found", owner, verdict: lateVerdict() ?? await folder.events.verdict() };
@@ -91,6 +100,13 @@ export class JobArchive {
       const changedMs = await changedAtMs(path);
       if (changedMs !== undefined && nowMs - changedMs > PART_KEPT_MS) await Deno.remove(path);
     }
+  }
+
+  async #lookElsewhere(jobId: JobId): Promise<void> {
+    const jobsFolder = await this.#findJob?.(jobId);
+    this.#found.delete(jobId);
+    if (jobsFolder !== undefined) this.#found.set(jobId, jobsFolder);
+    for (const old of [...this.#found.keys()].slice(0, -CLIENTS_MAX)) this.#found.delete(old);
   }
 
   async #oldJobs(nowMs: number): Promise<string[]> {

@@ -8,6 +8,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import type { Clock, Instant } from "../../base/time.ts";
 import type { Executables } from "../../job/runner/runner_command.ts";
+import type { SlotObstacle } from "../../job/slot/slot_input.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
 import type { JobInput } from "../../job/worker/job_input.ts";
 import type { Asked, JobInquiry } from "../../job/worker/job_question.ts";
@@ -25,7 +26,7 @@ import { pause } from "../system/pause.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { CACHE_BYTES_MAX, FileCache } from "../transfer/file_cache.ts";
 import { ClientSessions } from "./client_sessions.ts";
-import { JobArchive } from "./job_archive.ts";
+import { JobArchive, type JobFinder } from "./job_archive.ts";
 import { JobBench, type ShutdownMode } from "./job_bench.ts";
 import { JobStore } from "./job_store.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
@@ -46,6 +47,7 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly mounts?: MountTable;
   /** Prefixes of paths in labels, and what stands there on this worker. */
   readonly maps?: readonly PathMap[];
+  readonly findJob?: JobFinder | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Bytes of inputs that are kept so that they need not be sent again; 20 GB where left out. */
@@ -109,7 +111,7 @@ export class JobService {
     this.#leftovers = leftovers;
     this.#bench = new JobBench({ ...options, preparation, leftovers }, tasks, happened);
     const sessions = new ClientSessions({ partsFolder, cache, mounts, tasks, log });
-    const archive = new JobArchive(join(folder, "jobs"), partsFolder);
+    const archive = new JobArchive(join(folder, "jobs"), partsFolder, options.findJob);
     this.#sessions = sessions;
     this.#archive = archive;
     this.#store = new JobStore({ archive, sessions, tasks, clock: options.clock }, happened);
@@ -187,9 +189,9 @@ export class JobService {
    * Takes no jobs for now, and again when there is no `reason` any more. The running one goes on.
    *
    * @param reason For whoever is refused meanwhile, in a sentence.
-   * @param by Each of the two must be over.
+   * @param by Each must be over.
    */
-  maintain(reason: string | undefined, by: "maintenance" | "trial" = "maintenance"): void {
+  maintain(reason: string | undefined, by: SlotObstacle = "maintenance"): void {
     this.#push(reason === undefined ? { type: "cleared", by } : { type: "obstructed", by, reason });
   }
 

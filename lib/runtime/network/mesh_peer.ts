@@ -164,7 +164,7 @@ export class MeshPeer {
           this.#runner.push({ type: "server_said", message });
           if (message.type !== "registered_auth" || this.#wasRegistered) return;
           this.#wasRegistered = true;
-          options.handlers.registered(message.room_name);
+          options.handlers.registered(message.room_name, message.max_workers);
         },
         lost: (reason, next) => this.#serverLost(reason, next),
         refused: (code, message) => this.#refused(code, message),
@@ -213,6 +213,11 @@ export class MeshPeer {
   /** Has the queue ordered by `shares`. */
   share(shares: Shares): void {
     this.#runner.push({ type: "shares_changed", shares });
+  }
+
+  /** Tells the room that these workers are gone for good. */
+  forget(peerIds: readonly PeerId[]): void {
+    this.#runner.push({ type: "forget_asked", peerIds });
   }
 
   /** Leaves in order: first the mesh, the server last. */

@@ -20,7 +20,7 @@ export interface RecordListener {
 export interface MeshPeerHandlers {
   readonly records?: RecordListener;
   /** The server has let us in, for the first time. */
-  registered(roomName: string | undefined): void;
+  registered(roomName: string | undefined, workersMax: number | undefined): void;
   /** We are not in the room and shall not be. Nothing follows. */
   failed(failure: Failure): void;
   clientCame(client: PeerId, link: PeerLink): void;

@@ -1,0 +1,31 @@
+/** The options that say how long a worker stays, and how long a job needs it. */
+
+import { object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { map, optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { durationValue } from "./duration_value.ts";
+
+/** `--idle-timeout` and `--time-limit` in ms, `Infinity` if left out; and `--started-by`, which pools give. */
+export const lifetimeOptions = object("On a borrowed machine", {
+  idleTimeoutMs: map(
+    optional(option("--idle-timeout", durationValue(), {
+      description: message`Leave after this long without a job, such as 10m`,
+    })),
+    (givenMs) => givenMs ?? Infinity,
+  ),
+  timeLimitMs: map(
+    optional(option("--time-limit", durationValue(), {
+      description: message`Leave after this long, and take no job that needs more than is left`,
+    })),
+    (givenMs) => givenMs ?? Infinity,
+  ),
+  startedBy: optional(option("--started-by", string({ metavar: "POOL" }), { hidden: true })),
+});
+
+/** `--time` of a job, in ms. */
+export const jobTimeOption = optional(option("--time", durationValue(), {
+  description:
+    message`How long the job takes, such as 2h: workers with less time left do not take it, unless it can resume from a checkpoint`,
+}));

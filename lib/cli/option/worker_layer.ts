@@ -1,0 +1,37 @@
+/** Turns the flags that `worker` and `pool` share into settings. */
+
+import type { Layer, SandboxChoice } from "../../runtime/config/config.ts";
+import { mapsOf, mountsOf } from "./mount_option.ts";
+
+/** The settings that the flags give. @throws {Mistake} If a mount or a map is malformed. */
+export function workerLayer(
+  given: {
+    readonly name: string | undefined;
+    readonly folder: string | undefined;
+    readonly gpuMemory: number | undefined;
+    readonly gpuModel?: string | undefined;
+    readonly sleapNn: string | undefined;
+    readonly sandbox: SandboxChoice | undefined;
+    readonly tags?: readonly string[];
+    readonly mounts: readonly string[];
+    readonly maps: readonly string[];
+  },
+): Layer {
+  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, tags = [] } = given;
+  const [mounts, maps] = [mountsOf(given.mounts), mapsOf(given.maps)];
+  return {
+    ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
+    ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),
+    ...(gpuMemory === undefined
+      ? {}
+      : { "worker.gpu_memory_mb": { value: gpuMemory, from: "--gpu-memory" } }),
+    ...(gpuModel === undefined
+      ? {}
+      : { "worker.gpu_model": { value: gpuModel, from: "--gpu-model" } }),
+    ...(sleapNn === undefined ? {} : { "worker.sleap_nn": { value: sleapNn, from: "--sleap-nn" } }),
+    ...(sandbox === undefined ? {} : { "worker.sandbox": { value: sandbox, from: "--sandbox" } }),
+    ...(mounts.length === 0 ? {} : { "worker.mounts": { value: mounts, from: "--mount" } }),
+    ...(maps.length === 0 ? {} : { maps: { value: maps, from: "--map" } }),
+    ...(tags.length === 0 ? {} : { "worker.tags": { value: [...tags], from: "--tag" } }),
+  };
+}

@@ -1,0 +1,20 @@
+/** The command `pool`: starts workers in Slurm when jobs wait for them. */
+
+import { defineCommand } from "./command/command.ts";
+import { poolOptions } from "./pool/pool_option.ts";
+
+/** `sleap-rtc pool`. */
+export const poolCommand = defineCommand({
+  name: "pool",
+  purpose: "Start workers in Slurm when jobs wait for them",
+  examples: [
+    "sleap-rtc pool slurm --max 4 --time 8h --idle 10m -- --partition gpu --gres gpu:1",
+    "sleap-rtc pool slurm --max 2 --time 2d --name a100 --mount lab=/mnt/lab -- --gres gpu:a100:1 --mem 64G",
+  ],
+  exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
+  parser: poolOptions,
+  async run(given, io) {
+    const { runSlurmPool } = await import("./pool/slurm_pool.ts");
+    return await runSlurmPool(given, io);
+  },
+});

@@ -1,0 +1,147 @@
+/** Puts a Slurm pool together from flags and settings, checks it, and runs it until it is stopped. */
+
+import { join, resolve } from "node:path";
+import type { PeerId, RoomId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
+import { MINUTE_MS } from "../../base/time.ts";
+import { encodeInvite } from "../../protocol/signal/invite.ts";
+import { installationFolder, loadConfig, roomAccessOf } from "../../runtime/config/config.ts";
+import { loadIdentity } from "../../runtime/config/credentials.ts";
+import { PoolFolder, SEATS } from "../../runtime/pool/pool_folder.ts";
+import { PoolRunner } from "../../runtime/pool/pool_runner.ts";
+import { gpusAskedFor, sbatchOptionFault } from "../../runtime/pool/sbatch.ts";
+import { SchedulerError } from "../../runtime/pool/scheduler.ts";
+import { Slurm } from "../../runtime/pool/slurm.ts";
+import { guardAgainstBrokenConnections } from "../../runtime/system/broken_connection.ts";
+import { systemClock } from "../../runtime/system/clock.ts";
+import { selfCommand } from "../../runtime/system/self_command.ts";
+import { runWorker, type WorkerReady } from "../../runtime/worker.ts";
+import { openLog } from "../option/log_option.ts";
+import { roomLayer } from "../option/room_option.ts";
+import { rtcLayer } from "../option/rtc_option.ts";
+import { workerLayer } from "../option/worker_layer.ts";
+import { openMounts, runnerSetup } from "../option/worker_setup.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { cleanText, jsonText } from "../terminal/terminal_text.ts";
+import { handedOn, type PoolFlags } from "./pool_option.ts";
+
+/** Of the walltime, for a worker to end its jobs in order; a fifth at most. Higher: GPU time goes unused. */
+const WALLTIME_MARGIN_MS = 2 * MINUTE_MS;
+
+/**
+ * Runs the pool, and gives the exit code.
+ *
+ * @throws {Mistake} If Slurm or a worker would refuse what was given.
+ * @throws {Failure} If the pool is not let into its room, or runs already.
+ */
+export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
+  const { name, sbatchOptions } = given;
+  const fault = sbatchOptionFault(sbatchOptions);
+  if (fault !== undefined) throw new Mistake(fault);
+  const flags = { ...await roomLayer(given, io), ...rtcLayer(given.rtc), ...workerLayer(given) };
+  const config = await loadConfig(flags, io.env, io.err);
+  const room = roomAccessOf(config);
+  const { server, roomId, token, secret, roomKey } = room;
+  const home = resolve(installationFolder(io.env));
+  const identity = await loadIdentity(home);
+  const self = identity.peerIdOf(name);
+  const path = resolve(given.folder ?? join(home, "pools"), `${name}.${roomId}`);
+  const folder = new PoolFolder(path);
+  const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self });
+  // With its workers' programs and mounts, the pool can tell a client at once whether a job would run.
+  const setup = await runnerSetup(given.runners, config, io.env);
+  const mounts = await openMounts(config);
+  const { log, stop } = await openLog(given, io, "info");
+  using _log = { [Symbol.dispose]: stop };
+  using _guard = guardAgainstBrokenConnections(log);
+  await trySubmission(slurm, log);
+  const gpus = gpusAskedFor(sbatchOptions);
+  if (gpus === undefined) {
+    log.write("warning", "The sbatch options ask for no GPU; most clusters need `-- --gres gpu:1`");
+  }
+  await runWorker({
+    room,
+    identity,
+    name,
+    folder: path,
+    ...setup,
+    mounts,
+    maps: config.get("maps")?.value ?? [],
+    tags: config.get("worker.tags")?.value ?? [],
+    rtc: config.get("rtc")?.value ?? "auto",
+    iceServers: config.get("ice_servers")?.value ?? [],
+    directPort: given.noDirect ? undefined : 0,
+    home,
+    slots: [{ memoryMb: 0, model: undefined }],
+    sandbox: undefined,
+    isTrainerTried: false,
+    leaving: { job: "ends", drainMs: 0 },
+    manager: new PoolRunner({
+      self,
+      seats: SEATS.map((seat) => identity.peerIdOf(`${name}-${seat}`)),
+      workersMax: given.workersMax,
+      gpus: gpus ?? 1,
+      gpuMemoryMb: config.get("worker.gpu_memory_mb")?.value,
+      timeLimitMs,
+      scheduler: slurm,
+      folder,
+      invite: encodeInvite({ server, room_id: roomId, token, secret, room_key: roomKey }),
+      clock: systemClock,
+      log,
+    }),
+    ready: (facts) => io.out(readyLine({ ...facts, logs: folder.logs }, given)),
+    log,
+    signal: io.interruption(),
+    insistence: io.insistence(),
+  });
+  return EXIT.ok;
+}
+
+function slurmFor(
+  given: PoolFlags,
+  { folder, roomId, self }: { folder: PoolFolder; roomId: RoomId; self: PeerId },
+): { slurm: Slurm; timeLimitMs: number } {
+  const walltimeMs = Math.ceil(given.walltimeMs / MINUTE_MS) * MINUTE_MS;
+  const timeLimitMs = walltimeMs - Math.min(WALLTIME_MARGIN_MS, walltimeMs / 5);
+  const { executable, leading } = selfCommand();
+  const slurm = new Slurm({
+    jobName: (seat) => `${given.name}-${seat}.${roomId}`,
+    command: (seat) => [
+      executable,
+      ...leading,
+      "worker",
+      `--name=${given.name}-${seat}`,
+      `--folder=${folder.ofSeat(seat)}`,
+      `--invite-file=${folder.inviteFile}`,
+      `--started-by=${self}`,
+      `--time-limit=${timeLimitMs}ms`,
+      `--idle-timeout=${given.idleMs}ms`,
+      // After SIGTERM there is only `KillWait`, which is better spent on handing the job over.
+      "--drain-timeout=0",
+      ...handedOn(given),
+    ],
+    walltimeMs,
+    sbatchOptions: given.sbatchOptions,
+    folder,
+    environment: Deno.env.toObject(),
+  });
+  return { slurm, timeLimitMs };
+}
+
+async function trySubmission(slurm: Slurm, log: Log): Promise<void> {
+  try {
+    const answer = await slurm.trySubmission();
+    log.write("info", `Slurm accepts a test submission: ${answer}`, { event: "pool_tried" });
+  } catch (error) {
+    if (!(error instanceof SchedulerError)) throw error;
+    throw new Mistake(`Expected Slurm to accept a worker, got: ${error.message}`, { cause: error });
+  }
+}
+
+function readyLine(facts: WorkerReady & { logs: string }, { json, name }: PoolFlags): string {
+  if (json) return jsonText({ event: "ready", ...facts });
+  const room = facts.room_name ?? facts.room_id;
+  return cleanText(`Pool ${name} ready in room ${room}; its workers log to ${facts.logs}`);
+}

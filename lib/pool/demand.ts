@@ -1,0 +1,56 @@
+/** How many more workers would help a room's queue. Knows nothing of those that are on their way. */
+
+import { isTryingTrainer, shortcomingOf } from "../protocol/worker/fitness.ts";
+import { fittingSlotsOf } from "../protocol/worker/gpu_fit.ts";
+import { holdAgainst } from "../protocol/worker/hold.ts";
+import type { Listed } from "../protocol/worker/match.ts";
+import { announcementOf } from "../protocol/worker/pool.ts";
+import type { Waiting } from "../protocol/worker/queue_message.ts";
+import { jobsOf, slotsOf } from "../protocol/worker/slots.ts";
+import type { WorkerEntry } from "../protocol/worker/worker.ts";
+
+/** A worker that has not left, and whether it responds. */
+export interface RoomWorker extends WorkerEntry {
+  readonly alive: boolean;
+}
+
+/** A room as one of its members sees it. */
+export interface RoomSnapshot {
+  readonly workers: readonly RoomWorker[];
+  /** In the order of the queue. */
+  readonly waiting: readonly Waiting[];
+  /** Workers that the room takes, pools among them. */
+  readonly workersMax: number;
+}
+
+/**
+ * How many new workers of `pool` would get a job at once. Deals the queue out to free GPUs in order, and
+ * packs what is left into new workers, first fit. A job whose client is away cannot start and is left out.
+ */
+export function workersNeeded({ workers, waiting }: RoomSnapshot, pool: Listed): number {
+  const living = workers.filter(({ alive }) => alive);
+  const served = new Set(living.flatMap(jobsOf).map(({ job_id }) => job_id));
+  const offers: { worker: Listed; gpus: number }[] = living.map((worker) => ({
+    worker,
+    gpus: slotsOf(worker).filter(isFreeSoon).length,
+  }));
+  const gpusEach = announcementOf(pool)?.pool_gpus ?? 1;
+  for (const request of waiting) {
+    const { job_id, is_present, needs } = request;
+    if (!is_present || served.has(job_id)) continue;
+    const wanted = needs.gpus ?? 1;
+    const fits = (worker: Listed) =>
+      shortcomingOf(worker, needs) === undefined && holdAgainst(worker, request) === undefined;
+    const offer = offers.find(({ worker, gpus }) =>
+      gpus >= wanted && fits(worker) &&
+      (worker === pool || fittingSlotsOf(worker, needs).filter(isFreeSoon).length >= wanted)
+    );
+    if (offer !== undefined) offer.gpus -= wanted;
+    else if (fits(pool)) offers.push({ worker: pool, gpus: gpusEach - wanted });
+  }
+  return offers.length - living.length;
+}
+
+function isFreeSoon(slot: Listed): boolean {
+  return slot.status === "available" || (slot.status === "maintenance" && isTryingTrainer(slot));
+}

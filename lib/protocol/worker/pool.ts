@@ -1,0 +1,75 @@
+/**
+ * What a pool tells its room. A pool is listed like a worker that is always in maintenance, so peers that
+ * know nothing of pools wait for it and never send it a job (decision 044).
+ */
+
+import { z } from "zod";
+import { isPeerId, type PeerId } from "../../base/id.ts";
+import { SLOTS_MAX } from "../../base/limits.ts";
+import { haveOneKey } from "../name/identity.ts";
+import type { Listed } from "./match.ts";
+
+/** The properties of a pool's entry. */
+const announcementSchema = z.object({
+  /** What starts its workers, such as `Slurm`. */
+  pool: z.string(),
+  /** What it is doing, to follow its name in a sentence. */
+  pool_status: z.string(),
+  /** When its next worker is expected to start, in ms since 1970. */
+  pool_start_at_ms: z.number().min(0).max(8e15).nullable(),
+  /** Why that worker is pending, in the scheduler's words. */
+  pool_reason: z.string().nullable(),
+  /** GPUs of each worker. */
+  pool_gpus: z.int().min(1).max(SLOTS_MAX),
+  /** Memory of their largest GPU in MB; null until it is known. */
+  pool_gpu_memory_mb: z.number().nullable(),
+});
+/** The properties of a pool's entry. */
+export type PoolAnnouncement = z.infer<typeof announcementSchema>;
+
+/** What `member` announces; `undefined` if it is not a pool. */
+export function announcementOf(member: Pick<Listed, "metadata">): PoolAnnouncement | undefined {
+  const { properties } = member.metadata;
+  return "pool" in properties ? announcementSchema.safeParse(properties).data : undefined;
+}
+
+/** Whether `member` starts workers instead of running jobs. */
+export function isPool(member: Pick<Listed, "metadata">): boolean {
+  return announcementOf(member) !== undefined;
+}
+
+/** The pool that started `worker`. Only a worker that has the pool's key can claim one. */
+export function poolOf(worker: Pick<Listed, "peer_id" | "metadata">): PeerId | undefined {
+  const pool = worker.metadata.properties["started_by"];
+  const isOwn = typeof pool === "string" && isPeerId(pool) && haveOneKey(pool, worker.peer_id);
+  return isOwn ? pool : undefined;
+}
+
+/** For a pool, the worker that it would start; any other member as it is. */
+export function prospectOf(member: Listed): Listed {
+  const pool = announcementOf(member);
+  if (pool === undefined) return member;
+  // The only way to learn of an unknown GPU is to start a worker.
+  const gpu_memory_mb = pool.pool_gpu_memory_mb ?? Number.MAX_SAFE_INTEGER;
+  const { metadata } = member;
+  const slot = { status: "available", current_job: null, properties: {} } as const;
+  return {
+    ...member,
+    metadata: { ...metadata, properties: { ...metadata.properties, gpu_memory_mb } },
+    ...(pool.pool_gpus > 1 && { slots: Array.from({ length: pool.pool_gpus }, () => slot) }),
+  };
+}
+
+/** What a pool is doing, to follow its name in a sentence. Times are in the reader's time zone. */
+export function poolText(pool: PoolAnnouncement, nowMs: number): string {
+  const { pool_status: status, pool_start_at_ms: atMs, pool_reason: reason } = pool;
+  const when = atMs === null || atMs < nowMs ? "" : `, about ${timeOfDay(atMs, nowMs)}`;
+  return `${status}${when}${reason === null ? "" : ` (${reason})`}`;
+}
+
+/** `14:20`, or `Dec 27 14:20` on another day. */
+function timeOfDay(atMs: number, nowMs: number): string {
+  const [at, today] = [new Date(atMs), new Date(nowMs).toDateString()];
+  const time = at.toTimeString().slice(0, 5);
+  return at.toDateString() === today ? time : `${at.toDateString().slice(4, 10)} ${time}`;
+}
