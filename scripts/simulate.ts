@@ -1,21 +1,25 @@
 /**
- * Runs simulated rooms and links, one of each a seed, until one does what it must not. Knows how to report; what is
+ * Runs simulated rooms and links, one of each a seed, and lists every seed that goes wrong. Knows how to report; what is
  * simulated and what must hold is in `tests/sim`.
  */
 
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { WORKERS_MAX } from "../lib/base/limits.ts";
 import { runSeeds, type SeedReport, THREADS_MAX } from "./simulate/crew.ts";
 
 const USAGE = `Usage: deno task simulate [--seeds A..B] [--seed N --trace] [--minutes M]
-                          [--threads N] [--json]
+                          [--workers N] [--threads N] [--json]
 
   --seeds A..B  which seeds to run, 1..100 if left out
   --seed N      one seed
   --trace       prints all that happens in it
   --minutes M   goes on with further seeds for that long
+  --workers N   machines in each room, 2 to 10 by the seed if left out
   --threads N   seeds that run at once, as many as there are cores if left out
-  --json        prints one JSON object last`;
+  --json        prints one JSON object last
+
+A violation does not end the run: each is printed as it is found, and all bad seeds last.`;
 
 /** Reads `A..B` or `A`. */
 function parseSeeds(text: string): { first: number; last: number } {
@@ -31,8 +35,12 @@ function say(line: string): void {
 }
 
 /** What a person is told of a seed that went wrong: which, why, and how to see it again. */
-export function violationLines(seed: number, violation: string): string[] {
-  return [`seed ${seed}: ${violation}`, `  replay: deno task simulate --seed ${seed} --trace`];
+export function violationLines(seed: number, violation: string, workers?: number): string[] {
+  const size = workers === undefined ? "" : ` --workers ${workers}`;
+  return [
+    `seed ${seed}: ${violation}`,
+    `  replay: deno task simulate --seed ${seed}${size} --trace`,
+  ];
 }
 
 /** Runs what `args` name. Returns the exit code. */
@@ -45,6 +53,7 @@ async function main(args: readonly string[]): Promise<number> {
       trace: { type: "boolean", default: false },
       minutes: { type: "string" },
       threads: { type: "string", default: String(navigator.hardwareConcurrency) },
+      workers: { type: "string" },
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -62,14 +71,22 @@ async function main(args: readonly string[]): Promise<number> {
   if (!Number.isInteger(threads) || threads < 1 || threads > THREADS_MAX) {
     throw new Error(`Expected --threads from 1 to ${THREADS_MAX}, got ${values.threads}`);
   }
+  const workers = values.workers === undefined ? undefined : Number(values.workers);
+  if (
+    workers !== undefined && !(Number.isInteger(workers) && workers >= 2 && workers <= WORKERS_MAX)
+  ) {
+    throw new Error(`Expected --workers from 2 to ${WORKERS_MAX}, got ${values.workers}`);
+  }
+  const badSeeds: number[] = [];
   const startedAt = performance.now();
-  const sum = { seeds: 0, violations: 0, virtual_s: 0, wall_s: 0 };
+  const sum = { seeds: 0, violations: 0, virtual_s: 0, wall_s: 0, cpu_s: 0 };
   const heard = ({ seed, violation, virtualMs }: SeedReport) => {
     sum.seeds++;
     sum.virtual_s += virtualMs / 1000;
     if (violation === undefined) return;
     sum.violations++;
-    for (const line of violationLines(seed, violation)) say(line);
+    badSeeds.push(seed);
+    for (const line of violationLines(seed, violation, workers)) say(line);
   };
   const goesOn = (seed: number) =>
     minutes === undefined ? seed <= last : performance.now() - startedAt <= minutes * 60_000;
@@ -84,7 +101,7 @@ async function main(args: readonly string[]): Promise<number> {
     ]);
     await automergeReady();
     for (const seed of seeds()) {
-      const { violation, ...outcome } = await simulateSeed(seed, say);
+      const { violation, ...outcome } = await simulateSeed(seed, say, workers);
       heard(violation === undefined ? outcome : { ...outcome, violation });
     }
   } else {
@@ -92,15 +109,19 @@ async function main(args: readonly string[]): Promise<number> {
       seeds(),
       minutes === undefined ? Math.min(threads, last - first + 1) : threads,
       heard,
+      workers,
     );
   }
   sum.virtual_s = Math.round(sum.virtual_s);
   sum.wall_s = Math.round((performance.now() - startedAt) / 10) / 100;
-  say(
-    values.json
-      ? JSON.stringify(sum)
-      : `seeds ${sum.seeds}  violations ${sum.violations}  virtual_s ${sum.virtual_s}  wall_s ${sum.wall_s}`,
-  );
+  const { user, system } = process.cpuUsage();
+  sum.cpu_s = Math.round((user + system) / 1e4) / 100;
+  badSeeds.sort((one, other) => one - other);
+  if (values.json) say(JSON.stringify({ ...sum, bad_seeds: badSeeds }));
+  else {
+    if (badSeeds.length > 0) say(`bad seeds: ${badSeeds.join(" ")}`);
+    say(Object.entries(sum).map((figure) => figure.join(" ")).join("  "));
+  }
   return sum.violations > 0 ? 1 : 0;
 }
 

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import { isPeerId, type PeerId } from "../base/id.ts";
+import { WORKERS_MAX } from "../base/limits.ts";
 import { SILENT_LOG } from "../base/log.ts";
 import { createRoom } from "../client/room/room_api.ts";
 import { Session } from "../client/room/session.ts";
@@ -263,7 +264,7 @@ function startServer({ folder, port, bin, site, environment }: Ground & {
 }
 
 async function createRoomHere(server: string): Promise<RoomAccess> {
-  const { roomId, token } = await createRoom(server, { name: "lab" });
+  const { roomId, token } = await createRoom(server, { name: "lab", maxWorkers: WORKERS_MAX });
   return { server, roomId, token, secret: newRoomSecret() };
 }
 

@@ -139,8 +139,11 @@ export class AdminDuties {
           return outbox.log("info", "healed", `Healed: ${reach}`, { living, agreed });
         }
         const names = missing.slice(0, MISSING_TOLD_MAX).map(workerName).join(" ");
-        const message = `Partitioned: ${reach}, so nobody is elected admin; jobs go on. ` +
-          `If they are gone for good: \`sleap-rtc room forget ${names}\``;
+        // A newcomer misses nobody itself: it has only heard that the others do.
+        const message = missing.length === 0
+          ? "Partitioned: the workers in reach miss most of their room, so nobody is elected admin; jobs go on. Their logs say who is missing"
+          : `Partitioned: ${reach}, so nobody is elected admin; jobs go on. ` +
+            `If they are gone for good: \`sleap-rtc room forget ${names}\``;
         return outbox.log("warning", "partitioned", message, { living, agreed, missing });
       }
     }

@@ -138,8 +138,7 @@ export class MeshNode {
         queue.putOut(input.removals);
         return input.peerIds.forEach((peerId) => roster.forget(peerId));
       case "forget_asked":
-        roster.tellGone(input.peerIds);
-        return roster.forgetGone(input.peerIds, now);
+        return roster.declareGone(input.peerIds, now);
       case "status_changed":
         own.work(input.slots);
         return this.#tellPresence();
@@ -188,6 +187,8 @@ export class MeshNode {
     const replaced = links.open(link);
     if (replaced !== undefined) roster.drop(replaced.linkId, "A newer link is open");
     sync.greet(linkId);
+    roster.greet(linkId, now);
+    this.#parts.compaction.greet(peerId, now);
     heartbeats.greet(linkId, now);
     adminDuties.introduce(link, newcomer, now);
   }
@@ -230,6 +231,7 @@ export class MeshNode {
     dialler.reconcile(now);
     if (queue.reconcile(now)) this.#tellPresence();
     this.#parts.sync.publish(own.entry);
+    this.#parts.compaction.reconcile(now);
     const isSpokenOf = this.#parts.peerListener.takeSpokenOf();
     const hasNoted = election.majority.takeNoted();
     if (isSpokenOf || hasNoted) heartbeats.dueSoon(now);

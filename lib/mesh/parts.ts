@@ -1,9 +1,10 @@
 /** The parts of one `MeshNode`, put together. Knows who needs whom, not what anybody does. */
 
-import type { PeerId, RoomId } from "../base/id.ts";
+import type { PeerId } from "../base/id.ts";
 import type { Random } from "../base/random.ts";
 import type { Metadata, Properties } from "../protocol/worker/worker.ts";
 import { AdminDuties } from "./admin_duties.ts";
+import { Compaction } from "./compaction.ts";
 import { Election } from "./election/election.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { DialTable } from "./links/dial_table.ts";
@@ -20,9 +21,9 @@ import { MeshTally } from "./mesh_tally.ts";
 import { PeerListener } from "./peer_listener.ts";
 import { Queue } from "./queue.ts";
 import { Sharing } from "./queue/sharing.ts";
+import type { Author } from "./replica/author.ts";
 import { OwnEntry } from "./replica/own_entry.ts";
 import { RoomState } from "./replica/room_state.ts";
-import type { Signer } from "./replica/signer.ts";
 import { StateSync } from "./replica/state_sync.ts";
 import { ServerListener } from "./server_listener.ts";
 import { Outbox } from "./step/outbox.ts";
@@ -38,15 +39,12 @@ import { WorkerQueries } from "./view/worker_queries.ts";
 const SERVER_WORDS_MISSED_MAX = 3;
 
 /** Who a node is, and what it lives with. */
-export interface NodeOptions {
-  readonly roomId: RoomId;
-  readonly peerId: PeerId;
+export interface NodeOptions extends Author {
   /** Which life of this peer it is: higher than any before. */
   readonly incarnation: number;
   readonly metadata: Metadata;
   /** The properties of each GPU, where it has several. */
   readonly gpus?: readonly Properties[] | undefined;
-  readonly signer: Signer;
   readonly random: Random;
   readonly timing?: MeshTiming;
 }
@@ -66,6 +64,7 @@ export interface Parts {
   readonly state: RoomState;
   readonly sharing: Sharing;
   readonly sync: StateSync;
+  readonly compaction: Compaction;
   readonly signalRouter: SignalRouter;
   readonly silentLinks: SilentLinks;
   readonly dialler: Dialler;
@@ -90,7 +89,7 @@ export interface Parts {
  */
 export function createParts(options: NodeOptions): Parts {
   const timing = validateTiming(options.timing ?? MESH_TIMING);
-  const { roomId, peerId: self, incarnation, signer } = options;
+  const { peerId: self, incarnation } = options;
   const facts = {
     self,
     incarnation,
@@ -106,7 +105,7 @@ export function createParts(options: NodeOptions): Parts {
     membership: new Membership(timing),
     dials: new DialTable(self, timing, options.random),
     election: new Election(self, timing),
-    state: RoomState.create({ roomId, peerId: self, incarnation, signer }),
+    state: RoomState.create(options),
   };
   const { links, outbox, state } = facts;
   const failureDetector = new FailureDetector(links, outbox);
@@ -132,6 +131,7 @@ export function createParts(options: NodeOptions): Parts {
     workerQueries: new WorkerQueries({ ...facts, roomView }),
     subscribers,
     queue: new Queue({ ...actors, roomView, subscribers }),
+    compaction: new Compaction(actors),
     formation: new Formation(facts),
     tally: new MeshTally(facts),
     peerListener: new PeerListener({ ...actors, suspicionMs: timing.quietMs }),

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import { WORKERS_MAX } from "../../lib/base/limits.ts";
 import { type RoomAccess, rtcChoiceSchema } from "../../lib/runtime/config/config.ts";
 import { Lab } from "../../lib/lab/lab.ts";
 import { type Line, Program } from "../../lib/lab/program.ts";
@@ -9,18 +10,18 @@ import { V8_FLAGS } from "./v8_flags.ts";
 import type { BenchOption } from "../bench/bench.ts";
 
 /** For a process to come up, and for a mesh to form. */
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 180_000;
 
 /** The options that every mesh bench takes. */
 export const MESH_OPTIONS: Readonly<Record<string, BenchOption>> = {
-  workers: { value: "N", summary: "Workers in the room (10 if left out)" },
+  workers: { value: "N", summary: "Workers in the room, up to 32 (10 if left out)" },
   rtc: { value: "BACKEND", summary: "native or werift (native where it loads)" },
 };
 
 /** Reads {@linkcode MESH_OPTIONS}. */
 export function meshOptions(options: ReadonlyMap<string, string>): MeshLabOptions {
   return {
-    count: z.coerce.number().int().min(2).max(10).parse(options.get("workers") ?? "10"),
+    count: z.coerce.number().int().min(2).max(WORKERS_MAX).parse(options.get("workers") ?? "10"),
     rtc: rtcChoiceSchema.parse(options.get("rtc") ?? "auto"),
   };
 }
@@ -85,7 +86,7 @@ export class MeshLab implements AsyncDisposable {
     const workers = await Promise.all(Array.from({ length: count }, async (_, index) => {
       const program = new Program({
         script: join("scripts", "lab", "mesh_worker.ts"),
-        args: [`w${index}`, String(24_000 - 1_000 * index), rtc],
+        args: [`w${index}`, String(48_000 - 1_000 * index), rtc],
         // As `deno task start` and the compiled program set it.
         env: { ...lab.environment, DENO_V8_FLAGS: V8_FLAGS },
         cwd: folder,
@@ -96,13 +97,13 @@ export class MeshLab implements AsyncDisposable {
     return new MeshLab(lab, folder, workers);
   }
 
-  /** Lets all enter at once, and gives the time from then until the last is linked to all the others. */
-  async form(): Promise<number> {
+  /** Lets `entering` enter at once, and gives the time from then until the last is linked to all the others. */
+  async form(entering = this.workers): Promise<number> {
     const startedAt = performance.timeOrigin + performance.now();
-    await Promise.all(this.workers.map(({ program }) => program.say("go")));
+    await Promise.all(entering.map(({ program }) => program.say("go")));
     const complete = ({ event, workers }: Line) =>
-      event === "mesh_complete" && workers === this.workers.length;
-    const lines = await this.#lines(complete, "mesh_complete", this.workers);
+      event === "mesh_complete" && workers === entering.length;
+    const lines = await this.#lines(complete, "mesh_complete", entering);
     return Math.max(...lines.map((line) => Number(line["at"]))) - startedAt;
   }
 

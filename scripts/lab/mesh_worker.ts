@@ -13,6 +13,7 @@ import process from "node:process";
 import { z } from "zod";
 import type { Log } from "../../lib/base/log.ts";
 import { decodeInvite } from "../../lib/protocol/signal/invite.ts";
+import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import { type WorkerEntry, workerStatusSchema } from "../../lib/protocol/worker/worker.ts";
 import { selectBackend } from "../../lib/rtc/webrtc/backend.ts";
 import { guardAgainstStrayFailures } from "../../lib/rtc/webrtc/guard.ts";
@@ -60,7 +61,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       identity,
       peerId,
       incarnation: Date.now(),
-      metadata: { tags: [], properties: { gpu_memory_mb: gpuMemoryMb } },
+      metadata: { tags: [], properties: { gpu_memory_mb: gpuMemoryMb, ...capabilityProperties() } },
       iceServers: [],
       log,
       handlers: {

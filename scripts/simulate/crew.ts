@@ -20,7 +20,7 @@ export const THREADS_MAX = 64;
 
 /**
  * Runs `seeds` on `threads` threads, each the next one as soon as it is free, and tells `heard` of each
- * as it ends.
+ * as it ends. Rooms have that many `workers`, or as many as the seed draws.
  *
  * @throws {Error} Where a thread fails or ends by itself, which no seed should make it do.
  */
@@ -28,19 +28,23 @@ export async function runSeeds(
   seeds: Iterable<number>,
   threads: number,
   heard: (report: SeedReport) => void,
+  workers?: number,
 ): Promise<void> {
   const left = seeds[Symbol.iterator]();
-  await Promise.all(Array.from({ length: threads }, () => workThrough(left, heard)));
+  await Promise.all(Array.from({ length: threads }, () => workThrough(left, heard, workers)));
 }
 
 /** One thread, until no seed is left. */
 async function workThrough(
   seeds: Iterator<number>,
   heard: (report: SeedReport) => void,
+  workers?: number,
 ): Promise<void> {
   let next = seeds.next();
   if (next.done === true) return;
-  const worker = new Worker(new URL("./seed_thread.ts", import.meta.url));
+  const worker = new Worker(new URL("./seed_thread.ts", import.meta.url), {
+    workerData: { workers },
+  });
   const failed = new Promise<never>((_resolve, reject) => {
     worker.once("error", reject);
     worker.once("exit", (code) => reject(new Error(`Expected seeds, got an exit with ${code}`)));

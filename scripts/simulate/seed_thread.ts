@@ -1,6 +1,6 @@
 /** A thread that runs the seeds that it is sent, and tells what came of each. */
 
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { z } from "zod";
 import { automergeReady } from "../../tests/sim/base/automerge.ts";
 import { simulateSeed } from "../../tests/sim/seed.ts";
@@ -8,10 +8,15 @@ import type { SeedReport } from "./crew.ts";
 
 const port = parentPort;
 if (port === null) throw new Error("Expected to run as a thread of `deno task simulate`");
+const { workers } = z.object({ workers: z.int().optional() }).parse(workerData);
 // Listens at once: a message that comes while Automerge loads would be lost.
 port.on("message", async (message: unknown) => {
   await automergeReady();
-  const { seed, violation, virtualMs, digest } = await simulateSeed(z.int().parse(message));
+  const { seed, violation, virtualMs, digest } = await simulateSeed(
+    z.int().parse(message),
+    undefined,
+    workers,
+  );
   const report: SeedReport = {
     seed,
     virtualMs,

@@ -9,8 +9,9 @@ import { type Outcome, simulate } from "./simulation.ts";
 export async function simulateSeed(
   seed: number,
   trace?: (line: string) => void,
+  workers?: number,
 ): Promise<Pick<Outcome, "seed" | "violation" | "virtualMs" | "digest">> {
-  const room = simulate(trace === undefined ? { seed } : { seed, trace });
+  const room = simulate(trace === undefined ? { seed, workers } : { seed, workers, trace });
   const link = await simulateLink({ seed, trace });
   return {
     seed,

@@ -43,6 +43,8 @@ const INSPECT_MS = 500;
 /** What is asked of a simulation. */
 export interface SimulationOptions {
   readonly seed: number;
+  /** Machines in the room; 2 to 10 by the seed where left out. */
+  readonly workers?: number | undefined;
   /** Takes each line of what happens. */
   readonly trace?: (line: string) => void;
   readonly createNode?: NodeFactory;
@@ -83,7 +85,9 @@ class Simulation {
   #phase: "trouble" | "quiet" | "rest" = "trouble";
   #convergedMs: number | undefined;
 
-  constructor({ seed, trace, createNode, createJobs, createClientJob }: SimulationOptions) {
+  constructor(
+    { seed, workers, trace, createNode, createJobs, createClientJob }: SimulationOptions,
+  ) {
     this.#seed = seed;
     this.#random = new SeededRandom(seed);
     this.#referee = new Referee(() => this.#world);
@@ -94,7 +98,7 @@ class Simulation {
       : 2 + below(5, this.#random);
     this.#world = new World({
       seed: seed ^ 0x5eed,
-      gpuMemoryMb: drawGpuMemory(count, this.#random),
+      gpuMemoryMb: drawGpuMemory(workers ?? count, this.#random),
       hasSeveralGpus: seed % 3 === 1,
       latencyMs: [0.3, 1, 5, 40][below(4, this.#random)] ?? 1,
       watcher: this,

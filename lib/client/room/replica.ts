@@ -11,6 +11,7 @@ import type { Author } from "../../mesh/replica/author.ts";
 import type { Acceptance } from "../../mesh/replica/change_intake.ts";
 import { RoomState } from "../../mesh/replica/room_state.ts";
 import { listRoom, type RoomStatus } from "../../mesh/view/directory.ts";
+import { HEADS_TOLD_MAX } from "../../protocol/link/heartbeat.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { WatchReport } from "../../protocol/link/watch_message.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
@@ -78,6 +79,13 @@ export class Replica {
       stale_ms,
       lives: new Map(lives.map(({ peer_id, ...life }) => [peer_id, life])),
     };
+    if (heads.length === HEADS_TOLD_MAX || !this.isLevel) return;
+    // The report names every author that the worker still passes on.
+    for (const [author, document] of this.#state.authors) {
+      const isNamed = this.#status.lives.has(author) ||
+        document.heads.some((head) => heads.includes(head));
+      if (!isNamed) this.#state.drop(author);
+    }
   }
 
   /** The worker is lost: what is here only grows older. */

@@ -1,7 +1,8 @@
 /** Takes note of workers as they come, grow quiet and go, in every part that must hear of it. */
 
 import type { LinkId, PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
+import { type Instant, MINUTE_MS } from "../../base/time.ts";
 import type { PeerInfo } from "../../protocol/link/mesh_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { Election } from "../election/election.ts";
@@ -14,6 +15,9 @@ import type { LinkTable } from "./link_table.ts";
 
 /** What a worker is told whose key has lied. */
 export const PUT_OUT = "The key of this worker has signed two changes under one number";
+
+/** For how long new links hear who was declared gone. Lower: a slow dial misses it; higher: it may be out of date. */
+const GONE_TOLD_MS = MINUTE_MS;
 
 /** The parts that hear of workers. */
 export interface RosterParts {
@@ -34,6 +38,8 @@ export class Roster {
   readonly #parts: RosterParts;
   /** Later lives of linked workers that others spoke of: one at most of each. */
   readonly #successors = new Map<PeerId, PeerInfo>();
+  /** Workers that a client declared gone for good, and when. */
+  readonly #declaredGone = new Map<PeerId, Instant>();
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
@@ -160,13 +166,32 @@ export class Roster {
   }
 
   /**
-   * Tells those that we have a link to. They tell nobody: a word that each passes on goes round for ever, and
-   * whoever has no link to us learns from their heartbeats who the members are.
+   * A client says that they are gone for good. We tell every worker that has a link, or gets one soon: we may
+   * have only just started. Those tell nobody: a word that each passes on goes round for ever.
    */
-  tellGone(peerIds: readonly PeerId[]): void {
-    const { links, outbox } = this.#parts;
-    for (const { linkId } of links.links) {
-      outbox.send(linkId, { type: "forget_workers", peer_ids: [...peerIds] });
+  declareGone(peerIds: readonly PeerId[], now: Instant): void {
+    for (const peerId of peerIds) this.#declaredGone.set(peerId, now);
+    for (const peerId of [...this.#declaredGone.keys()].slice(0, -KNOWN_WORKERS_MAX)) {
+      this.#declaredGone.delete(peerId);
+    }
+    for (const { linkId } of this.#parts.links.links) this.greet(linkId, now);
+    this.forgetGone(peerIds, now);
+  }
+
+  /** Tells the worker on that link who was recently declared gone. */
+  greet(linkId: LinkId, now: Instant): void {
+    this.#expireDeclarations(now);
+    const peer_ids = [...this.#declaredGone.keys()];
+    if (peer_ids.length > 0) this.#parts.outbox.send(linkId, { type: "forget_workers", peer_ids });
+  }
+
+  /** One that was heard since is not gone: if it is cut off later, it must count against a majority. */
+  #expireDeclarations(now: Instant): void {
+    for (const [peerId, declaredAt] of this.#declaredGone) {
+      const heardAt = this.#parts.membership.get(peerId)?.evidenceAt ?? -Infinity;
+      if (now - declaredAt >= GONE_TOLD_MS || heardAt > declaredAt) {
+        this.#declaredGone.delete(peerId);
+      }
     }
   }
 

@@ -2,8 +2,8 @@
 
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import { type Author, changeBytes } from "./author.ts";
-import { readChange } from "./automerge.ts";
-import type { OpenedChange } from "./change_facts.ts";
+import { decodeChange } from "./automerge.ts";
+import type { ChangeFacts } from "./change_facts.ts";
 
 /** One change as bytes. Higher: a member can make the others hold more; lower: long entries fail. */
 export const CHANGE_BYTES_MAX = 32 * 1024;
@@ -14,8 +14,8 @@ export const CHANGE_BYTES_MAX = 32 * 1024;
  */
 export function openChange(
   change: SignedChange,
-  { roomId, signer }: Author,
-): OpenedChange | string {
+  { roomId, signer, decode = decodeChange }: Author,
+): ChangeFacts | string {
   if (change.change.length > (CHANGE_BYTES_MAX * 4) / 3 + 4) {
     return `a change of at most ${CHANGE_BYTES_MAX} bytes`;
   }
@@ -24,10 +24,10 @@ export function openChange(
   if (!signer.verify(change.author, change.public_key, bytes, change.signature)) {
     return "a signature by the key that owns the peer id";
   }
-  const facts = readChange(chunk);
+  const facts = decode(change.change);
   if (facts === undefined) return "an uncompressed Automerge change";
   if (facts.actor !== signer.actorOf(change.author, change.incarnation)) {
     return "an actor of the author's";
   }
-  return { facts, chunk };
+  return facts;
 }

@@ -1,12 +1,11 @@
 /**
- * The door to Automerge: makes, reads and applies changes of one author's document. Knows the traps of
- * the library and the shape of the genesis, not who may write what.
+ * The door to Automerge: writes this worker's own document, and decodes everybody's changes. Knows the
+ * traps of the library and the shape of the genesis, not who may write what.
  */
 
 import * as automerge from "@automerge/automerge/slim";
 import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/worker.ts";
-import type { ChangeFacts, OpenedChange, Operation } from "./change_facts.ts";
-import { EntryReader } from "./entry_reader.ts";
+import type { ChangeFacts } from "./change_facts.ts";
 import { queueKey } from "./row_key.ts";
 import { changedSlotFields } from "./slot_fields.ts";
 
@@ -17,6 +16,8 @@ const GENESIS_ACTOR = "00";
  * other's maps when merged. It makes the empty map `workers`.
  */
 const GENESIS = "hW9Kg/5ib7kBIwABAAEBAAAABRUJNAFCAlYCcAJ/B3dvcmtlcnMBfwB/AH8A";
+/** The hash of {@linkcode GENESIS}. */
+export const GENESIS_HASH = "fe626fb9a480408a10540bf057724e469d6daf38226fdc76a9945a6e7242e0b5";
 /** The object that {@linkcode GENESIS} made, by its only operation. */
 export const WORKERS_OBJECT = `1@${GENESIS_ACTOR}`;
 /** The document itself, and the name in it under which the term stands that its author led in last. */
@@ -48,12 +49,13 @@ export function readChange(chunk: Uint8Array): ChangeFacts | undefined {
       seq: decoded.seq,
       hash: decoded.hash ?? "",
       deps: decoded.deps,
+      generation: /^\d{1,12}$/.test(decoded.message ?? "") ? Number(decoded.message) : undefined,
       startOp: decoded.startOp,
       operations: decoded.ops.map((operation, index) => ({
         id: `${decoded.startOp + index}@${decoded.actor}`,
         action: operation.action,
         object: operation.obj,
-        key: operation.key,
+        key: operation.key ?? `${decoded.startOp + index}@${decoded.actor}`,
         value: operation.value,
         pred: operation.pred,
       })),
@@ -64,64 +66,34 @@ export function readChange(chunk: Uint8Array): ChangeFacts | undefined {
   }
 }
 
-/**
- * What one author has written into a room. Changes of others are tried on a copy: a well-formed,
- * senseless one panics inside the library and ruins the document that took it.
- */
-export class RoomDocument {
+/** The same of a change in base64, as it travels. */
+export function decodeChange(text: string): ChangeFacts | undefined {
+  return readChange(Uint8Array.fromBase64(text));
+}
+
+/** One generation of the document that this worker writes. */
+export class OwnDocument {
+  readonly generation: number;
   readonly #actor: string;
-  readonly #entries = new EntryReader({
-    objectsOf: (author) =>
-      this.#store.getAll(WORKERS_OBJECT, author).map(([type, id]) =>
-        type === "map" ? id : undefined
-      ),
-    whole: (object) => plain(this.#store.materialize(object)),
-    field: (object, key) => this.#field(object, key),
-  });
   #store: Store;
-  #heads: readonly string[];
 
-  private constructor(actor: string, store: Store) {
+  /** An empty document, written to by `actor` (hexadecimal). Automerge must be ready. */
+  constructor(actor: string, generation: number) {
+    this.generation = generation;
     this.#actor = actor;
-    this.#store = store;
-    this.#heads = headsOf(store);
-  }
-
-  /** A document as it is at birth, written to by `actor` (hexadecimal). Automerge must be ready. */
-  static create(actor: string): RoomDocument {
-    const store = automerge.getBackend(automerge.init({ actor }));
-    store.applyChanges([Uint8Array.fromBase64(GENESIS)]);
-    return new RoomDocument(actor, store);
-  }
-
-  /** Another one that holds the same. Takes a twentieth of the time of a new one. */
-  copy(): RoomDocument {
-    return new RoomDocument(this.#actor, this.#store.fork(this.#actor));
-  }
-
-  /** The names of the changes that nothing here builds on. Equal heads mean equal documents. */
-  get heads(): readonly string[] {
-    return this.#heads;
-  }
-
-  /** The term in which its author led last, as it says itself; 0 where it never did. */
-  get adminTerm(): number {
-    const term = plain(this.#store.get(ROOT_OBJECT, ADMIN_KEY));
-    return typeof term === "number" ? term : 0;
+    this.#store = blankStore().fork(actor);
   }
 
   /**
-   * Applies changes, each after those it builds on. False, and nothing is different, where the library
-   * cannot take all of them.
+   * Applies a change by another life of this worker, and says whether the library took it. It is tried on
+   * a copy: a well-formed, senseless change panics inside the library and ruins the document.
    */
-  apply(changes: readonly OpenedChange[]): boolean {
+  apply(chunk: Uint8Array, hash: string): boolean {
     const copy = this.#store.fork(this.#actor);
-    const chunks = changes.map(({ chunk }) => chunk);
-    const wanted = headsAfter(this.#heads, changes.map(({ facts }) => facts));
-    // The library also swallows some bad input in silence: then its heads are not the wanted ones.
-    const took = takes(copy, chunks) && headsOf(copy).join() === wanted.join();
+    // The library also swallows some bad input in silence.
+    const took = takes(copy, chunk) && copy.getHeads().includes(hash);
     (took ? this.#store : copy).free();
-    if (took) [this.#store, this.#heads] = [copy, wanted];
+    if (took) this.#store = copy;
     return took;
   }
 
@@ -129,64 +101,30 @@ export class RoomDocument {
   change(write: (draft: RoomDraft) => void): Uint8Array | undefined {
     write(new RoomDraft(this.#store));
     // `time: 0` makes heads depend on what was written alone, on every machine.
-    if (this.#store.commit(null, 0) === null) return undefined;
-    this.#heads = headsOf(this.#store);
+    if (this.#store.commit(String(this.generation), 0) === null) return undefined;
     return this.#store.getLastLocalChange() ?? undefined;
-  }
-
-  /** What stands in the place of `author`'s entry: see {@linkcode EntryReader.read}. */
-  entriesOf(author: string, written: readonly Operation[]): unknown[] {
-    return this.#entries.read(author, written);
-  }
-
-  /** What `author` has written down of the queue, by job: as plain values not yet checked. */
-  rowsOf(author: string): ReadonlyMap<string, unknown> {
-    const prefix = queueKey(author, "");
-    const keys = this.#store.keys(ROOT_OBJECT).filter((key) => key.startsWith(prefix));
-    return new Map(
-      keys.map((key) => [key.slice(prefix.length), plain(this.#store.get(ROOT_OBJECT, key))]),
-    );
   }
 
   /** Frees the memory now; left alone, WebAssembly memory waits for the event loop to turn. */
   free(): void {
     this.#store.free();
   }
+}
 
-  /** Equal to what `materialize` of the whole object gives for the key, whatever a liar wrote there. */
-  #field(object: string, key: string): unknown {
-    const found = this.#store.getWithType(object, key);
-    switch (found?.[0]) {
-      case "map":
-      case "list":
-      case "table":
-      case "text":
-        return plain(this.#store.materialize(found[1]));
-      case "counter":
-        return { value: found[1] };
-      default:
-        return plain(found?.[1]);
-    }
+let blank: Store | undefined;
+
+/** The genesis alone, never written to. Forking it is twenty times as fast as making a new store. */
+function blankStore(): Store {
+  if (blank === undefined) {
+    blank = automerge.getBackend(automerge.init({ actor: GENESIS_ACTOR }));
+    blank.applyChanges([Uint8Array.fromBase64(GENESIS)]);
   }
+  return blank;
 }
 
-function headsOf(store: Store): readonly string[] {
-  return store.getHeads().toSorted();
-}
-
-/** The heads of a document that had `heads` once it has also taken `changes`. */
-function headsAfter(heads: readonly string[], changes: readonly ChangeFacts[]): readonly string[] {
-  const after = new Set(heads);
-  for (const { hash, deps } of changes) {
-    for (const dep of deps) after.delete(dep);
-    after.add(hash);
-  }
-  return [...after].toSorted();
-}
-
-function takes(copy: Store, chunks: readonly Uint8Array[]): boolean {
+function takes(copy: Store, chunk: Uint8Array): boolean {
   try {
-    copy.applyChanges([...chunks]);
+    copy.applyChanges([chunk]);
     return true;
   } catch {
     // A panic of the library on a senseless change. The caller throws the copy away.
@@ -288,12 +226,4 @@ function datatypeOf(value: Exclude<Property, readonly unknown[]>) {
 
 function same(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
-}
-
-/** Words become text again, at any depth. */
-function plain(value: unknown): unknown {
-  if (automerge.isImmutableString(value)) return value.val;
-  if (Array.isArray(value)) return value.map((item: unknown) => plain(item));
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, plain(item)]));
 }

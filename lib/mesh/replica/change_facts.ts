@@ -1,13 +1,14 @@
 /** What a change of the room state says, as plain values. Knows no Automerge. */
 
-/** One operation of a change, as far as ownership depends on it. */
+/** One operation of a change. */
 export interface Operation {
   /** `<counter>@<actor>`: also the object that it makes, where it makes one. */
   readonly id: string;
   readonly action: string;
   /** The object written to: `_root`, or `<counter>@<actor>`. */
   readonly object: string;
-  readonly key: string | undefined;
+  /** A name in a map, or the id of an item in a list. */
+  readonly key: string;
   readonly value: unknown;
   /** The operations that it replaces, by their ids. */
   readonly pred: readonly string[];
@@ -27,13 +28,9 @@ export interface ChangeFacts {
   readonly seq: number;
   readonly hash: string;
   readonly deps: readonly string[];
+  /** How often its author's history was compacted before it; versions that never compact do not say. */
+  readonly generation: number | undefined;
   /** The counter of its first operation. */
   readonly startOp: number;
   readonly operations: readonly Operation[];
-}
-
-/** A change and what it says. */
-export interface OpenedChange {
-  readonly facts: ChangeFacts;
-  readonly chunk: Uint8Array;
 }

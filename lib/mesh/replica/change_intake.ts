@@ -6,12 +6,15 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
-import type { OpenedChange, Operation } from "./change_facts.ts";
+import { ROOT_OBJECT } from "./automerge.ts";
+import type { ChangeFacts } from "./change_facts.ts";
 import { judgeChange } from "./change_judgement.ts";
-import type { ChangeLog } from "./change_log.ts";
+import { ChangeLog } from "./change_log.ts";
 import { misplacementOf } from "./change_place.ts";
+import type { ChangeWriter } from "./change_writer.ts";
 import { flawIn, Liars } from "./equivocation.ts";
 import type { RoomDocuments } from "./room_documents.ts";
+import type { Touched } from "./worker_records.ts";
 
 /** What became of changes from another peer. */
 export interface Acceptance {
@@ -23,24 +26,21 @@ export interface Acceptance {
   readonly lies: readonly Equivocation[];
 }
 
-/** A change that may be applied. */
-interface Fitting extends OpenedChange {
-  readonly change: SignedChange;
-}
-
 /** The way into one room's documents. */
 export class ChangeIntake {
   readonly #reader: Author;
   readonly #log: ChangeLog;
   readonly #documents: RoomDocuments;
+  readonly #writer: ChangeWriter;
   readonly #liars = new Liars();
   #refused: string[] = [];
   #lies: Equivocation[] = [];
-  /** Who has another document than when this was asked last, and the operations that made it so. */
-  #written = new Map<PeerId, readonly Operation[]>();
+  /** Who has another document than when this was asked last, and which parts of it. */
+  #written = new Map<PeerId, Touched>();
 
   /** @param reader Whose replica it is: its signer checks what others wrote. */
-  constructor(reader: Author, log: ChangeLog, documents: RoomDocuments) {
+  constructor(reader: Author, log: ChangeLog, documents: RoomDocuments, writer: ChangeWriter) {
+    this.#writer = writer;
     this.#reader = reader;
     this.#log = log;
     this.#documents = documents;
@@ -60,15 +60,29 @@ export class ChangeIntake {
   merge(changes: readonly SignedChange[]): Acceptance {
     const applied: SignedChange[] = [];
     for (let open = changes; open.length > 0; open = this.#log.takeReady()) {
-      for (const [author, fitting] of Map.groupBy(this.#judge(open), authorOf)) {
-        const taken = this.#apply(author, fitting);
-        if (taken.length === 0) continue;
-        applied.push(...taken.map(({ change }) => change));
-        const operations = taken.flatMap(({ facts }) => facts.operations);
-        this.#written.set(author, [...this.#written.get(author) ?? [], ...operations]);
-      }
+      for (const change of open) if (this.#take(change)) applied.push(change);
     }
     return this.#accept(applied.filter(({ author }) => !this.isLiar(author)));
+  }
+
+  /** Applies a change that is known to fit. The first of a generation replaces its author's history. */
+  add(change: SignedChange, facts: ChangeFacts): void {
+    const { author } = change;
+    if (this.#beginsGeneration(author, facts)) this.drop(author, facts.generation);
+    this.#log.add(change, facts);
+    this.#documents.apply(author, facts);
+    const touched = this.#written.get(author) ?? { entry: false, rows: false };
+    for (const { object } of facts.operations) {
+      touched[object === ROOT_OBJECT ? "rows" : "entry"] = true;
+    }
+    this.#written.set(author, touched);
+  }
+
+  /** Forgets what `author` wrote, but for waiting changes from that `generation` on. */
+  drop(author: PeerId, generation = Infinity): void {
+    this.#log.drop(author, generation);
+    this.#documents.drop(author);
+    this.#written.set(author, { entry: true, rows: true });
   }
 
   /** Takes a proof that a worker lied. */
@@ -79,8 +93,8 @@ export class ChangeIntake {
     return this.#accept([]);
   }
 
-  /** Whose records are to be read anew, by what each of them wrote since this was asked last. */
-  takeWritten(): ReadonlyMap<PeerId, readonly Operation[]> {
+  /** Whose records are to be read anew since this was asked last. */
+  takeWritten(): ReadonlyMap<PeerId, Touched> {
     const written = this.#written;
     this.#written = new Map();
     return written;
@@ -92,47 +106,36 @@ export class ChangeIntake {
     return acceptance;
   }
 
-  /**
-   * Those of `changes` that may be applied, each after those it builds on. They are noted at once: the
-   * next one is judged by them.
-   */
-  #judge(changes: readonly SignedChange[]): Fitting[] {
-    const fitting: Fitting[] = [];
-    for (const change of changes) {
-      if (this.isLiar(change.author)) continue;
-      const judgement = judgeChange(change, this.#reader, this.#log);
-      if (judgement.verdict === "lie") this.#putOut([judgement.twin, change]);
-      if (judgement.verdict === "refused") this.#refused.push(judgement.reason);
-      if (judgement.verdict !== "fitting") continue;
-      const { facts, chunk } = judgement;
-      if (!this.#log.hasAll(facts.deps)) {
-        this.#log.hold(change, facts);
-        continue;
-      }
-      const wanted = misplacementOf(facts, change.author, this.#log);
-      if (wanted !== undefined) {
-        this.#refused.push(`Expected ${wanted} from ${change.author}`);
-        continue;
-      }
-      this.#log.add(change, facts);
-      fitting.push({ change, facts, chunk });
+  /** Applies a change where it may be applied now, and says whether it did. */
+  #take(change: SignedChange): boolean {
+    const { author } = change;
+    if (this.isLiar(author)) return false;
+    const judgement = judgeChange(change, this.#reader, this.#log, this.#documents.of(author));
+    if (judgement.verdict === "lie") this.#putOut([judgement.twin, change]);
+    if (judgement.verdict === "refused") this.#refused.push(judgement.reason);
+    if (judgement.verdict !== "fitting") return false;
+    const { facts } = judgement;
+    if (!this.#log.hasAll(facts.deps)) {
+      this.#log.hold(change, facts);
+      return false;
     }
-    return fitting.filter(({ change }) => !this.isLiar(change.author));
+    const history = this.#beginsGeneration(author, facts) ? new ChangeLog() : this.#log;
+    const wanted = misplacementOf(facts, author, history) ?? this.#adopt(change, facts);
+    if (wanted === undefined) this.add(change, facts);
+    else this.#refused.push(`Expected ${wanted} from ${author}`);
+    return wanted === undefined;
   }
 
-  /** Applies changes of `author`, and gives those that the library takes. The others are noted no more. */
-  #apply(author: PeerId, changes: readonly Fitting[]): readonly Fitting[] {
-    if (this.#documents.apply(author, changes)) return changes;
-    this.#log.remove(changes.map(({ facts }) => facts));
-    if (changes.length === 1) {
-      this.#refused.push(`Expected a change that applies, got a senseless one from ${author}`);
-      return [];
+  /** Lets the writer build on a change by another life of ours. Gives what was wanted where it cannot. */
+  #adopt(change: SignedChange, facts: ChangeFacts): string | undefined {
+    if (change.author !== this.#reader.peerId || this.#writer.adopt(change, facts)) {
+      return undefined;
     }
-    // One of them is senseless. Tried alone it is found; those that build on it will wait in vain.
-    return changes.flatMap(({ change }) => {
-      const alone = this.#judge([change]);
-      return alone.length === 0 ? [] : this.#apply(author, alone);
-    });
+    return "a change that Automerge can apply";
+  }
+
+  #beginsGeneration(author: PeerId, { generation = 0 }: ChangeFacts): boolean {
+    return generation > this.#documents.of(author).generation;
   }
 
   /** Leaves out whom `proof` is about, unless it is out or too many are. */
@@ -144,12 +147,6 @@ export class ChangeIntake {
       return;
     }
     this.#lies.push(proof);
-    this.#log.drop(author);
-    this.#documents.drop(author);
-    this.#written.set(author, []);
+    this.drop(author);
   }
-}
-
-function authorOf({ change }: Fitting): PeerId {
-  return change.author;
 }

@@ -6,8 +6,9 @@
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
 import { openChange } from "./authenticity.ts";
+import type { AuthorDocument } from "./author_document.ts";
 import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import type { ChangeFacts, OpenedChange, Operation } from "./change_facts.ts";
+import type { ChangeFacts, Operation } from "./change_facts.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
 
@@ -16,32 +17,39 @@ export const ROW_LENGTH_MAX = 1_024;
 
 /** May it be applied? */
 export type Judgement =
-  | OpenedChange & { readonly verdict: "fitting" }
+  | { readonly verdict: "fitting"; readonly facts: ChangeFacts }
+  /** It is held, or was compacted away. */
   | { readonly verdict: "known" }
   /** Its author signed another one under the same number: `twin`. */
   | { readonly verdict: "lie"; readonly twin: SignedChange }
   | { readonly verdict: "refused"; readonly reason: string };
 
-/** Judges `change` for the room and the history that `author` and `log` stand for. */
-export function judgeChange(change: SignedChange, author: Author, log: ChangeLog): Judgement {
+/** Judges `change` for the room of `author`, by the history in `log` and the `document` that it is for. */
+export function judgeChange(
+  change: SignedChange,
+  author: Author,
+  log: ChangeLog,
+  document: AuthorDocument,
+): Judgement {
   const refuse = (wanted: string): Judgement => ({
     verdict: "refused",
     reason: `Expected ${wanted} from ${change.author}`,
   });
   if (log.holds(change)) return { verdict: "known" };
-  const opened = openChange(change, author);
-  if (typeof opened === "string") return refuse(opened);
-  const { facts } = opened;
-  if (log.has(facts.hash)) return { verdict: "known" };
+  const facts = openChange(change, author);
+  if (typeof facts === "string") return refuse(facts);
+  if (log.has(facts.hash) || document.supersedes(facts, change.incarnation)) {
+    return { verdict: "known" };
+  }
   const twin = log.at(facts.actor, facts.seq);
   if (twin !== undefined) return { verdict: "lie", twin };
   const strange = facts.operations.find((operation) =>
     !isOwn(operation, change.author, log, facts)
   );
   if (strange !== undefined) {
-    return refuse(`operations on its own entry only, got one on ${strange.key ?? strange.object}`);
+    return refuse(`operations on its own entry only, got one on ${strange.key}`);
   }
-  return { verdict: "fitting", ...opened };
+  return { verdict: "fitting", facts };
 }
 
 /** Invariant 2 of `RoomState`: an object is its author's if an actor of the author's made it. */
@@ -67,7 +75,7 @@ function isTerm({ action, key, value }: Operation): boolean {
  * they are read: a verdict on a change must not depend on the order in which changes came.
  */
 function isOwnRow({ action, key, value }: Operation, author: string): boolean {
-  if (key === undefined || !isRowKey(key, author)) return false;
+  if (!isRowKey(key, author)) return false;
   if (action === "del") return true;
   return action === "set" && typeof value === "string" && value.length <= ROW_LENGTH_MAX;
 }

@@ -5,7 +5,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { HELD_ACTORS_MAX, type SignedChange } from "../../protocol/link/mesh_message.ts";
-import { ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
+import { GENESIS_HASH, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
 import { type ChangeFacts, versionName } from "./change_facts.ts";
 
 /** Changes that may wait for one they build on. Higher: a member can make us hold more. */
@@ -27,7 +27,6 @@ interface Placed extends Held {
 export class ChangeLog {
   readonly #changes = new Map<string, Placed>();
   #reach = GENESIS_REACH;
-  readonly #genesis = new Set<string>();
   /** The hashes of changes by what their versions are called. */
   readonly #named = new Map<string, string>();
   /** What each signature is of. */
@@ -54,14 +53,9 @@ export class ChangeLog {
     return this.#reach;
   }
 
-  /** Notes the heads that every replica starts with. */
-  genesis(heads: readonly string[]): void {
-    for (const head of heads) this.#genesis.add(head);
-  }
-
   /** Whether the change is held. */
   has(hash: string): boolean {
-    return this.#genesis.has(hash) || this.#changes.has(hash);
+    return hash === GENESIS_HASH || this.#changes.has(hash);
   }
 
   /** Whether that very change is held: what is known needs no second look. */
@@ -85,9 +79,15 @@ export class ChangeLog {
     return hash === undefined ? undefined : this.#changes.get(hash)?.change;
   }
 
+  /** Whether a change follows the last one of its actor, by its number and those of its operations. */
+  isNext({ actor, seq, startOp }: ChangeFacts): boolean {
+    const before = seq === 1 ? GENESIS_HASH : this.#sequences.get(actor)?.get(seq - 1);
+    return before !== undefined && startOp > this.reachOf(before);
+  }
+
   /** Whether a change that is held is `author`'s. Every document begins with the genesis, so that is, too. */
   isBy(hash: string, author: string): boolean {
-    return this.#genesis.has(hash) || this.#changes.get(hash)?.change.author === author;
+    return hash === GENESIS_HASH || this.#changes.get(hash)?.change.author === author;
   }
 
   /** Whose actor it is, where a change by it is held. */
@@ -123,24 +123,24 @@ export class ChangeLog {
     this.#sequences.set(facts.actor, sequences);
   }
 
-  /** Takes back changes that turned out not to fit into the document. */
-  remove(changes: readonly ChangeFacts[]): void {
-    for (const { actor, hash, operations, seq } of changes) {
-      this.#signed.delete(this.#changes.get(hash)?.change.signature ?? "");
-      this.#changes.delete(hash);
-      this.#named.delete(versionName(hash));
-      this.#sequences.get(actor)?.delete(seq);
-      for (const { id } of operations) this.#depths.delete(id);
-    }
+  /** Forgets what `author` wrote before that generation. Nobody else's changes build on it. */
+  drop(author: PeerId, generation: number): void {
     this.#reach = GENESIS_REACH;
-    for (const { reach } of this.#changes.values()) this.#reach = Math.max(this.#reach, reach);
-  }
-
-  /** Forgets all that `author` wrote. Nobody else's changes build on it. */
-  drop(author: PeerId): void {
-    const isIts = ({ change }: Held) => change.author === author;
-    this.remove([...this.#changes.values()].filter(isIts).map(({ facts }) => facts));
-    for (const [hash, held] of this.#waiting) if (isIts(held)) this.#waiting.delete(hash);
+    for (const [hash, { change, facts, reach }] of this.#changes) {
+      if (change.author !== author) {
+        this.#reach = Math.max(this.#reach, reach);
+        continue;
+      }
+      this.#changes.delete(hash);
+      this.#signed.delete(change.signature);
+      this.#named.delete(versionName(hash));
+      for (const { id } of facts.operations) this.#depths.delete(id);
+    }
+    for (const [hash, { change, facts }] of this.#waiting) {
+      if (change.author === author && (facts.generation ?? 0) < generation) {
+        this.#waiting.delete(hash);
+      }
+    }
     for (const [actor, owner] of this.#authors) {
       if (owner !== author) continue;
       this.#authors.delete(actor);
@@ -168,21 +168,21 @@ export class ChangeLog {
   get held(): Record<string, number> {
     const counts = [...this.#sequences].map(([actor, sequences]) =>
       [actor, sequences.size] as const
-    )
-      .filter(([, count]) => count > 0);
+    );
     return Object.fromEntries(counts.slice(-HELD_ACTORS_MAX));
   }
 
   /**
    * What a peer lacks that has `heads` and what they build on, and the first `held` changes of each
    * actor, but for those that it `wants` by name; oldest first, at most `limit`. Heads unknown here are
-   * ignored.
+   * ignored, and so are the `retired` authors.
    */
   lackedBy(
     heads: readonly string[],
-    limit = Infinity,
-    held: Readonly<Record<string, number>> = {},
-    wants: readonly string[] = [],
+    limit: number,
+    held: Readonly<Record<string, number>>,
+    wants: readonly string[],
+    retired: ReadonlySet<PeerId>,
   ): SignedChange[] {
     const had = new Set<string>();
     const open = heads.flatMap((head) => this.#named.get(head) ?? []);
@@ -194,6 +194,7 @@ export class ChangeLog {
     const lacked: SignedChange[] = [];
     for (const [hash, { change, facts }] of this.#changes) {
       if (lacked.length >= limit) break;
+      if (retired.has(change.author)) continue;
       const isLacked = !had.has(hash) && facts.seq > (held[facts.actor] ?? 0);
       if (isLacked || wants.includes(versionName(hash))) lacked.push(change);
     }

@@ -28,6 +28,7 @@ export function misplacementOf(
   // leave none for those who write after it.
   const next = 1 + Math.max(0, ...deps.map((hash) => log.reachOf(hash)));
   if (startOp !== next) return `operations from ${next} on, got ${startOp}`;
+  if (!log.isNext(facts)) return "a change that applies, got a senseless one";
   const depths = new Map<string, number>();
   for (const operation of operations) {
     const { action, object, id } = operation;

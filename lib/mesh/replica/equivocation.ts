@@ -21,9 +21,9 @@ export function flawIn([one, other]: Equivocation, reader: Author): string | und
   if (typeof first === "string") return first;
   const second = openChange(other, reader);
   if (typeof second === "string") return second;
-  const { actor, seq, hash } = first.facts;
-  const isPair = actor === second.facts.actor && seq === second.facts.seq;
-  return isPair && hash !== second.facts.hash ? undefined : "two changes under one number";
+  const { actor, seq, hash } = first;
+  const isPair = actor === second.actor && seq === second.seq;
+  return isPair && hash !== second.hash ? undefined : "two changes under one number";
 }
 
 /** The workers that were proven to lie. The first are kept: forgotten ones would be told of again for ever. */

@@ -5,8 +5,8 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { HEADS_TOLD_MAX } from "../../protocol/link/heartbeat.ts";
-import { RoomDocument } from "./automerge.ts";
-import { type OpenedChange, versionName } from "./change_facts.ts";
+import { AuthorDocument } from "./author_document.ts";
+import type { ChangeFacts } from "./change_facts.ts";
 
 /**
  * Versions of one author that are told. It has one, or as many as it had lives that knew nothing of each
@@ -14,75 +14,82 @@ import { type OpenedChange, versionName } from "./change_facts.ts";
  */
 const HEADS_PER_AUTHOR_MAX = 4;
 
+/** The document of whoever has written nothing. */
+const BLANK = new AuthorDocument({ generation: 0, operations: [] });
+
 /** The documents of one room. */
 export class RoomDocuments {
-  /** What a worker writes itself. */
-  readonly own: RoomDocument;
-  readonly #self: PeerId;
-  readonly #blank: RoomDocument;
   /** Who wrote last comes last. */
-  readonly #written = new Map<PeerId, RoomDocument>();
+  readonly #written = new Map<PeerId, AuthorDocument>();
+  #retired: ReadonlySet<PeerId> = new Set();
+  #revision = 0;
+  #heads: string[] | undefined;
+  #toldHeads: string[] | undefined;
 
-  /** The documents of a room that nobody has written to, for `self` to write to by `actor`. */
-  constructor(self: PeerId, actor: string) {
-    this.#self = self;
-    this.#blank = RoomDocument.create(actor);
-    this.own = this.#blank.copy();
+  /** Grows whenever there is something else to pass on. */
+  get revision(): number {
+    return this.#revision;
   }
 
-  /** The versions with which every document begins. */
-  get genesis(): readonly string[] {
-    return this.#blank.heads;
-  }
-
-  /** The versions that nothing builds on, sorted. */
+  /** The versions that nothing builds on, sorted; without those of retired authors. */
   get heads(): string[] {
-    return [...this.#written.values()].flatMap(({ heads }) => heads.map(versionName)).toSorted();
+    return this.#heads ??= this.#headsByRecency(Infinity).sort();
   }
 
   /** As many of them as a message may name: those of whoever wrote last, where there are more. */
   get toldHeads(): string[] {
-    return [...this.#written.values()].toReversed()
-      .flatMap(({ heads }) => heads.slice(0, HEADS_PER_AUTHOR_MAX).map(versionName))
-      .slice(0, HEADS_TOLD_MAX).toSorted();
+    return this.#toldHeads ??= this.#headsByRecency(HEADS_PER_AUTHOR_MAX).slice(-HEADS_TOLD_MAX)
+      .sort();
   }
 
   /** Who has written. */
-  get authors(): Iterable<readonly [PeerId, RoomDocument]> {
+  get authors(): ReadonlyMap<PeerId, AuthorDocument> {
     return this.#written;
   }
 
-  /** What `author` has written. */
-  of(author: PeerId): RoomDocument {
-    return this.#written.get(author) ?? this.#blank;
+  /** Authors whose documents are held, but not passed on. */
+  get retired(): ReadonlySet<PeerId> {
+    return this.#retired;
   }
 
-  /** Notes that `author` has written now. */
-  wrote(author: PeerId, document: RoomDocument): void {
+  /** From now on exactly these authors are retired. */
+  retire(authors: ReadonlySet<PeerId>): void {
+    if (authors.symmetricDifference(this.#retired).size === 0) return;
+    this.#retired = authors;
+    this.#changed();
+  }
+
+  /** What `author` has written. */
+  of(author: PeerId): AuthorDocument {
+    return this.#written.get(author) ?? BLANK;
+  }
+
+  /** Applies a change of `author`'s, after all those that it builds on. */
+  apply(author: PeerId, facts: ChangeFacts): void {
+    const document = this.#written.get(author) ?? new AuthorDocument(facts);
+    document.apply(facts);
     this.#written.delete(author);
     this.#written.set(author, document);
-  }
-
-  /** Applies `author`'s changes, each after those it builds on. All of them, or none: gives whether it did. */
-  apply(author: PeerId, changes: readonly OpenedChange[]): boolean {
-    const known = author === this.#self ? this.own : this.#written.get(author);
-    const document = known ?? this.#blank.copy();
-    const took = document.apply(changes);
-    if (took) this.wrote(author, document);
-    else if (known === undefined) document.free();
-    return took;
+    this.#changed();
   }
 
   /** Leaves out all that `author` wrote. */
   drop(author: PeerId): void {
-    if (author !== this.#self) this.#written.get(author)?.free();
     this.#written.delete(author);
+    this.#changed();
   }
 
-  /** Frees the memory now; left alone, WebAssembly memory waits for the event loop to turn. */
-  free(): void {
-    for (const document of new Set([this.#blank, this.own, ...this.#written.values()])) {
-      document.free();
+  #changed(): void {
+    this.#revision++;
+    this.#heads = this.#toldHeads = undefined;
+  }
+
+  #headsByRecency(perAuthorMax: number): string[] {
+    const all: string[] = [];
+    for (const [author, { heads }] of this.#written) {
+      if (this.#retired.has(author)) continue;
+      for (const head of heads.slice(0, perAuthorMax)) all.push(head);
     }
+    return all;
   }
 }

@@ -10,24 +10,31 @@
  *  3. Whoever uses (actor, seq) twice with different content is left out, and all that it wrote.
  *  4. A refused change leaves the documents as they were.
  *  5. The log holds exactly the changes that are in the documents.
+ *  6. Of each author only the highest generation is held (decision 043).
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { QueueRow } from "../../protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
-import { type Author, changeBytes } from "./author.ts";
-import { readChange, type RoomDraft } from "./automerge.ts";
-import type { Operation } from "./change_facts.ts";
+import type { Author } from "./author.ts";
+import { decodeChange, type RoomDraft } from "./automerge.ts";
 import { type Acceptance, ChangeIntake } from "./change_intake.ts";
 import { ChangeLog } from "./change_log.ts";
+import { ChangeWriter } from "./change_writer.ts";
 import { RoomDocuments } from "./room_documents.ts";
 import { WorkerRecords } from "./worker_records.ts";
+
+/** Changes after which a worker compacts its history. Higher: joining takes longer; lower: more snapshots. */
+export const HISTORY_MAX = 16;
+/** Rows in one change of a snapshot: they fit into a change whatever they say. */
+const ROWS_PER_CHANGE = 8;
 
 /** One worker's replica of the room state. */
 export class RoomState {
   readonly #author: Author;
-  readonly #documents: RoomDocuments;
+  readonly #documents = new RoomDocuments();
+  readonly #writer: ChangeWriter;
   readonly #log = new ChangeLog();
   readonly #intake: ChangeIntake;
   readonly #records: WorkerRecords;
@@ -36,12 +43,10 @@ export class RoomState {
   #laterLife: number | undefined;
 
   private constructor(author: Author) {
-    const { peerId, incarnation, signer } = author;
     this.#author = author;
-    this.#documents = new RoomDocuments(peerId, signer.actorOf(peerId, incarnation));
-    this.#intake = new ChangeIntake(author, this.#log, this.#documents);
+    this.#writer = new ChangeWriter(author);
+    this.#intake = new ChangeIntake(author, this.#log, this.#documents, this.#writer);
     this.#records = new WorkerRecords(this.#documents);
-    this.#log.genesis(this.#documents.genesis);
   }
 
   /** The state of a room that nobody has written to yet. Automerge must be initialised. */
@@ -63,7 +68,7 @@ export class RoomState {
 
   /** Every change, each after those it builds on. */
   serialise(): SignedChange[] {
-    return this.#log.lackedBy([]);
+    return this.lackedBy([]);
   }
 
   /** The entries that can be read, by peer id. */
@@ -76,7 +81,7 @@ export class RoomState {
     return this.#records.rows;
   }
 
-  /** The versions that nothing builds on, sorted. Equal heads mean equal states. */
+  /** The versions that nothing builds on, sorted; without those of retired authors. */
   get heads(): string[] {
     return this.#documents.heads;
   }
@@ -156,17 +161,59 @@ export class RoomState {
     });
   }
 
+  /** Whether this worker's history has outgrown what a snapshot of it would take. */
+  get isCompactable(): boolean {
+    const rows = this.rows.get(this.#author.peerId)?.size ?? 0;
+    return this.#own.changes > HISTORY_MAX + rows / ROWS_PER_CHANGE;
+  }
+
+  /** Replaces this worker's history by a snapshot of `entry` and its rows. Gives the changes, to be sent together. */
+  compact(entry: WorkerEntry): SignedChange[] {
+    const { adminTerm, generation } = this.#own;
+    const rows = [...this.rows.get(entry.peer_id) ?? []];
+    const changes = [this.#write((draft) => {
+      draft.replaceEntry(entry);
+      if (adminTerm > 0) draft.nameAdmin(adminTerm);
+    }, generation + 1)];
+    while (rows.length > 0) changes.push(this.writeRows(new Map(rows.splice(0, ROWS_PER_CHANGE))));
+    return changes.filter((change) => change !== undefined);
+  }
+
+  /** Who has a document here, and its versions. */
+  get authors(): ReadonlyMap<PeerId, { readonly heads: readonly string[] }> {
+    return this.#documents.authors;
+  }
+
+  /** Grows whenever there is something else to pass on. */
+  get revision(): number {
+    return this.#documents.revision;
+  }
+
+  /** From now on the documents of exactly these authors are held, but neither named nor passed on. */
+  retire(authors: ReadonlySet<PeerId>): void {
+    this.#documents.retire(authors);
+  }
+
+  /** Forgets all that another author wrote. It is taken again if somebody sends it. */
+  drop(author: PeerId): void {
+    this.#intake.drop(author);
+    this.#read();
+  }
+
   /** Takes changes from another peer, in any order and any number of times. */
   merge(changes: readonly SignedChange[]): Acceptance {
+    const { generation } = this.#own;
     const acceptance = this.#intake.merge(changes);
-    this.#read(this.#intake.takeWritten());
+    // Another life's snapshot replaces our entry without having read it: no sign that that life goes on.
+    if (this.#own.generation > generation) this.#settled = undefined;
+    this.#read();
     return acceptance;
   }
 
   /** Takes a proof that a worker lied, and leaves out all that it wrote. */
   convict(proof: Equivocation): Acceptance {
     const acceptance = this.#intake.convict(proof);
-    this.#read(this.#intake.takeWritten());
+    this.#read();
     return acceptance;
   }
 
@@ -185,7 +232,7 @@ export class RoomState {
     held: Readonly<Record<string, number>> = {},
     wants: readonly string[] = [],
   ): SignedChange[] {
-    return this.#log.lackedBy(heads, limit, held, wants);
+    return this.#log.lackedBy(heads, limit, held, wants, this.#documents.retired);
   }
 
   /** Those of `heads` that this replica has not got. */
@@ -200,31 +247,30 @@ export class RoomState {
 
   /** Frees the documents. The state must not be used again. */
   dispose(): void {
-    this.#documents.free();
+    this.#writer.free();
   }
 
-  #write(write: (draft: RoomDraft) => void): SignedChange | undefined {
-    const { own } = this.#documents;
-    const chunk = own.change(write);
-    if (chunk === undefined) return undefined;
-    const facts = readChange(chunk);
+  get #own() {
+    return this.#documents.of(this.#author.peerId);
+  }
+
+  #write(
+    write: (draft: RoomDraft) => void,
+    generation = this.#own.generation,
+  ): SignedChange | undefined {
+    const change = this.#writer.write(generation, write);
+    if (change === undefined) return undefined;
+    const { decode = decodeChange } = this.#author;
+    const facts = decode(change.change);
     if (facts === undefined) throw new Error("Expected Automerge to read the change that it made");
-    const { roomId, peerId, incarnation, signer } = this.#author;
-    const change: SignedChange = {
-      author: peerId,
-      incarnation,
-      public_key: signer.publicKey,
-      change: chunk.toBase64(),
-      signature: signer.sign(changeBytes(roomId, chunk)),
-    };
-    this.#log.add(change, facts);
-    this.#documents.wrote(peerId, own);
-    this.#read(new Map([[peerId, facts.operations]]));
+    this.#intake.add(change, facts);
+    this.#read();
     return change;
   }
 
-  /** Reads the records of those who wrote, by what each of them wrote. */
-  #read(written: ReadonlyMap<PeerId, readonly Operation[]>): void {
+  /** Reads the records of those who wrote. */
+  #read(): void {
+    const written = this.#intake.takeWritten();
     if (written.size === 0) return;
     const { peerId } = this.#author;
     const ownLives = this.#records.read(written).get(peerId);

@@ -70,6 +70,12 @@ export class StateSync {
     if (change !== undefined) this.#broadcast([change], []);
   }
 
+  /** Replaces our history by a snapshot, and tells everybody. Not while we catch up: it would lack rows. */
+  compact(entry: WorkerEntry, now: Instant): void {
+    if (this.#fetch !== undefined && now < this.#fetch.until) return;
+    this.#broadcast(this.#state.compact(entry), []);
+  }
+
   /** Notes in the room state that this worker leads in `term`. */
   nameAdmin(term: number): void {
     const change = this.#state.nameAdmin(term);

@@ -7,10 +7,14 @@ import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
 import { decode, decodeJson } from "../../protocol/name/decode.ts";
 import { type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
 import { type WorkerEntry, workerEntrySchema } from "../../protocol/worker/worker.ts";
-import { ROOT_OBJECT } from "./automerge.ts";
-import type { Operation } from "./change_facts.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import { withSlotList } from "./slot_fields.ts";
+
+/** Which parts of a document were written to. */
+export interface Touched {
+  entry: boolean;
+  rows: boolean;
+}
 
 /** The records of one room. */
 export class WorkerRecords {
@@ -43,30 +47,32 @@ export class WorkerRecords {
    * stand in the place of its own, one a life.
    */
   read(
-    written: ReadonlyMap<PeerId, readonly Operation[]>,
+    written: ReadonlyMap<PeerId, Touched>,
   ): ReadonlyMap<PeerId, readonly WorkerEntry[]> {
-    const entries = new Map(this.#entries);
-    const rows = new Map(this.#rows);
+    let entries: Map<PeerId, WorkerEntry> | undefined;
+    let rows: Map<PeerId, ReadonlyMap<JobId, QueueRow>> | undefined;
     const livesOf = new Map<PeerId, readonly WorkerEntry[]>();
-    for (const [author, operations] of written) {
+    for (const [author, touched] of written) {
       const document = this.#documents.of(author);
-      // Most changes are of a status, and touch no row; whose document is another one wrote nothing.
-      if (operations.length === 0 || operations.some(({ object }) => object === ROOT_OBJECT)) {
+      if (touched.rows) {
+        rows ??= new Map(this.#rows);
         const queued = rowsIn(document.rowsOf(author));
         if (queued.size === 0) rows.delete(author);
         else rows.set(author, queued);
       }
-      const stored = document.entriesOf(author, operations);
+      if (!touched.entry) continue;
+      const stored = document.entriesOf(author);
       const lives = livesIn(stored, author);
       livesOf.set(author, lives);
+      entries ??= new Map(this.#entries);
       const entry = latestOf(lives);
       if (entry === undefined) entries.delete(author);
       else entries.set(author, entry);
       if (stored.length < 2) this.#contested.delete(author);
       else this.#contested.add(author);
     }
-    this.#entries = entries;
-    this.#rows = rows;
+    this.#entries = entries ?? this.#entries;
+    this.#rows = rows ?? this.#rows;
     return livesOf;
   }
 }

@@ -37,8 +37,8 @@ interface Subscriber {
   until: Instant;
   /** What it has, as far as it was sent; `undefined` while it owes us its heads. */
   heads: readonly string[] | undefined;
-  /** Changes that there were when it was last level. */
-  size: number;
+  /** The revision of the room state when it was last level. */
+  revision: number;
   /** How many proofs of lies it was told. */
   proofs: number;
   /** What it was told last, but for the ages in it. */
@@ -78,7 +78,7 @@ export class Subscribers {
     if (known !== undefined) {
       known.until = until;
       known.heads = heads;
-      known.size = -1;
+      known.revision = -1;
       return;
     }
     // One watch a client: it may have come back before its old link was found dead.
@@ -96,7 +96,7 @@ export class Subscribers {
       peerId,
       until,
       heads,
-      size: -1,
+      revision: -1,
       proofs: 0,
       told: undefined,
     });
@@ -155,19 +155,19 @@ export class Subscribers {
       tell(outbox, linkId, { type: "watch_shares", shares });
       subscriber.shares = shares;
     }
-    const { changes: size } = state.size;
+    const { revision } = state;
     for (const proof of state.proofs.slice(subscriber.proofs)) {
       tell(outbox, linkId, { type: "equivocation", proof });
       subscriber.proofs++;
     }
-    if (subscriber.heads === undefined || subscriber.size === size) return;
+    if (subscriber.heads === undefined || subscriber.revision === revision) return;
     const key = subscriber.heads.join();
     const answer = lacked.get(key) ??
       answerOf(state.lackedBy(subscriber.heads, CHANGES_PER_MESSAGE + 1));
     lacked.set(key, answer);
     // Whoever is told that there are more asks for them when it has taken these.
     subscriber.heads = answer.more === true ? undefined : state.heads;
-    subscriber.size = size;
+    subscriber.revision = revision;
     if (answer.changes.length > 0) tell(outbox, linkId, answer);
   }
 

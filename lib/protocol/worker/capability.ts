@@ -12,11 +12,12 @@ const CAPABILITIES = "capabilities";
  * - `queue`: reads in the room state who waits for a worker, and goes by it.
  * - `records`: keeps the ledger and a timeline.
  * - `dial_back`: connects to a port that a client tells of.
+ * `snapshots`: drops a worker's history when that worker compacts it.
  */
-export type Capability = "queue" | "records" | "dial_back";
+export type Capability = "queue" | "records" | "dial_back" | "snapshots";
 
 /** What workers of this version know. */
-const KNOWN: readonly Capability[] = ["queue", "records", "dial_back"];
+const KNOWN: readonly Capability[] = ["queue", "records", "dial_back", "snapshots"];
 
 /** The properties of a worker of this version. */
 export function capabilityProperties(): Readonly<Record<string, Property>> {

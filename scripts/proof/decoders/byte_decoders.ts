@@ -1,9 +1,10 @@
 /** Every place where the program reads bytes of others. */
 
 import { createHash } from "node:crypto";
+import { AuthorDocument } from "../../../lib/mesh/replica/author_document.ts";
 import type { WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { loadAutomerge } from "../../../lib/runtime/system/automerge_module.ts";
-import { readChange, RoomDocument } from "../../../lib/mesh/replica/automerge.ts";
+import { OwnDocument, readChange } from "../../../lib/mesh/replica/automerge.ts";
 import { carriesData } from "../../../lib/rtc/webrtc/datagram_filter.ts";
 import {
   encodeBye,
@@ -63,8 +64,7 @@ export async function byteDecoders(): Promise<readonly Decoder[]> {
   const archive = makeZip({
     entries: [{ name: "a/" }, { name: "a/b.txt", data: bytesOf("b".repeat(50)) }, { name: "c" }],
   });
-  const room = RoomDocument.create("aa".repeat(16));
-  const writer = RoomDocument.create("bb".repeat(16));
+  const writer = new OwnDocument("bb".repeat(16), 0);
   const changes = [1, 2, 3].map((term) =>
     writer.change((draft) => {
       draft.nameAdmin(term);
@@ -108,9 +108,10 @@ export async function byteDecoders(): Promise<readonly Decoder[]> {
         sign(chunk);
         const facts = readChange(chunk);
         if (facts === undefined) return;
-        const copy = room.copy();
-        copy.apply([{ facts, chunk }]);
-        copy.free();
+        new AuthorDocument(facts).apply(facts);
+        const own = new OwnDocument("aa".repeat(16), 0);
+        own.apply(chunk, facts.hash);
+        own.free();
       },
       cost: 10,
     }),

@@ -67,7 +67,7 @@ Deno.test("a senseless change among others costs only itself and those that buil
   });
   assert.ok(first && second && third);
   const { applied, refused } = reader.state.merge([first, second, senseless, third]);
-  assert.deepEqual(applied, [first, third, second]);
+  assert.deepEqual(applied, [first, second, third]);
   assert.match(refused.join(), /^Expected a change that applies, got a senseless one from evil$/);
   assert.deepEqual(sizeOf(reader.state), { changes: 3, waiting: 0 });
   assert.deepEqual(reader.state.lackedBy([]), [first, second, third]);

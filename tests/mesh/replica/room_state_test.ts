@@ -3,7 +3,7 @@
 import * as automerge from "@automerge/automerge/slim";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { RoomDocument } from "../../../lib/mesh/replica/automerge.ts";
+import { GENESIS_HASH } from "../../../lib/mesh/replica/automerge.ts";
 import { isJobId } from "../../../lib/base/id.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
@@ -21,11 +21,7 @@ Deno.test("every room starts from the same change", () => {
       draft.workers = {};
     },
   );
-  for (const actor of ["aa", "bb"]) {
-    const document = RoomDocument.create(actor);
-    assert.deepEqual(document.heads, automerge.getHeads(fresh));
-    document.free();
-  }
+  assert.deepEqual(automerge.getHeads(fresh), [GENESIS_HASH]);
   automerge.free(fresh);
 });
 

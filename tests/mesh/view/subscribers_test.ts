@@ -9,6 +9,7 @@ import type { SubscriberMessage, WatchReport } from "../../../lib/protocol/link/
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { pending } from "../../sim/referee/convergence.ts";
 import { checkTranscript, Transcript } from "../../sim/story/transcript.ts";
+import { newMachine } from "../../sim/world/machine.ts";
 import type { Watcher } from "../../sim/world/surroundings.ts";
 import { World } from "../../sim/world/world.ts";
 import { peer } from "../peers.ts";
@@ -127,6 +128,11 @@ Deno.test("reports tell that the admin is dead, and who follows", () => {
 
 Deno.test("a long history comes in parts, each asked for", () => {
   using lab = new Lab();
+  // Beside a worker of an earlier version, nobody compacts.
+  const earlier = { ...newMachine(2, 0), metadata: { tags: [], properties: {} } };
+  lab.world.machines.push(earlier);
+  lab.world.start(earlier);
+  lab.pass(3_000);
   for (let index = 0; index < CHANGES_PER_MESSAGE; index++) {
     lab.world.worker("w0").work(index % 2 === 0 ? "busy" : "available", null);
   }

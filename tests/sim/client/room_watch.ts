@@ -8,6 +8,7 @@ import { pick, type Random } from "../../../lib/base/random.ts";
 import { Replica } from "../../../lib/client/room/replica.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
+import { decodeOnce } from "../base/shared_decoder.ts";
 import { createStandInSigner } from "../base/stand_in_signer.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { LinkWord } from "../network/link_layer.ts";
@@ -46,7 +47,7 @@ export class RoomWatch {
     const { incarnation, peerId } = line;
     const author = { roomId, peerId, incarnation, signer: createStandInSigner(peerId) };
     this.forget();
-    this.#replica = new Replica(author, timeline.now);
+    this.#replica = new Replica({ ...author, decode: decodeOnce }, timeline.now);
     line.call(worker);
   }
 

@@ -1,5 +1,6 @@
 /** One end of a simulated link, with the real `PeerLink`: what it says, and whether what it hears is what was said. */
 
+import { Buffer } from "node:buffer";
 import type { Instant } from "../../../lib/base/time.ts";
 import type { HelloSelf } from "../../../lib/rtc/hello.ts";
 import type { LinkBackend, LinkOptions } from "../../../lib/rtc/link/link.ts";
@@ -147,7 +148,7 @@ export class SimEnd {
   #take(offset: number, bytes: Uint8Array): void {
     const word = this.#next();
     const isNext = word?.is === "piece" && offset === word.offset + this.#pieceBytes;
-    const isWhole = isNext && bytes.every((byte) => byte === (word.offset & 0xff));
+    const isWhole = isNext && Buffer.alloc(bytes.length, word.offset & 0xff).equals(bytes);
     if (!isWhole) return this.#object(`${bytes.length} bytes at ${offset}`, word);
     this.#pieceBytes += bytes.length;
     if (this.#pieceBytes < word.bytes) return;

@@ -14,6 +14,11 @@ import {
 } from "../../../lib/protocol/signal/signal_message.ts";
 import { Digest } from "../base/digest.ts";
 
+const MESH = z.compile(meshMessageSchema);
+const LINK = z.compile(linkMessageSchema);
+const TO_SERVER = z.compile(toServerSchema);
+const FROM_SERVER = z.compile(fromServerSchema);
+
 /** Encodes and decodes messages. One that goes to many is decoded once. */
 export class WireCheck {
   readonly #decoded = new WeakMap<object, MeshMessage>();
@@ -35,24 +40,24 @@ export class WireCheck {
   mesh(message: MeshMessage): MeshMessage {
     const known = this.#decoded.get(message);
     if (known !== undefined) return known;
-    const decoded = this.#pass(message, meshMessageSchema, LINK_MESSAGE_BYTES_MAX);
+    const decoded = this.#pass(message, MESH, LINK_MESSAGE_BYTES_MAX);
     this.#decoded.set(message, decoded);
     return decoded;
   }
 
   /** What is heard when a client and a worker say `message` on their link. */
   client(message: LinkMessage): LinkMessage {
-    return this.#pass(message, linkMessageSchema, LINK_MESSAGE_BYTES_MAX);
+    return this.#pass(message, LINK, LINK_MESSAGE_BYTES_MAX);
   }
 
   /** What the server hears. */
   toServer(message: ToServer): ToServer {
-    return this.#pass(message, toServerSchema, SIGNAL_FRAME_BYTES_MAX);
+    return this.#pass(message, TO_SERVER, SIGNAL_FRAME_BYTES_MAX);
   }
 
   /** What a peer hears of the server. */
   fromServer(message: FromServer): FromServer {
-    return this.#pass(message, fromServerSchema);
+    return this.#pass(message, FROM_SERVER);
   }
 
   #pass<T extends { type: string }>(message: T, schema: z.ZodType<T>, bytesMax = Infinity): T {

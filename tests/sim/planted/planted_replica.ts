@@ -7,13 +7,9 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
   {
     name: "actor reused after a restart",
     replacements: [{
-      file: "replica/room_state.ts",
-      sound: "signer.actorOf(peerId, incarnation)",
-      faulty: "signer.actorOf(peerId, incarnation * 0)",
-    }, {
-      file: "replica/authenticity.ts",
-      sound: "signer.actorOf(change.author, change.incarnation)",
-      faulty: "signer.actorOf(change.author, change.incarnation * 0)",
+      file: "replica/change_writer.ts",
+      sound: "if (generation === 0) return incarnation;",
+      faulty: "if (generation === 0) return 0;",
     }],
     report: /number \d+ of one actor twice|room state|sees/,
   },

@@ -16,7 +16,7 @@ import type { Workshop } from "./workshop.ts";
 /** What a simulation needs of a node; a planted fault gives another than production's. */
 export type SimulatedNode = Pick<
   MeshNode,
-  "step" | "view" | "presence" | "objectionTo" | "dispose"
+  "step" | "view" | "presence" | "entries" | "objectionTo" | "dispose"
 >;
 /** Makes nodes. */
 export type NodeFactory = (options: NodeOptions) => SimulatedNode;

@@ -18,6 +18,7 @@ import type {
   WorkerEntry,
   WorkerStatus,
 } from "../../../lib/protocol/worker/worker.ts";
+import { decodeOnce } from "../base/shared_decoder.ts";
 import { createStandInSigner, standInKey } from "../base/stand_in_signer.ts";
 import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
@@ -66,6 +67,7 @@ export class WorkerLife implements LinkUser, SocketUser {
           return signer.sign(bytes);
         },
       },
+      decode: decodeOnce,
       random: around.random,
     });
     this.jobService = around.workshop?.open(this);

@@ -55,7 +55,7 @@ export class World {
   readonly queuers: readonly QueueingClient[];
   /** Where jobs are run; absent in a room without clients that have some. */
   readonly workshop: Workshop | undefined;
-  readonly machines: readonly Machine[];
+  readonly machines: Machine[];
   /** Keys that write into the room state and belong to no worker: what they say may be anything. */
   readonly strangers = new Set<PeerId>();
   readonly #surroundings: Surroundings;

@@ -1,0 +1,113 @@
+/**
+ * What one author's document says now, folded from the operations of its changes. Knows nothing of who
+ * may write what.
+ *
+ * Follows Automerge's rule for maps: a key holds every operation that no other names as its predecessor,
+ * and the highest id wins. Lists are only ever written whole, so their items are in the order of their ids.
+ */
+
+import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
+import { type ChangeFacts, type Operation, versionName } from "./change_facts.ts";
+import { queueKey } from "./row_key.ts";
+
+/** One generation of one author's document. */
+export class AuthorDocument {
+  /** How often the author's history was compacted before. */
+  readonly generation: number;
+  /** The life of the author that began this generation. */
+  readonly #incarnation: number;
+  /** The operations that hold, by object and key. */
+  readonly #objects = new Map<string, Map<string, Operation[]>>();
+  /** Ids of replaced operations: a hostile author may replace one before it has arrived. */
+  readonly #replaced = new Set<string>();
+  #heads: readonly string[] = [];
+  #changes = 0;
+
+  /** An empty document for the generation that `first` begins. */
+  constructor(first: Pick<ChangeFacts, "generation" | "operations">) {
+    this.generation = first.generation ?? 0;
+    this.#incarnation = Number(first.operations.find(({ key }) => key === "incarnation")?.value);
+  }
+
+  /** The versions that nothing here builds on, sorted. Equal heads mean equal documents. */
+  get heads(): readonly string[] {
+    return this.#heads;
+  }
+
+  /** How many changes it is made of. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** The term in which its author led last, as it says itself; 0 where it never did. */
+  get adminTerm(): number {
+    const term = this.#valuesAt(ROOT_OBJECT, ADMIN_KEY).at(-1);
+    return typeof term === "number" ? term : 0;
+  }
+
+  /** Whether a change by that life of the author belongs to history that was compacted away. */
+  supersedes({ generation }: ChangeFacts, incarnation: number): boolean {
+    // A worker that was downgraded knows no generations, and writes on in the one that it finds.
+    if (generation === undefined && incarnation > this.#incarnation) return false;
+    return (generation ?? 0) < this.generation;
+  }
+
+  /** Applies a change, after all those that it builds on. */
+  apply({ deps, hash, operations }: ChangeFacts): void {
+    for (const operation of operations) {
+      const { action, key, object, pred } = operation;
+      for (const id of pred) this.#replaced.add(id);
+      const keys = this.#objects.get(object) ?? new Map<string, Operation[]>();
+      this.#objects.set(object, keys);
+      const held = this.#unreplaced(keys.get(key));
+      if (action !== "del") held.push(operation);
+      if (held.length === 0) keys.delete(key);
+      else keys.set(key, held.length === 1 ? held : held.sort(compareIds));
+    }
+    const built = deps.map(versionName);
+    this.#heads = [...this.#heads.filter((head) => !built.includes(head)), versionName(hash)]
+      .sort();
+    this.#changes++;
+  }
+
+  /** `author`'s entry, not yet checked: more than one where lives wrote without knowing of each other. */
+  entriesOf(author: string): unknown[] {
+    return this.#valuesAt(WORKERS_OBJECT, author);
+  }
+
+  /** `author`'s rows of the queue by job, not yet checked. */
+  rowsOf(author: string): ReadonlyMap<string, unknown> {
+    const prefix = queueKey(author, "");
+    const rows = this.#winners(ROOT_OBJECT).filter(({ key }) => key.startsWith(prefix));
+    return new Map(rows.map(({ key, value }) => [key.slice(prefix.length), value]));
+  }
+
+  #valuesAt(object: string, key: string): unknown[] {
+    return this.#unreplaced(this.#objects.get(object)?.get(key)).map((held) => this.#valueOf(held));
+  }
+
+  #valueOf({ action, id, value }: Operation): unknown {
+    if (action === "set") return value;
+    const fields = this.#winners(id);
+    if (action === "makeList") return fields.sort(compareIds).map((item) => this.#valueOf(item));
+    return Object.fromEntries(fields.map((field) => [field.key, this.#valueOf(field)]));
+  }
+
+  #winners(object: string): Operation[] {
+    const winners: Operation[] = [];
+    for (const held of this.#objects.get(object)?.values() ?? []) {
+      const winner = held.findLast(({ id }) => !this.#replaced.has(id));
+      if (winner !== undefined) winners.push(winner);
+    }
+    return winners;
+  }
+
+  #unreplaced(operations: readonly Operation[] = []): Operation[] {
+    return operations.filter(({ id }) => !this.#replaced.has(id));
+  }
+}
+
+/** Lamport order: by counter, then by actor. */
+function compareIds({ id: one }: Operation, { id: other }: Operation): number {
+  return parseInt(one) - parseInt(other) || (one < other ? -1 : 1);
+}

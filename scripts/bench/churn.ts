@@ -1,0 +1,44 @@
+/** Whether a room grows with its age: a simulated year in which a worker is replaced every hour. */
+
+import { z } from "zod";
+import { WORKERS_MAX } from "../../lib/base/limits.ts";
+import { automergeReady } from "../../tests/sim/base/automerge.ts";
+import { Churn, type ChurnHour } from "../../tests/sim/story/churn.ts";
+import type { Bench } from "./bench.ts";
+import { median, rounded } from "./statistics.ts";
+
+/** Each round is a month in the life of one room. Times are simulated ones. */
+export const bench: Bench = {
+  summary: "A simulated year of hourly comings and goings: history and time to join",
+  rounds: 12,
+  options: {
+    workers: { value: "N", summary: "Workers in the room at once (4 if left out)" },
+    hours: { value: "N", summary: "Hours in a round (730, a month, if left out)" },
+  },
+  async *run({ rounds, options }) {
+    const workers = z.coerce.number().int().min(3).max(WORKERS_MAX).parse(
+      options.get("workers") ?? "4",
+    );
+    const length = z.coerce.number().int().min(1).max(8_760).parse(options.get("hours") ?? "730");
+    await automergeReady();
+    using churn = new Churn(workers);
+    const all: ChurnHour[] = [];
+    for (let round = 1; round <= rounds; round++) {
+      const hours = Array.from({ length }, () => churn.hour());
+      all.push(...hours);
+      yield { round, ...figuresOf(hours) };
+    }
+    churn.settle();
+    yield { workers, hours: all.length, changes_written: churn.written, ...figuresOf(all) };
+  },
+};
+
+function figuresOf(hours: readonly ChurnHour[]) {
+  const most = (name: keyof ChurnHour) => hours.reduce((max, hour) => Math.max(max, hour[name]), 0);
+  return {
+    join_p50_ms: rounded(median(hours.map(({ joinMs }) => joinMs))),
+    join_max_ms: rounded(most("joinMs")),
+    changes_fetched_max: most("fetched"),
+    changes_held_max: most("held"),
+  };
+}

@@ -1,0 +1,101 @@
+/** Which documents a replica stops passing on and drops, and when it compacts its own. */
+
+import assert from "node:assert/strict";
+import { Replica } from "../../lib/client/room/replica.ts";
+import { Compaction, DEPARTED_KEPT_MAX, RETIRED_MS } from "../../lib/mesh/compaction.ts";
+import { Membership } from "../../lib/mesh/membership/membership.ts";
+import { HISTORY_MAX } from "../../lib/mesh/replica/room_state.ts";
+import { MESH_TIMING } from "../../lib/mesh/step/timing.ts";
+import type { QueueRow } from "../../lib/protocol/worker/queue_message.ts";
+import { automergeReady } from "../sim/base/automerge.ts";
+import { peer } from "./peers.ts";
+import { jobOf, row } from "./queued.ts";
+import { replica } from "./replica/replicas.ts";
+
+await automergeReady();
+
+/** A room from which two more have departed than are kept. The oldest, `d0`, `d1`, …, wrote rows of one job. */
+function scene(standings: readonly QueueRow["standing"][] = []) {
+  const self = replica("self");
+  const { state } = self;
+  const membership = new Membership(MESH_TIMING);
+  const names = Array.from({ length: DEPARTED_KEPT_MAX + 2 }, (_, index) => `d${index}`);
+  names.forEach((name, index) => {
+    using departed = replica(name, index + 1);
+    departed.write("left");
+    const standing = standings[index];
+    if (standing !== undefined) {
+      departed.state.writeRows(new Map([[jobOf("a"), { ...row(), standing }]]));
+    }
+    state.merge(departed.state.serialise());
+  });
+  const own = { entry: self.entry("busy") };
+  return {
+    ...self,
+    membership,
+    compaction: new Compaction({ self: peer("self"), own, membership, state, sync: state }),
+    withheld: () =>
+      names.filter((name) => state.lackedBy([]).every(({ author }) => author !== name)),
+    /** A worker of a version without capabilities links. */
+    meet(name: string) {
+      membership.announce({
+        peer_id: peer(name),
+        incarnation: 99,
+        metadata: { tags: [], properties: {} },
+      }, 0);
+      membership.heard(peer(name), 0);
+    },
+  };
+}
+
+for (
+  const [name, standings, withheld] of [
+    ["the oldest go first", [], ["d0", "d1"]],
+    ["one that keeps a client's place stays", ["away"], ["d1", "d2"]],
+    ["the end of a request outlasts its other rows", ["over", "waits"], ["d1", "d2"]],
+    ["an end that all have heard of keeps nobody", ["over", "over"], ["d0", "d1"]],
+  ] as const
+) {
+  Deno.test(`departed workers: ${name}`, () => {
+    using room = scene(standings);
+    room.compaction.reconcile(0);
+    assert.deepEqual(room.withheld(), withheld);
+  });
+}
+
+Deno.test("a retired document is not fetched again, and is dropped unless its worker is back", () => {
+  using room = scene();
+  const { compaction, state } = room;
+  const { heads } = state;
+  compaction.reconcile(0);
+  assert.equal(state.lacks(heads), false);
+  room.meet("d1");
+  compaction.greet(peer("d1"), 1);
+  assert.deepEqual(room.withheld(), ["d0"]);
+  compaction.reconcile(RETIRED_MS);
+  assert.deepEqual(["d0", "d1"].map((name) => state.entries.has(peer(name))), [false, true]);
+});
+
+Deno.test("a client forgets what the worker that it watches has retired", () => {
+  using room = scene();
+  const client = new Replica({ ...room.author, peerId: peer("laptop") }, 0);
+  client.take(room.state.serialise());
+  room.compaction.reconcile(0);
+  const heads = room.state.toldHeads;
+  const status = { admin_peer_id: null, term: 0, stale: false, stale_ms: 0, lives: [] };
+  client.hear({ type: "watch_report", ...status, heads }, 0);
+  assert.deepEqual(client.heads, heads);
+});
+
+Deno.test("history is not compacted while a worker of an earlier version is in the room", () => {
+  using room = scene();
+  for (let index = 0; index <= HISTORY_MAX; index++) {
+    room.write(index % 2 === 0 ? "busy" : "available");
+  }
+  room.meet("earlier");
+  room.compaction.reconcile(0);
+  assert.ok(room.state.isCompactable);
+  room.membership.leave(peer("earlier"), 99, 0);
+  room.compaction.reconcile(0);
+  assert.ok(!room.state.isCompactable);
+});
