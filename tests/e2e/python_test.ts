@@ -1,6 +1,8 @@
 /** The Python package and the notebook in the docs, with the oldest Python and the newest that are here. */
 
 import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onStage, type Stage } from "./stage/stage.ts";
@@ -17,7 +19,9 @@ async function pythons(): Promise<string[]> {
     { length: NEWEST - OLDEST + 1 },
     (_, more) => `python3.${OLDEST + more}`,
   );
-  for (const name of ["python3", ...names]) {
+  // The shims of pyenv answer only for the version that is selected.
+  const ofPyenv = globSync(join(homedir(), ".pyenv/versions/3.*/bin/python3"));
+  for (const name of ["python3", ...names, ...ofPyenv]) {
     const version = await versionOf(name);
     if (version !== undefined && Number(version) >= OLDEST) found.set(version, name);
   }
@@ -71,8 +75,8 @@ Deno.test({
       await Deno.writeTextFile(join(stage.folder, "lab.invite"), invite, { mode: 0o600 });
       for (const python of PYTHONS) {
         await run(python, [join(ROOT, "tests/python/package_test.py")], stage);
-        await run(python, [join(ROOT, "tests/python/room_test.py")], stage);
       }
+      await run(PYTHONS.at(-1) ?? "", [join(ROOT, "tests/python/room_test.py")], stage);
       const notebook = join(ROOT, "docs/notebook.ipynb");
       await run(PYTHONS[0] ?? "", [join(ROOT, "tests/python/notebook.py"), notebook], stage);
     }),

@@ -4,6 +4,7 @@ import os
 import sys
 import unittest
 from concurrent.futures import CancelledError
+from pathlib import Path
 from unittest import mock
 
 from sleap_rtc_client import Result, Room, SleapRtcError, Worker, WorkerTable
@@ -69,14 +70,20 @@ class PackageTest(unittest.TestCase):
 
     def test_of_many_videos_each_has_its_own_end(self):
         events = [
-            '{"event":"predicted","video":1,"file":"/p/b.slp","job_id":"job-2","worker":"gpu"}',
-            '{"event":"failed","video":0,"reason":"No frames"}',
+            '{"event":"predicted","video":"/b.mp4","file":"/p/b.predictions.slp","job_id":"job-2","worker":"gpu"}',
+            '{"event":"failed","video":"/a.mp4","reason":"No frames"}',
             '{"event":"done","ok":true}',
         ]
-        first, second = Room(program=saying(*events))._predict(["a.mp4", "b.mp4"], [])
+        results = Room(program=saying(*events)).map(["/b.mp4", "/a.mp4"])
+        self.assertEqual(next(results).predictions[0].name, "b.predictions.slp")
         with self.assertRaisesRegex(SleapRtcError, "No frames"):
-            first.result(timeout=30)
-        self.assertEqual(second.result(timeout=30).predictions[0].name, "b.slp")
+            next(results)
+
+    def test_a_training_stands_for_its_own_models_and_predictions(self):
+        names = ["m/a/best.ckpt", "m/a/labels_gt.val.0.slp", "m/b/best.ckpt", "x.predictions.slp"]
+        result = Result("job-1", "gpu", Path("."), [Path(name) for name in names])
+        self.assertEqual(options_of({"model": result}), ["--model", "m/a", "--model", "m/b"])
+        self.assertEqual(result.predictions, [Path("x.predictions.slp")])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """The Python package in a room, whose invite and program are in the environment. Trains with the demo trainer."""
 
+import shutil
 import threading
 import unittest
 from concurrent.futures import CancelledError
@@ -30,8 +31,9 @@ class RoomTest(unittest.TestCase):
         self.assertTrue(all(path.is_file() for path in model.files))
         again = self.room.follow(job.id, from_start=True, output="again").result(timeout=60)
         self.assertEqual([path.name for path in again.files], [path.name for path in model.files])
-        predictions = self.room.track(LABELS, model=model, runner="demo").result(timeout=60)
-        self.assertGreater(predictions.predictions[0].stat().st_size, 0)
+        videos = [shutil.copy(LABELS, name) for name in ("b.pkg.slp", "a.pkg.slp")]
+        results = self.room.map(videos, model=model, runner="demo")
+        self.assertEqual([result.predictions[0].name[0] for result in results], ["b", "a"])
 
     def test_a_job_is_let_go_of_and_cancelled(self):
         job = self.begun(lambda hear: self.room.train(LABELS, runner="demo", epochs=9_000, on_event=hear))

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import threading
 from concurrent.futures import Future
 from pathlib import Path
-from typing import List, Sequence
+from typing import Dict, List, Sequence
 
 from .error import SleapRtcError
 from .program import Event, Program, Run
@@ -16,28 +17,29 @@ def predict(
     program: Program, videos: Sequence[str], options: Sequence[str]
 ) -> "List[Future[Result]]":
     """The predictions of each video, once they are there. Begins at once."""
-    futures: "List[Future[Result]]" = [Future() for _ in videos]
-    run = Run(program, ["track", *videos, *options])
+    paths = [os.path.abspath(video) for video in videos]
+    futures: "Dict[str, Future[Result]]" = {path: Future() for path in paths}
+    run = Run(program, ["track", *futures, *options])
     threading.Thread(target=_follow, args=(run, futures), daemon=True).start()
-    return futures
+    return [futures[path] for path in paths]
 
 
-def _follow(run: Run, futures: "List[Future[Result]]") -> None:
+def _follow(run: Run, futures: "Dict[str, Future[Result]]") -> None:
     try:
         for event in run.events():
             _hear(event, futures)
         error: BaseException = SleapRtcError("The program ended before these predictions were there")
     except BaseException as caught:  # Whoever waits for the results hears of it.
         error = caught
-    for future in futures:
+    for future in futures.values():
         if not future.done():
             future.set_exception(error)
 
 
-def _hear(event: Event, futures: "List[Future[Result]]") -> None:
+def _hear(event: Event, futures: "Dict[str, Future[Result]]") -> None:
     if event["event"] == "predicted":
         file = Path(event["file"])
-        result = Result(event["job_id"], event["worker"], file.parent, [file])
+        result = Result(event["job_id"] or "", event["worker"] or "", file.parent, [file])
         futures[event["video"]].set_result(result)
     elif event["event"] == "failed":
         futures[event["video"]].set_exception(SleapRtcError(event["reason"], "job_failed"))

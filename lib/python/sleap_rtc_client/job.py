@@ -61,6 +61,7 @@ class Job(_ResultFuture):
         self._drawn_at = 0.0
         self._is_detached = False
         self._is_withdrawn = False
+        self._has_started = job_id is not None
         self.set_running_or_notify_cancel()
         self._run = Run(program, arguments)
         threading.Thread(target=self._follow, daemon=True).start()
@@ -73,7 +74,7 @@ class Job(_ResultFuture):
         """Ends the job without results. Gives whether there was still something to end."""
         if self.done():
             return False
-        if self.id is None:
+        if self.id is None or not self._has_started:
             self._is_withdrawn = True
             self._run.end()
         else:
@@ -92,8 +93,8 @@ class Job(_ResultFuture):
         return job_id
 
     def _known_id(self) -> str:
-        if self.id is None:
-            raise SleapRtcError("Expected a job that a worker has taken, got one that looks for it")
+        if self.id is None or not self._has_started:
+            raise SleapRtcError(f"Expected a job that has started, got one that is at: {self.status}")
         return self.id
 
     def _follow(self) -> None:
@@ -120,6 +121,10 @@ class Job(_ResultFuture):
     def _hear(self, event: Event) -> None:
         kind = event["event"]
         self.id = event.get("job_id") or self.id
+        self._has_started |= kind == "started"
+        if kind == "detached" and self._is_withdrawn:
+            # It started just as it was cancelled.
+            self._program.ask("cancel", event["job_id"])
         if kind == "epoch" and event["is_over"]:
             self.epochs.append(Epoch(event["epoch"], event["train_loss"], event["val_loss"]))
         self.status = _status_after(event) or self.status

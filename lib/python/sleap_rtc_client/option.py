@@ -5,11 +5,14 @@ from __future__ import annotations
 import os
 from typing import Any, List
 
+from .result import Result
+
 
 def options_of(named: "dict[str, Any]") -> List[str]:
     """``{"epochs": 5, "no_cache": True}`` as ``["--epochs", "5", "--no-cache"]``.
 
-    A list repeats its option; ``None`` and ``False`` leave it out.
+    A list repeats its option, as does a result with several models;
+    ``None`` and ``False`` leave it out.
     """
     words: List[str] = []
     for name, value in named.items():
@@ -20,10 +23,11 @@ def options_of(named: "dict[str, Any]") -> List[str]:
             continue
         else:
             for one in value if isinstance(value, (list, tuple)) else [value]:
-                words += [option, text_of(one)]
+                for part in (isinstance(one, Result) and one.models) or [one]:
+                    words += [option, text_of(part)]
     return words
 
 
 def text_of(value: Any) -> str:
     """A path, a result's folder or a number as one word of a command line."""
-    return os.fspath(value) if hasattr(value, "__fspath__") else str(value)
+    return str(os.fspath(value) if isinstance(value, os.PathLike) else value)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, List, Optional
@@ -33,8 +34,15 @@ class Result(os.PathLike):  # type: ignore[type-arg]
 
     @property
     def predictions(self) -> List[Path]:
-        """The files that SLEAP opens."""
-        return [path for path in self.files if path.suffix == ".slp"]
+        """The files with predictions. Not the labels that sleap-nn keeps in a model's folder."""
+        is_predicted = re.compile(r"(^|\.)predictions(\.job-\w+)?\.slp$").search
+        return [path for path in self.files if is_predicted(path.name)]
+
+    @property
+    def models(self) -> List[Path]:
+        """The folder of each model that was trained. ``folder`` may hold older ones, too."""
+        names = ("best.ckpt", "training_log.csv")
+        return sorted({path.parent for path in self.files if path.name in names})
 
     def labels(self) -> Any:
         """The predictions as ``sleap_io.Labels``.
@@ -43,7 +51,7 @@ class Result(os.PathLike):  # type: ignore[type-arg]
             ImportError: Without ``sleap-io``.
             FileNotFoundError: Where the job predicted nothing.
         """
-        import sleap_io
+        import sleap_io  # type: ignore
 
         if not self.predictions:
             raise FileNotFoundError(f"Expected predictions in {self.folder}, got none")

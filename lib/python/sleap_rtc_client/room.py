@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from concurrent.futures import Future
+import os
 from pathlib import Path
 from typing import Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
@@ -80,13 +80,13 @@ class Room:
     ) -> Iterator[Result]:
         """Predicts on many videos at once; gives their predictions in the videos' order."""
         paths = [text_of(video) for video in videos]
+        if isinstance(videos, str) or any(map(os.path.isdir, paths)):
+            raise ValueError('Expected a list of video files, such as Path("day1").glob("*.mp4")')
         if len(paths) < 2:
-            return (self.track(path, model=model, **options).result() for path in paths)
-        futures = self._predict(paths, options_of({"model": model, **options}))
+            jobs = [self.track(path, model=model, **options) for path in paths]
+            return (job.result() for job in jobs)
+        futures = predict(self._program, paths, options_of({"model": model, **options}))
         return (future.result() for future in futures)
-
-    def _predict(self, videos: Sequence[str], options: Sequence[str]) -> "list[Future[Result]]":
-        return predict(self._program, videos, options)
 
     def follow(
         self, job_id: str, *, on_event: Optional[Callable[[Event], None]] = None, **options: Any
@@ -102,12 +102,12 @@ def _texts(paths: Paths) -> "list[str]":
 def _worker_of(view: Event) -> Worker:
     properties = view["metadata"]["properties"]
     model = properties.get("gpu_model")
-    job = view["current_job"]
+    held = [slot["current_job"] for slot in view.get("slots") or [view]]
     return Worker(
         name=properties.get("worker_name", view["peer_id"]),
         status=view["status"],
         gpu=None if model in (None, "none") else model,
         gpu_memory_mb=properties.get("gpu_memory_mb", 0),
-        job=None if job is None else job["job_id"],
+        job=", ".join(sorted({job["job_id"] for job in held if job})) or None,
         properties=properties,
     )

@@ -16,7 +16,7 @@ class Worker:
         status: ``available``, ``reserved``, ``busy``, ``draining``, ``maintenance`` or ``left``.
         gpu: Its model; ``None`` where it has none.
         gpu_memory_mb: What that has.
-        job: What it runs.
+        job: What it runs; with several GPUs, the ids with commas between them.
         properties: All that it says of itself.
     """
 
@@ -54,6 +54,9 @@ class WorkerTable(List[Worker]):
 
     def _repr_html_(self) -> str:
         head, *rows = self.rows()
-        cells = lambda tag, row: "".join(f"<{tag}>{escape(cell)}</{tag}>" for cell in row)
+
+        def cells(tag: str, row: List[str]) -> str:
+            return "".join(f"<{tag}>{escape(cell)}</{tag}>" for cell in row)
+
         body = "".join(f"<tr>{cells('td', row)}</tr>" for row in rows)
         return f"<table><thead><tr>{cells('th', head)}</tr></thead><tbody>{body}</tbody></table>"
