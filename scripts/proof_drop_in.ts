@@ -27,12 +27,20 @@ async function prove(lab: Lab, bin: string, trainer: string, original?: string):
   await Deno.mkdir(links);
   for (const name of ["sleap", "sleap-nn"]) await Deno.symlink(bin, join(links, name));
   await Deno.writeTextFile(join(folder, "tiny.yaml"), CONFIG);
-  await writeSamplePackage(join(folder, "fly.pkg.slp"), { frames: 6, seed: 1, width: 32, height: 32 });
-  // The link comes first on the worker's PATH, too.
-  const worker = lab.start(["worker", "--json", "--gpu-memory=0", "--drain-timeout=0", "--untried"], {
-    PATH: `${links}:${dirname(trainer)}:/usr/bin:/bin`,
-    OMP_NUM_THREADS: "1",
+  await writeSamplePackage(join(folder, "fly.pkg.slp"), {
+    frames: 6,
+    seed: 1,
+    width: 32,
+    height: 32,
   });
+  // The link comes first on the worker's PATH, too.
+  const worker = lab.start(
+    ["worker", "--json", "--gpu-memory=0", "--drain-timeout=0", "--untried"],
+    {
+      PATH: `${links}:${dirname(trainer)}:/usr/bin:/bin`,
+      OMP_NUM_THREADS: "1",
+    },
+  );
   await worker.line((line) => line["event"] === "ready", "ready", LIMIT_MS);
 
   const call = async (bin: string, ...args: string[]) => {
@@ -48,12 +56,21 @@ async function prove(lab: Lab, bin: string, trainer: string, original?: string):
   };
   const print = (facts: object) => process.stdout.write(`${JSON.stringify(facts)}\n`);
 
-  const overrides = ["+data_config.train_labels_path=[fly.pkg.slp]", '+trainer_config.run_name="fly.n=6"', "+trainer_config.max_epochs=2"];
+  const overrides = [
+    "+data_config.train_labels_path=[fly.pkg.slp]",
+    '+trainer_config.run_name="fly.n=6"',
+    "+trainer_config.max_epochs=2",
+  ];
   const { text } = await call("sleap-nn", "train", "tiny.yaml", ...overrides);
-  print({ call: "sleap-nn train", lines: text.stdout.split("\n").length, files: filesOf("fly.n=6") });
+  print({
+    call: "sleap-nn train",
+    lines: text.stdout.split("\n").length,
+    files: filesOf("fly.n=6"),
+  });
 
   await Deno.writeTextFile(join(folder, "out.slp"), "older predictions");
-  const line = "predict --gui -i fly.pkg.slp -m models/fly.n=6 -o out.slp --peak_threshold 0 -d mps";
+  const line =
+    "predict --gui -i fly.pkg.slp -m models/fly.n=6 -o out.slp --peak_threshold 0 -d mps";
   const { lines } = await call("sleap", ...line.split(" "));
   const progress = lines.findLast((line) => "n_total" in line);
   equal(progress?.["n_total"], 6);

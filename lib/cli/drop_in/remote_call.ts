@@ -2,12 +2,15 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { formatMessage } from "@optique/core/message";
+import { optional } from "@optique/core/modifiers";
 import { parseSync } from "@optique/core/parser";
+import { option } from "@optique/core/primitives";
+import { integer } from "@optique/core/valueparser";
 import { TrainerFailure } from "../../base/failure.ts";
 import { shellWords } from "../../job/runner/exported_prediction.ts";
 import { failureReportOf } from "../command/failure_report.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
-import { sendJob, type SubmissionFlags, submissionOptions } from "../job/job_submission.ts";
+import { sendJob, submissionOptions } from "../job/job_submission.ts";
 import { logOptions } from "../option/log_option.ts";
 import { roomOptions } from "../option/room_option.ts";
 import { prepareUserFiles } from "../option/user_files.ts";
@@ -22,7 +25,11 @@ import { RemoteTrainer } from "./remote_trainer.ts";
 import { trainCall } from "./train_call.ts";
 
 const OPTIONS_VARIABLE = "SLEAP_RTC_OPTIONS";
-const parser = merge(object(submissionOptions), roomOptions, logOptions);
+const parser = merge(
+  object({ ...submissionOptions, gpus: optional(option("--gpus", integer({ min: 1 }))) }),
+  roomOptions,
+  logOptions,
+);
 
 /** Runs `sleap-nn COMMAND ARGS…` on a worker. Gives the exit code, or ends by the signal that it was sent. */
 export async function runInRoom(command: string, args: readonly string[], io: Io): Promise<number> {
@@ -38,7 +45,8 @@ export async function runInRoom(command: string, args: readonly string[], io: Io
   let exitCode: number;
   try {
     const given = flagsIn(io.env(OPTIONS_VARIABLE) ?? "");
-    const call = await (command === "train" ? trainCall(args) : predictCall(command, args));
+    const call =
+      await (command === "train" ? trainCall(args, given.gpus) : predictCall(command, args));
     exitCode = await sendJob(
       given,
       trainer.io,
@@ -57,7 +65,7 @@ export async function runInRoom(command: string, args: readonly string[], io: Io
 }
 
 /** Our own options. They come from the environment, since the command line is the trainer's. */
-function flagsIn(text: string): SubmissionFlags & { readonly maps: readonly string[] } {
+function flagsIn(text: string) {
   const parsed = parseSync(parser, shellWords(text));
   if (!parsed.success) throw new Mistake(`${OPTIONS_VARIABLE}: ${formatMessage(parsed.error)}`);
   const { output, runName, json, reattach } = parsed.value;

@@ -51,9 +51,10 @@ const localSchema = z.object({
 
 /**
  * @param args The words after `train`.
+ * @param gpus How many to train on. What the configuration says of that is about its author's machine.
  * @throws {Mistake} Where they or the configuration cannot be used.
  */
-export async function trainCall(args: readonly string[]): Promise<TrainerCall> {
+export async function trainCall(args: readonly string[], gpus?: number): Promise<TrainerCall> {
   const line = readClickLine(args, GRAMMAR);
   const { config, overrides } = configNamedBy(line);
   const configText = overridden(await readConfig(config), overrides, config);
@@ -68,8 +69,15 @@ export async function trainCall(args: readonly string[]): Promise<TrainerCall> {
   }
   const valLabels = data?.val_labels_path ?? [];
   const flags = {
-    ...{ file, moreFiles, valLabels, configText, configs: [config] },
-    ...{ epochs: undefined, batchSize: undefined, learningRate: undefined },
+    file,
+    moreFiles,
+    valLabels,
+    configText,
+    configs: [config],
+    gpus,
+    epochs: undefined,
+    batchSize: undefined,
+    learningRate: undefined,
     runner: "sleap-nn",
     runName: runNameOf(trainer?.run_name ?? file),
     resume: trainer?.resume_ckpt_path,
