@@ -158,6 +158,7 @@ export const workerCommand = defineCommand({
       const sandbox = await openSandbox(config, { env: io.env, log }, {
         self: selfPlaces(io.env),
         commands: setup.executables.commands,
+        gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
         secrets,
       });
       await runWorker({

@@ -3,7 +3,8 @@
 import { isJobId, type JobId, type PeerId } from "../../lib/base/id.ts";
 import type { QueueRows } from "../../lib/mesh/queue/waiting_list.ts";
 import type { Needs, QueueRow } from "../../lib/protocol/worker/queue_message.ts";
-import type { WorkerEntry } from "../../lib/protocol/worker/worker.ts";
+import { FREE_SLOT } from "../../lib/protocol/worker/slots.ts";
+import type { SlotEntry, WorkerEntry } from "../../lib/protocol/worker/worker.ts";
 import { metadataOf, peer } from "./peers.ts";
 
 /** What any worker can do. */
@@ -60,4 +61,12 @@ export function serving(
   client = "laptop",
 ): Partial<WorkerEntry> {
   return { status, current_job: { job_id: jobOf(job), client_id: peer(client) } };
+}
+
+/** The entry of a worker with a GPU for each of `gpus`, of 8 GB unless it says otherwise. */
+export function machine(name: string, gpus: readonly Partial<SlotEntry>[]): WorkerEntry {
+  const slots = gpus.map((gpu, gpu_index) => (
+    { ...FREE_SLOT, ...gpu, properties: { gpu_index, gpu_memory_mb: 8_000, ...gpu.properties } }
+  ));
+  return entry(name, { slots });
 }

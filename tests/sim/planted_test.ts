@@ -7,6 +7,7 @@ import { automergeReady } from "./base/automerge.ts";
 import { assertFound } from "./finding.ts";
 import { PLANTED_IN_ELECTIONS } from "./planted/planted_election.ts";
 import { withPlantedFault } from "./planted/planted_fault.ts";
+import { PLANTED_IN_GPU_ROOMS } from "./planted/planted_gpus.ts";
 import { PLANTED_IN_MEMBERSHIP } from "./planted/planted_membership.ts";
 import { PLANTED_IN_QUEUES } from "./planted/planted_queue.ts";
 import { PLANTED_IN_REPLICAS } from "./planted/planted_replica.ts";
@@ -18,6 +19,7 @@ const PLANTED = [
   ...PLANTED_IN_ELECTIONS,
   ...PLANTED_IN_REPLICAS,
   ...PLANTED_IN_QUEUES,
+  ...PLANTED_IN_GPU_ROOMS,
 ];
 
 for (const { name, replacements, report, firstSeed } of PLANTED) {

@@ -39,7 +39,7 @@ import {
 } from "./job_request.ts";
 import { InputReading } from "./input_reading.ts";
 import { delay } from "../room/delay.ts";
-import { chooseWorkers, needsOf } from "./worker_choice.ts";
+import { chooseWorkers, needsOf, requireQueueFor } from "./worker_choice.ts";
 
 /** A room whose admin has just died needs so long to answer again. */
 const DISCOVER_AGAIN_MS = SECOND_MS;
@@ -138,8 +138,10 @@ async function submitInTurn(
 ): Promise<JobResult> {
   const { backend, jobId, options, session } = submission;
   const { signal, watch } = options;
+  const { workers } = (await session.discover({})).list;
+  requireQueueFor(workers, submission.request.spec.gpus);
   // Before it waits for hours: somebody must find its files.
-  const needs = await eligibility.needs((await session.discover({})).list.workers);
+  const needs = await eligibility.needs(workers);
   await using leave = new AsyncDisposableStack();
   const place = leave.use(
     await QueuePlace.open(backend, {

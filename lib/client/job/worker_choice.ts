@@ -1,7 +1,10 @@
 /** Which worker gets a job. Decides from a list alone. */
 
+import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { isAskedFor, pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
@@ -81,4 +84,20 @@ export function mismatchOf(
   if (slot.status === "available" || shortcoming !== undefined) return shortcoming;
   if (slot.status === "maintenance") return pauseOf(worker, nowMs);
   return `is ${slot.status}${freeText(freeAtMsOf(slot), nowMs)}`;
+}
+
+/**
+ * Checks that the room can queue a job for `gpus` GPUs. A worker of an earlier version would take it for a job
+ * on one, and hold its slot for it again and again.
+ *
+ * @throws {Failure} Where it cannot.
+ */
+export function requireQueueFor(workers: readonly WorkerView[], gpus = 1): void {
+  const old = workers.find(({ alive, metadata }) => alive && !isCapable(metadata, "gpus"));
+  if (gpus === 1 || old === undefined) return;
+  throw new Failure(
+    "no_worker",
+    `Expected ${gpus} free GPUs on one worker, got fewer, and the job cannot wait while ` +
+      `${workerName(old.peer_id)} runs an earlier version; update it, or try again later`,
+  );
 }

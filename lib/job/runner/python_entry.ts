@@ -31,3 +31,38 @@ from sleap_nn.cli import cli
 sys.argv[0] = "sleap-nn"
 sys.exit(cli())
 `;
+
+const RANK_MODULE = "sleap_rtc_rank";
+
+/**
+ * The same for a training on several GPUs, as a file. Lightning starts a process for each further GPU by
+ * `python -m` and the name in `__main__.__spec__`, so the file makes itself importable. The processes vote
+ * after each batch: one that stopped alone would leave the others waiting for its gradients.
+ */
+export const RANK_ENTRY = {
+  name: `${RANK_MODULE}.py`,
+  text: `import os, signal, sys
+from importlib.machinery import ModuleSpec
+
+if __name__ == "__main__":
+    __spec__ = ModuleSpec("${RANK_MODULE}", None)
+    folders = [os.path.dirname(__file__), os.environ.get("PYTHONPATH")]
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, folders))
+    from lightning.pytorch import Callback, Trainer
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+
+    class StopTogether(Callback):
+        def on_train_batch_end(self, trainer, *_):
+            is_asked = os.path.exists(os.environ["${STOP_REQUEST_VARIABLE}"])
+            if trainer.strategy.reduce_boolean_decision(is_asked, all=False):
+                trainer.should_stop = True
+
+    def fit(trainer, *args, _fit=Trainer.fit, **options):
+        trainer.callbacks.insert(0, StopTogether())
+        return _fit(trainer, *args, **options)
+
+    Trainer.fit = fit
+    from sleap_nn.cli import cli
+    sys.exit(cli())
+`,
+};

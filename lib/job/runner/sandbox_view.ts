@@ -99,6 +99,24 @@ export function seenPaths(needs: SandboxNeeds): SeenPath[] {
 }
 
 /**
+ * The names in `/dev` without the cards that a job was not given: `CUDA_VISIBLE_DEVICES` alone is only a
+ * request. All stay where it is not known which files are the job's.
+ *
+ * @param gpus The worker's GPUs, each with the N of its `/dev/nvidiaN` where that is known.
+ */
+export function devicesFor(
+  devices: readonly string[],
+  environment: ProcessVariables,
+  gpus: readonly { readonly uuid: string; readonly minor?: number }[],
+): readonly string[] {
+  const own = (environment["CUDA_VISIBLE_DEVICES"] ?? "").split(",")
+    .map((named) => gpus.find(({ uuid }) => uuid === named)?.minor);
+  if (own.includes(undefined)) return devices;
+  const names = own.map((minor) => `nvidia${minor}`);
+  return devices.filter((name) => !/^nvidia\d+$/.test(name) || names.includes(name));
+}
+
+/**
  * Folders of models that libraries have downloaded. A job sees what is in them, and may add to what it
  * sees: neither its models nor a token that lies beside them is another job's.
  */

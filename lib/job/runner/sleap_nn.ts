@@ -5,7 +5,7 @@ import { type BroughtKey } from "../config/config_files.ts";
 import { resultObjection, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import { CONVERT_LEGACY_CONFIG } from "../config/legacy_config.ts";
-import { SLEAP_NN_ENTRY } from "./python_entry.ts";
+import { RANK_ENTRY, SLEAP_NN_ENTRY } from "./python_entry.ts";
 import {
   type Executables,
   type InstalledProgram,
@@ -85,6 +85,7 @@ export const sleapNn = defineRunner<Training | Tracking>({
 
 function trainingJob(spec: Training): RunnerJob {
   const models = modelsOf(spec);
+  const hasRanks = (spec.gpus ?? 1) > 1;
   return {
     inputs: [
       ...[spec.package, ...spec.more_packages ?? []]
@@ -99,7 +100,7 @@ function trainingJob(spec: Training): RunnerJob {
       })),
       ...(spec.prediction?.models ?? []).map((path) => ({ path, what: "model" })),
     ],
-    texts: models.map(({ config }) => config),
+    texts: [...models.map(({ config }) => config), ...hasRanks ? [RANK_ENTRY] : []],
     logs: models.map(({ name }) => {
       const inFolder = `output/${name}/training_log.csv`;
       return models.length === 1 ? ["output/training_log.csv", inFolder] : [inFolder];
@@ -107,9 +108,11 @@ function trainingJob(spec: Training): RunnerJob {
     epochsMax: () => epochsMaxOf(spec, models),
     objection: (executables) =>
       configObjection(models, executables.programs[PROGRAM.name]) ??
+        versionFault(versionOf(executables), hasRanks ? ["--gpus"] : []) ??
         versionFault(versionOf(executables), wishArgs(spec.prediction ?? {})) ??
         (spec.predict === true ? resultObjection(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
+      const entry = hasRanks ? [`${paths.texts}/${RANK_ENTRY.name}`] : undefined;
       const trainings = models.flatMap((
         model,
       ): Stage[] => [...conversionStages(model, paths, executables), {
@@ -118,7 +121,7 @@ function trainingJob(spec: Training): RunnerJob {
           models.length,
           spec.model_types?.[model.index] ?? model.name,
         ),
-        command: commandOf(executables, trainingArgs(spec, paths, model)),
+        command: commandOf(executables, trainingArgs(spec, paths, model), entry),
       }]);
       const after = resultStages(spec, paths, pythonOf(executables));
       if (spec.predict !== true) return [...trainings, ...after];
@@ -260,12 +263,16 @@ function versionOf({ programs }: Omit<Executables, "self">): string | undefined 
 }
 
 /** By its own Python where that is known, so that a training can be asked to stop. */
-function commandOf({ programs }: Executables, args: readonly string[]): RunnerCommand {
+function commandOf(
+  { programs }: Executables,
+  args: readonly string[],
+  entry = ["-c", SLEAP_NN_ENTRY],
+): RunnerCommand {
   const program = programs[PROGRAM.name];
   if (program === undefined) {
     throw new Error(`Expected sleap-nn on this worker, found none; ${PROGRAM.advice}`);
   }
   const { path, python } = program;
   if (python === undefined) return pythonCommand(path, args);
-  return pythonCommand(python, ["-c", SLEAP_NN_ENTRY, ...args]);
+  return pythonCommand(python, [...entry, ...args]);
 }

@@ -22,6 +22,8 @@ const LATER: Readonly<Record<string, readonly string[]>> = {
     "--filter_overlapping_method",
     "--filter_overlapping_threshold",
     "--gui",
+    // Our option, not one of sleap-nn.
+    "--gpus",
   ],
   "0.1.1": [
     "--filter_min_visible_nodes",

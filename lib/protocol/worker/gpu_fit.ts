@@ -75,6 +75,9 @@ export function gpuLackOf(worker: Slotted, needs: GpuNeeds): string | undefined 
   const { gpus = 1 } = needs;
   const { length } = fittingSlotsOf(worker, needs);
   if (length >= gpus) return undefined;
+  if (length > 0 && worker.slots === undefined && "gpu_count" in worker.metadata.properties) {
+    return "has GPUs that the server or the admin is too old to list";
+  }
   if (length > 0) return `has ${length} of the ${gpus} GPUs that the job needs`;
   const largest = slotsOf(worker).reduce((one, other) =>
     gpuMemoryMb(other.metadata) > gpuMemoryMb(one.metadata) ? other : one

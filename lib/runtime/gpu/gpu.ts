@@ -6,6 +6,8 @@ export interface Gpu {
   /** As `nvidia-smi` counts: by PCI bus, from 0. */
   readonly index: number;
   readonly uuid: string;
+  /** The N of its device file `/dev/nvidiaN`; absent where that is not told. */
+  readonly minor?: number;
   readonly model: string;
   readonly driverVersion: string;
   /** The newest CUDA that the driver supports, such as `12.4`; undefined where it is not told. */

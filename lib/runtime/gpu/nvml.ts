@@ -145,6 +145,7 @@ class Nvml implements GpuSource {
         "tell the UUID",
         (text) => symbols.nvmlDeviceGetUUID(gpu, text, TEXT_BYTES),
       ),
+      ...await this.#minor(gpu),
       model: await this.#text(
         "tell the name",
         (text) => symbols.nvmlDeviceGetName(gpu, text, TEXT_BYTES),
@@ -175,6 +176,14 @@ class Nvml implements GpuSource {
     }
     const version = told[0] ?? 0;
     return `${Math.floor(version / 1_000)}.${Math.floor((version % 1_000) / 10)}`;
+  }
+
+  async #minor(gpu: bigint): Promise<Pick<Gpu, "minor">> {
+    const minor = new Uint32Array(1);
+    const call = this.#library.symbols.nvmlDeviceGetMinorNumber?.(gpu, minor);
+    const isTold = call !== undefined &&
+      await this.#isSupported("tell the device file", [minor], call);
+    return isTold ? { minor: minor[0] ?? 0 } : {};
   }
 
   async #utilization(gpu: bigint): Promise<number | undefined> {

@@ -18,6 +18,7 @@ const SYMBOLS = {
   nvmlDeviceGetHandleByIndex_v2: { ...ASKED, parameters: ["u32", "buffer"] },
   nvmlDeviceGetHandleByUUID: { ...ASKED, parameters: ["buffer", "buffer"] },
   nvmlDeviceGetIndex: { ...ASKED, parameters: ["u64", "buffer"] },
+  nvmlDeviceGetMinorNumber: { ...ASKED, parameters: ["u64", "buffer"], optional: true },
   nvmlDeviceGetUUID: { ...ASKED, parameters: ["u64", "buffer", "u32"] },
   nvmlDeviceGetName: { ...ASKED, parameters: ["u64", "buffer", "u32"] },
   nvmlDeviceGetMemoryInfo: { ...ASKED, parameters: ["u64", "buffer"] },

@@ -14,6 +14,7 @@ import type { PeerLink } from "../../rtc/peer_link.ts";
 import type { MountTable } from "../inputs/mount_table.ts";
 import { tellPeer } from "../network/link_speech.ts";
 import type { BackgroundTasks } from "../system/background_tasks.ts";
+import { Claims } from "../system/claims.ts";
 import { within } from "../system/deadline.ts";
 import { SPARE_BYTES } from "../system/disk_room.ts";
 import type { FileCache } from "../transfer/file_cache.ts";
@@ -56,33 +57,15 @@ export interface ClientSessionsOptions {
 
 /** The clients of one worker. */
 export class ClientSessions {
+  /** On job folders by job id, and on parts of files by digest: jobs that share neither upload at once. */
+  readonly claims = new Claims();
   readonly #options: ClientSessionsOptions;
   readonly #sessions = new Map<LinkId, ClientSession>();
   /** By their clients, those that began last. */
   readonly #newest = new Map<PeerId, ClientSession>();
-  /** Resolves when nothing that has begun so far touches the folders any more. */
-  #foldersFree: Promise<void> = Promise.resolve();
-
-  /** Resolves when the cache has what it keeps of the inputs that have come so far. */
-  #cached: Promise<void> = Promise.resolve();
 
   constructor(options: ClientSessionsOptions) {
     this.#options = options;
-  }
-
-  /** Resolves when no transfer or `work` that has begun so far touches the folders any more. */
-  get foldersFree(): Promise<void> {
-    return this.#foldersFree;
-  }
-
-  /** Resolves when nothing is copied to the cache any more of what has come so far. */
-  get cached(): Promise<void> {
-    return this.#cached;
-  }
-
-  /** The folders are in use until `work` has ended, well or badly. */
-  occupyFolders(work: Promise<void>): void {
-    this.#foldersFree = Promise.allSettled([this.#foldersFree, work]).then(() => {});
   }
 
   /** A client's link is open. */
@@ -143,6 +126,7 @@ export class ClientSessions {
     const session = this.#sessions.get(linkId);
     if (session === undefined) throw new Error("The link to the client closed");
     session.inputs?.receiver.end(new Error("The client began anew"));
+    const names = claimsOf(jobId, manifest);
     const receiver = new FileReceiver(session.link, {
       jobId,
       purpose: "inputs",
@@ -153,11 +137,12 @@ export class ClientSessions {
       ...(isFresh ? {} : { cache, locate: (file: FileEntry) => this.#locate(jobId, file) }),
       reserveBytes: SPARE_BYTES,
       warned: (complaint) => log.write("warning", complaint, { job_id: jobId }),
-      ready: Promise.all([ready, this.#foldersFree]),
+      ready,
+      turn: this.claims.released(names),
     });
     session.inputs = { jobId, receiver };
-    this.occupyFolders(receiver.closed);
-    this.#cached = Promise.all([this.#cached, receiver.kept]).then(() => {});
+    // Until they are cached, so that the next job with the same files need not send them.
+    this.claims.claim(names, receiver.kept);
     tasks.begin("Inputs cannot be cached", jobId, () => receiver.kept);
     await receiver.done;
   }
@@ -208,6 +193,11 @@ export class ClientSessions {
   end(reason: string): void {
     for (const session of this.#sessions.values()) endSession(session, reason);
   }
+}
+
+/** What the inputs of a job touch on disk. */
+export function claimsOf(jobId: JobId, { files }: Manifest): string[] {
+  return [jobId, ...files.map(({ sha256 }) => sha256)];
 }
 
 function endSession({ inputs, sender }: ClientSession, reason: string): void {

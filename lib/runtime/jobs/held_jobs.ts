@@ -40,6 +40,10 @@ export class HeldJobs {
     this.#tasks = tasks;
   }
 
+  get jobIds(): readonly JobId[] {
+    return [...this.#held.keys()];
+  }
+
   /** The folder of that job, whoever knows of it. */
   folderOf(jobId: JobId): JobFolder {
     return this.#held.get(jobId)?.folder ?? this.#archive.folderOf(jobId);

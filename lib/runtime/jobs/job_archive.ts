@@ -90,10 +90,16 @@ export class JobArchive {
     await folder.remove();
   }
 
-  /** Removes jobs that are too old or too many, and parts that no transfer has come back for. */
-  async sweep(nowMs: number): Promise<void> {
+  /**
+   * Removes jobs that are too old or too many, and parts that no transfer has come back for.
+   *
+   * @param held Jobs that stay in any case: many short jobs may end during one epoch of a long one.
+   */
+  async sweep(nowMs: number, held: readonly string[] = []): Promise<void> {
     for (const name of await this.#oldJobs(nowMs)) {
-      await Deno.remove(join(this.#jobsFolder, name), { recursive: true });
+      if (!held.includes(name)) {
+        await Deno.remove(join(this.#jobsFolder, name), { recursive: true });
+      }
     }
     for await (const { name } of entriesOf(this.#partsFolder)) {
       const path = join(this.#partsFolder, name);

@@ -130,7 +130,7 @@ export class JobService {
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });
-    await this.#sessions.foldersFree;
+    await this.#sessions.claims.released();
   }
 
   /** Processes that jobs of this worker own, by their ids. */
@@ -210,7 +210,7 @@ export class JobService {
     this.#sessions.end("The worker stops");
     this.#store.endReplays();
     await this.#tasks.done();
-    await this.#sessions.foldersFree;
+    await this.#sessions.claims.released();
   }
 
   #push(input: JobInput): void {

@@ -10,7 +10,7 @@ import type { JobInput } from "../../job/worker/job_input.ts";
 import { isVerdict } from "../../job/worker/job_record.ts";
 import type { BackgroundTasks } from "../system/background_tasks.ts";
 import { describeFolder } from "../transfer/file_digest.ts";
-import type { ClientSessions } from "./client_sessions.ts";
+import { claimsOf, type ClientSessions } from "./client_sessions.ts";
 import { EventReplays } from "./event_replays.ts";
 import { HeldJobs } from "./held_jobs.ts";
 import type { JobArchive } from "./job_archive.ts";
@@ -64,7 +64,7 @@ export class JobStore {
   perform(effect: FileEffect): void {
     switch (effect.type) {
       case "prepare":
-        return this.#held.prepare(effect, this.#parts.sessions.foldersFree);
+        return this.#held.prepare(effect, this.#parts.sessions.claims.released([effect.jobId]));
       case "take_up":
         return this.#held.takeUp(effect.jobId);
       case "receive":
@@ -150,8 +150,9 @@ export class JobStore {
   #discard(jobId: JobId): void {
     const { sessions, tasks } = this.#parts;
     sessions.refuseInputs(jobId, "The lease of the job ended");
-    const gone = this.#held.discard(jobId, sessions.foldersFree);
-    sessions.occupyFolders(gone);
+    const names = claimsOf(jobId, this.#held.get(jobId).inputs);
+    const gone = this.#held.discard(jobId, sessions.claims.released([jobId]));
+    sessions.claims.claim(names, gone);
     tasks.begin("A job's folder cannot be removed", jobId, () => gone);
   }
 
@@ -160,16 +161,21 @@ export class JobStore {
     const { folder } = this.#held.get(jobId);
     this.#held.release(jobId);
     tasks.begin("Inputs of a job cannot be removed", jobId, async () => {
-      await sessions.cached;
+      await sessions.claims.released([jobId]);
       await folder.removeInputs();
     });
-    tasks.begin("Old jobs cannot be removed", jobId, () => archive.sweep(clock.wallMs()));
+    // One sweep at a time: two would remove the same folders.
+    const swept = sessions.claims.released(["sweep"]).then(() =>
+      archive.sweep(clock.wallMs(), this.#held.jobIds)
+    );
+    sessions.claims.claim(["sweep"], swept);
+    tasks.begin("Old jobs cannot be removed", jobId, () => swept);
   }
 
   #dismiss(jobId: JobId): void {
     const { archive, sessions, tasks } = this.#parts;
     const gone = archive.dismiss(archive.folderOf(jobId));
-    sessions.occupyFolders(gone);
+    sessions.claims.claim([jobId], gone);
     tasks.begin("What is left of a job cannot be removed", jobId, () => gone);
   }
 }

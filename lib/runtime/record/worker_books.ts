@@ -123,7 +123,11 @@ export class WorkerBooks implements RecordListener, AsyncDisposable {
   observe(effect: JobEffect): void {
     if (effect.type === "run") {
       const { jobId: job_id, owner, spec: { run_name } } = effect;
-      const facts = { person: personOf(owner), gpus: 1, is_high: this.#wasHigh(job_id) };
+      const facts = {
+        person: personOf(owner),
+        gpus: effect.slots.length,
+        is_high: this.#wasHigh(job_id),
+      };
       this.#step({ type: "job_started", run: { job_id, run_name, ...facts } });
     } else if (effect.type === "note" && isVerdict(effect.event)) {
       const { job_id: jobId, type } = effect.event;

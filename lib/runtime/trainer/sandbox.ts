@@ -10,6 +10,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { Executables } from "../../job/runner/runner_command.ts";
 import {
   bubblewrapArgs,
+  devicesFor,
   modelCaches,
   type ProcessVariables,
   type SandboxNeeds,
@@ -41,6 +42,8 @@ export interface SandboxOptions {
   readonly self: readonly string[];
   /** What the worker's owner lets people run. */
   readonly commands: Executables["commands"];
+  /** The worker's GPUs. */
+  readonly gpus?: Parameters<typeof devicesFor>[2];
   readonly secrets: SandboxNeeds["secrets"];
 }
 
@@ -110,7 +113,7 @@ export class Sandbox {
       ...needs,
       homes: [home, ...await allNamesOf([home])],
       programs: await allNamesOf([...needs.programs, ...models.flat()]),
-      devices: await readdir("/dev"),
+      devices: devicesFor(await readdir("/dev"), environment, this.#options.gpus ?? []),
       secrets: { folders: await allNamesOf(folders), files: await allNamesOf(files) },
     });
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {

@@ -36,6 +36,8 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly chunkSource?: ChunkSource | undefined;
   /** Resolves when the folders are ours; where it rejects, nothing can be received. */
   readonly ready?: Promise<unknown>;
+  /** Resolves when earlier transfers of the same files are over. Waiting for them is no stall. */
+  readonly turn?: Promise<void>;
   /** Bytes that are written, of all there are. */
   readonly progress?: (bytes: number, bytesMax: number) => void;
   /** A complaint that does not end the transfer. */
@@ -158,6 +160,7 @@ export class FileReceiver {
   }
 
   async #begin(): Promise<void> {
+    await this.#watch.excuse(this.#options.turn);
     await this.#options.ready;
     if (this.#over) return;
     await this.#files.prepare(() => this.#over);

@@ -15,6 +15,7 @@ const STILL_LOOKS_MAX = 3;
 export class StallWatch implements Disposable {
   readonly #timer: ReturnType<typeof setInterval>;
   #stillLooks = 0;
+  #isExcused = false;
 
   /**
    * @param look Called at each look.
@@ -27,7 +28,7 @@ export class StallWatch implements Disposable {
   ) {
     this.#timer = setInterval(() => {
       look();
-      this.#stillLooks++;
+      if (!this.#isExcused) this.#stillLooks++;
       if (this.#stillLooks < STILL_LOOKS_MAX) return;
       clearInterval(this.#timer);
       stalled(`The transfer made no progress for ${STILL_LOOKS_MAX * lookEveryMs / SECOND_MS} s`);
@@ -37,6 +38,13 @@ export class StallWatch implements Disposable {
   /** Something got on. */
   progress(): void {
     this.#stillLooks = 0;
+  }
+
+  /** Waits for something that has a deadline of its own, and expects no progress meanwhile. */
+  async excuse(wait: Promise<void> | undefined): Promise<void> {
+    this.#isExcused = true;
+    await wait;
+    this.#isExcused = false;
   }
 
   [Symbol.dispose](): void {

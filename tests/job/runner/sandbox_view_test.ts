@@ -3,6 +3,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import {
   bubblewrapArgs,
+  devicesFor,
   modelCaches,
   type SandboxNeeds,
   seenPaths,
@@ -145,4 +146,14 @@ Deno.test("bubblewrap is told paths in their order, and where to begin", () => {
     "--ro-bind-try /usr /usr --tmpfs /home --bind /home/out /home/out " +
       "--ro-bind /dev/null /lab/invite --dev-bind /dev/dri /dev/dri --dir /home --chdir /home --",
   );
+});
+
+Deno.test("sandbox view: a job has the device files of its own GPUs, where they are known", () => {
+  const all = ["nvidia0", "nvidia1", "nvidia10", "nvidiactl", "nvidia-uvm"];
+  const gpus = [{ uuid: "GPU-a", minor: 1 }, { uuid: "GPU-b", minor: 0 }, { uuid: "GPU-c" }];
+  const seenBy = (CUDA_VISIBLE_DEVICES: string) => devicesFor(all, { CUDA_VISIBLE_DEVICES }, gpus);
+  deepEqual(seenBy("GPU-a"), ["nvidia1", "nvidiactl", "nvidia-uvm"]);
+  deepEqual(seenBy("GPU-a,GPU-b"), ["nvidia0", "nvidia1", "nvidiactl", "nvidia-uvm"]);
+  deepEqual(seenBy("GPU-a,GPU-c"), all);
+  deepEqual(seenBy("MIG-1"), all);
 });

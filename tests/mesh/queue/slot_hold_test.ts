@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { HOLD_MS, type HoldFacts, PASS_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
 import { requestsIn } from "../../../lib/mesh/queue/waiting_list.ts";
-import type { WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
+import type { SlotEntry, WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { metadataOf, peer } from "../peers.ts";
-import { ANY, entry, jobOf, row, rowsOf, serving, type Written } from "../queued.ts";
+import { ANY, entry, jobOf, machine, row, rowsOf, serving, type Written } from "../queued.ts";
 
 interface Scene {
   readonly slot?: WorkerEntry;
@@ -157,3 +157,46 @@ Deno.test("nobody jumps the queue", () => {
   empty.reconcile(facts([]), 0);
   assert.equal(asks(empty, "newcomer", "n"), undefined);
 });
+
+const BUSY = serving("busy", "z");
+const LARGE = { properties: { gpu_memory_mb: 24_000 } };
+const wanting = (needs: object) => ["w1", "a", row({ needs: { ...ANY, ...needs } })] as const;
+const PAIR = wanting({ gpus: 2 });
+
+/** What becomes of each slot: held for a job, `!` saved, `.` neither. */
+const machines: [string, Written, Partial<SlotEntry>[], string, Partial<SlotEntry>[]?][] = [
+  ["a slot for each request", [A, B], [{}, BUSY, {}, {}], "a.b."],
+  ["no second slot for one that has come", [A], [serving("reserved", "a", "anna"), {}], ".."],
+  ["the largest where no memory is stated", [A], [{}, LARGE], ".a"],
+  [
+    "the smallest that has the stated memory",
+    [wanting({ min_gpu_memory_mb: 1 })],
+    [LARGE, {}],
+    ".a",
+  ],
+  ["not one that is too small", [wanting(large), B], [{}, { ...LARGE, ...BUSY }], "b."],
+  ["not one that failed", [A, B], [{ properties: { gpu_fault: "lost" } }, {}], ".a"],
+  [
+    "one that others use comes last",
+    [A],
+    [{ properties: { gpu_in_use_by_others: true } }, {}],
+    ".a",
+  ],
+  ["two at once", [PAIR, B], [{}, {}, {}], "aab"],
+  ["one is saved until a second is free", [PAIR, B], [{}, BUSY], "!.", [BUSY, BUSY]],
+  ["only one worker saves", [PAIR, B], [{}, BUSY], "b.", [{}, BUSY]],
+  ["none is saved for a GPU in maintenance", [PAIR, B], [{}, { status: "maintenance" }], "b."],
+];
+for (const [what, rows, gpus, expected, other = [BUSY]] of machines) {
+  Deno.test(`slot hold with several GPUs: ${what}`, () => {
+    const hold = new SlotHold();
+    const scene = facts(rows, { slot: machine("w1", gpus), others: [machine("w0", other)] });
+    hold.reconcile(scene, 0);
+    assert.deepEqual(hold.reconcile(scene, 1), []);
+    const found = gpus.map((_, slot) =>
+      hold.held.get(slot)?.job_id.at(-1) ??
+        (hold.objectionTo(peer("new"), jobOf("n"), slot) ? "!" : ".")
+    );
+    assert.equal(found.join(""), expected);
+  });
+}

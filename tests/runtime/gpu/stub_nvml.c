@@ -70,6 +70,12 @@ int nvmlDeviceGetIndex(unsigned long long gpu, unsigned *index) {
   return fault(gpu);
 }
 
+/* Device files need not be in the order of indexes. */
+int nvmlDeviceGetMinorNumber(unsigned long long gpu, unsigned *minor) {
+  *minor = 3 - position(gpu);
+  return 0;
+}
+
 int nvmlDeviceGetUUID(unsigned long long gpu, char *text, unsigned size) {
   return copy(text, size, UUIDS[position(gpu)]);
 }

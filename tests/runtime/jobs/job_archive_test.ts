@@ -126,16 +126,21 @@ Deno.test("job archive: jobs go by the age of their last word, not by that of th
     deepEqual(await names(jobs), ["job-fresh111", "job-long1111"]);
   }));
 
-Deno.test("job archive: of many jobs the newest fifty are kept", () =>
+Deno.test("job archive: of many jobs the newest fifty are kept, and those that still run", () =>
   withFolder(async (folder) => {
     for (let place = 0; place < 53; place++) {
       const path = join(folder, `job-${String(place).padStart(8, "0")}`);
       await Deno.mkdir(path);
       await age(path, place * 1_000);
     }
-    await new JobArchive(folder, join(folder, "parts")).sweep(NOW_MS);
+    await new JobArchive(folder, join(folder, "parts")).sweep(NOW_MS, ["job-00000051"]);
     const left = await names(folder);
-    deepEqual([left.length, left.at(0), left.at(-1)], [50, "job-00000000", "job-00000049"]);
+    deepEqual([left.length, left.at(0), ...left.slice(-2)], [
+      51,
+      "job-00000000",
+      "job-00000049",
+      "job-00000051",
+    ]);
   }));
 
 Deno.test("job archive: parts wait a day for their transfer", () =>

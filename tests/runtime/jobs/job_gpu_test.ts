@@ -4,11 +4,13 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import type { Gpu, GpuSource } from "../../../lib/runtime/gpu/gpu.ts";
 import { JobGpu } from "../../../lib/runtime/jobs/job_gpu.ts";
+import { newRequestId } from "../../../lib/runtime/system/chance.ts";
 import { systemClock } from "../../../lib/runtime/system/clock.ts";
 import { RunFolder } from "../../../lib/runtime/trainer/run_folder.ts";
+import { sha256Of } from "../../../lib/runtime/transfer/file_digest.ts";
 import { until } from "../condition.ts";
-import type { JobServiceLab } from "./job_service_lab.ts";
-import { jobServiceTests, ONE, TWO, WRITES } from "./job_service_scene.ts";
+import { type JobServiceLab, SPEC } from "./job_service_lab.ts";
+import { jobServiceTests, ONE, OTHER, TWO, WRITES } from "./job_service_scene.ts";
 
 const test = jobServiceTests("job GPU");
 
@@ -53,6 +55,7 @@ function gpuTest(
   what: string,
   script: string,
   body: (lab: JobServiceLab, driver: Driver) => Promise<void>,
+  count = 1,
 ): void {
   const driver = new Driver();
   const gpu = new JobGpu({ source: driver, gpu: driver.reading }, {
@@ -60,7 +63,9 @@ function gpuTest(
     properties: () => driver.fault === null ? {} : { gpu_fault: driver.fault },
     releaseMs: 300,
   });
-  test(what, script, (lab) => body(lab, driver), { gpus: [gpu] });
+  test(what, script, (lab) => body(lab, driver), {
+    gpus: Array.from({ length: count }, () => gpu),
+  });
 }
 
 gpuTest(
@@ -135,3 +140,17 @@ gpuTest("a worker whose GPU has failed takes no job, and says why", WRITES, asyn
   await client.reserve(ONE);
   await client.next("job_lease");
 });
+
+gpuTest("an upload for one GPU does not wait for the upload for another", WRITES, async (lab) => {
+  const [ada, bob] = [await lab.client(), await lab.client(OTHER)];
+  const inputs = { files: [{ path: SPEC.package, bytes: 7, sha256: sha256Of("a".repeat(64)) }] };
+  ada.end.say({ type: "job_reserve", request_id: newRequestId(), job_id: ONE, spec: SPEC, inputs });
+  await ada.next("job_lease");
+  // She never sends a byte.
+  ada.end.say({ type: "transfer_offer", job_id: ONE, purpose: "inputs", manifest: inputs });
+  await ada.next("transfer_want");
+  await bob.run(TWO);
+  await bob.next("job_done");
+  equal(ada.end.closedBecause, undefined);
+  ok(!ada.end.types.includes("transfer_failed"));
+}, 2);

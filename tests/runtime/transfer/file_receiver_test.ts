@@ -90,3 +90,25 @@ Deno.test("receiver: a sender that does not wait for credit is cut off before me
     await receiver.closed;
     ends.client.link.close("The test is over");
   }));
+
+Deno.test("receiver: waiting for another transfer of the same file is no stall", () =>
+  withFolder(async (folder) => {
+    await write(join(folder, "from"), { "a.bin": noise(2_000) });
+    const { client, worker } = await linkedPeers();
+    const turn = Promise.withResolvers<void>();
+    const receiver = new FileReceiver(worker.link, {
+      ...TRANSFER,
+      manifest: await describeFolder(join(folder, "from")),
+      folder: join(folder, "files"),
+      partsFolder: join(folder, "parts"),
+      turn: turn.promise,
+      lookEveryMs: 1,
+    });
+    await until("many signs of life", () => client.types.length > 10);
+    deepEqual(new Set(client.types), new Set(["transfer_credit"]));
+    receiver.end(new Error("The test is over"));
+    await rejects(receiver.done, /The test is over/);
+    turn.resolve();
+    await receiver.kept;
+    client.link.close("The test is over");
+  }));

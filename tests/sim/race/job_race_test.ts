@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { PLANTED_IN_CLIENTS } from "../planted/planted_clients.ts";
 import { withPlantedClientJob, withPlantedJobs } from "../planted/planted_fault.ts";
+import { PLANTED_IN_GPUS } from "../planted/planted_gpus.ts";
 import { PLANTED_IN_SLOTS } from "../planted/planted_slots.ts";
 import { PLANTED_IN_BUSY_WORKERS, PLANTED_IN_WORKERS } from "../planted/planted_workers.ts";
 import { race } from "./job_world.ts";
@@ -24,7 +25,12 @@ Deno.test(`jobs: ${SEEDS} races for slots end without a violation, and not for w
   assert.ok(lost > begun / 1_000 && lost < begun / 4, `${lost} of ${begun} were lost`);
 });
 
-const PLANTED = [...PLANTED_IN_SLOTS, ...PLANTED_IN_WORKERS, ...PLANTED_IN_BUSY_WORKERS];
+const PLANTED = [
+  ...PLANTED_IN_SLOTS,
+  ...PLANTED_IN_WORKERS,
+  ...PLANTED_IN_BUSY_WORKERS,
+  ...PLANTED_IN_GPUS,
+];
 for (const { name, replacements, report } of PLANTED) {
   Deno.test(`jobs: the race finds this fault: ${name}`, async () => {
     await withPlantedJobs(replacements, (createJobs) => {

@@ -1,0 +1,42 @@
+/** A worker with three GPUs: what one job does to its slots leaves the others alone. */
+
+import { deepEqual } from "node:assert/strict";
+import { ADA, BOB, ONE, SPEC, TWO } from "../slot/slot_scene.ts";
+import { DONE, LEFT, RESERVE, WorkerScene } from "./worker_scene.ts";
+
+const statuses = (lines: string[]) => lines.filter((line) => line.startsWith("status"));
+const BOBS = { ...LEFT, jobId: TWO, order: { owner: { client_id: BOB }, spec: SPEC } };
+
+Deno.test("job slots: what a job leaves behind blocks its own GPUs only", () => {
+  const scene = new WorkerScene(3);
+  scene.step({ type: "started", left: [{ ...LEFT, slots: [0, 2] }] });
+  deepEqual(scene.step({ type: "obstructed", by: ONE, reason: "A process", slots: [0, 2] }), []);
+  deepEqual(statuses(scene.step(DONE)), ["status maintenance -, available -, maintenance -"]);
+  deepEqual(scene.step({ type: "cleared", by: ONE }), [
+    "status available -, available -, available -",
+  ]);
+});
+
+Deno.test("job slots: a job on a GPU that is no longer offered takes no other job's slot", () => {
+  const left = [{ ...LEFT, slots: [] }, { ...BOBS, slots: [0] }];
+  const told = statuses(new WorkerScene(3).step({ type: "started", left }));
+  deepEqual(told.at(-1), "status busy bob, busy ada, available -");
+});
+
+Deno.test("job slots: a worker has drained when its last job has ended", () => {
+  const scene = new WorkerScene(3);
+  scene.step({ type: "started", left: [LEFT, BOBS] });
+  scene.step({ type: "draining", notice: "It stops", limitMs: Infinity });
+  const ends = [ONE, TWO].map((jobId) =>
+    scene.step({ type: "ended", jobId, verdict: { type: "cancelled" } })
+  );
+  deepEqual(ends.map((lines) => lines.includes("drained")), [false, true]);
+});
+
+Deno.test("job slots: a job for more GPUs than there are is refused for good", () => {
+  const scene = new WorkerScene(3);
+  scene.come(ADA, "ada");
+  deepEqual(scene.inquire(ADA, { ...RESERVE, spec: { ...SPEC, gpus: 4 } }), [
+    "tell ada unsuitable: Expected a worker with 4 GPUs, got one with 3",
+  ]);
+});
