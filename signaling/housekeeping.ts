@@ -10,6 +10,8 @@ import type { Store } from "./store/store.ts";
 
 /** The time, in seconds since 1970, at which no room has expired yet. */
 const EXPIRED_NEVER = 0;
+/** Rooms that are extended at once. Higher: a full server's hourly round has its store refuse the rest. */
+const LANES = 16;
 
 /** What housekeeping runs on. */
 export interface HousekeepingPorts {
@@ -30,6 +32,8 @@ export class Housekeeping {
   readonly #ports: HousekeepingPorts;
   readonly #limits: HousekeepingLimits;
   readonly #running = new Set<Promise<void>>();
+  /** The latest extensions. Each waits for the one that was asked for {@linkcode LANES} before it. */
+  readonly #latest: Promise<void>[] = [];
 
   constructor(ports: HousekeepingPorts, limits: HousekeepingLimits) {
     this.#ports = ports;
@@ -41,13 +45,16 @@ export class Housekeeping {
    * where it is gone. It may be overdue, after a pause of the machine: a worker was in it all the time.
    */
   keep(roomId: RoomId, rooms: Pick<LiveRooms, "dateRoom" | "removeRoom">): void {
-    this.#run("A room's expiry could not be moved", async () => {
+    const before = this.#latest.length < LANES ? undefined : this.#latest.shift();
+    const kept = this.#run("A room's expiry could not be moved", async () => {
+      if (before !== undefined) await before;
       const until = this.#nowSeconds() + this.#limits.roomTtlSeconds;
       const room = await this.#ports.store.extendRoom(roomId, until, EXPIRED_NEVER);
       // It was deleted, here while somebody was on the way in, or by another server on this store.
       if (room === undefined) rooms.removeRoom(roomId, "The room does not exist any more");
       else rooms.dateRoom(roomId, room.expires_at);
     });
+    this.#latest.push(kept);
   }
 
   /**
@@ -78,11 +85,12 @@ export class Housekeeping {
     );
   }
 
-  #run(failure: string, ask: () => Promise<void>): void {
+  #run(failure: string, ask: () => Promise<void>): Promise<void> {
     const running = ask().catch((error: unknown) =>
       this.#ports.log.write("error", failure, { error: String(error) })
     ).finally(() => this.#running.delete(running));
     this.#running.add(running);
+    return running;
   }
 
   #nowSeconds(): number {

@@ -5,6 +5,7 @@ import type { Log } from "../lib/base/log.ts";
 import type { LinkHelp } from "../lib/protocol/signal/ice_server.ts";
 import type { Clock } from "../lib/base/time.ts";
 import { createApp } from "./app.ts";
+import type { ClusterOptions } from "./cluster_member.ts";
 import { callerOf } from "./guard/caller.ts";
 import { AuthThrottle } from "./guard/auth_throttle.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -13,14 +14,16 @@ import { type IdentityChoice, openIdentity } from "./identity/open_identity.ts";
 import { TOUCH_MS } from "./identity/user_cleanup.ts";
 import { limitsWith, type SignalingLimits } from "./guard/limits.ts";
 import { LogRateLimiter } from "./guard/log_rate_limiter.ts";
-import { listen, type Listener, type Tls } from "./http/listener.ts";
+import { listen, type Tls } from "./http/listener.ts";
 import { Metrics } from "./metrics/metrics.ts";
 import { connectionsWithin, openFilesMax } from "./guard/open_files.ts";
 import { EVERY_ROOM, keepsRegistry, type RegistryRollout } from "./rooms/rollout.ts";
 import { LinkRelay } from "./relay/link_relay.ts";
 import { openStore, type StoreChoice } from "./store/open_store.ts";
 import { StunPort } from "./stun/stun_port.ts";
-import { SocketHub } from "./socket/socket_hub.ts";
+import type { SocketId } from "./rooms/room_event.ts";
+import type { Socket } from "./socket/socket.ts";
+import { SocketHub, type SocketHubPorts } from "./socket/socket_hub.ts";
 import { Upgrades } from "./http/upgrade.ts";
 
 /** Where a server listens and what it keeps. */
@@ -30,7 +33,9 @@ export interface SignalingOptions {
   readonly port: number;
   /** Made where it is missing; the local identity's keys live here, and the rooms with `sqlite`. */
   readonly dataFolder: string;
-  readonly store: "sqlite" | "memory" | Extract<StoreChoice, { kind: "dynamodb" }>;
+  readonly store: "sqlite" | "memory" | Extract<StoreChoice, { kind: "dynamodb" | "redis" }>;
+  /** The servers that it shares its rooms with; they must share the store, too. */
+  readonly cluster?: ClusterOptions | undefined;
   /** Whose identities make rooms: this server's own where left out. */
   readonly identity?: Extract<IdentityChoice, { kind: "cognito" }> | undefined;
   /** Which rooms keep a registry of their own: all where left out. */
@@ -70,26 +75,33 @@ export async function startSignaling(
   options: SignalingOptions,
   wholeLog: Log,
 ): Promise<SignalingServer> {
-  const { dataFolder, rollout = EVERY_ROOM, isProxied = false } = options;
+  const { dataFolder, cluster, rollout = EVERY_ROOM, isProxied = false } = options;
   const limits = limitsWith(options.limits ?? {});
   const log = new LogRateLimiter(wholeLog, CLOCK, limits.notices);
-  await Deno.mkdir(dataFolder, { recursive: true, mode: 0o700 });
-  const identity = await openIdentity(options.identity ?? { kind: "local", folder: dataFolder }, {
+  await using opened = new AsyncDisposableStack();
+  if (cluster === undefined) await Deno.mkdir(dataFolder, { recursive: true, mode: 0o700 });
+  const ownKeys: IdentityChoice = cluster === undefined
+    ? { kind: "local", folder: dataFolder }
+    : { kind: "shared", url: cluster.url };
+  const identity = await openIdentity(options.identity ?? ownKeys, {
     clock: CLOCK,
     randomBytes,
     log,
   });
+  opened.defer(() => identity.close());
   const choice: StoreChoice = options.store === "sqlite"
     ? { kind: "sqlite", folder: dataFolder }
     : options.store === "memory"
     ? { kind: "memory" }
     : options.store;
-  const store = await openStore(choice, { clock: CLOCK, log }).catch(async (error: unknown) => {
-    await identity.close();
-    throw error;
-  });
+  const store = await openStore(choice, { clock: CLOCK, log });
+  opened.defer(() => store.close());
   const authThrottle = new AuthThrottle(limits);
-  const userPresence = new UserPresence(identity, log);
+  const userPresence = new UserPresence({
+    keep: (subject) => identity.keep(subject),
+    // In a cluster the user may still be on another server: `cleanup-cognito` finds those who are not.
+    forget: (subject) => cluster === undefined ? identity.forget(subject) : Promise.resolve(),
+  }, log);
   const metrics = new Metrics(() => hub.counts());
   const relay = new LinkRelay({
     clock: CLOCK,
@@ -106,11 +118,14 @@ export async function startSignaling(
   const stun = stunPort === undefined
     ? undefined
     : await StunPort.open({ hostname, port: stunPort }, { clock: CLOCK, log });
+  opened.defer(() => stun?.close());
+  opened.defer(() => userPresence.finished());
+  opened.defer(() => housekeeping.finished(limits.stopMs));
   const linkHelp = {
     ...(stun === undefined ? {} : { stun_port: stun.port }),
     ...(iceServers === undefined ? {} : { ice_servers: iceServers }),
   };
-  const hub: SocketHub = new SocketHub({
+  const ports: SocketHubPorts = {
     gate: { store, identity, clock: CLOCK, authThrottle, log, linkHelp },
     clock: CLOCK,
     randomBytes,
@@ -121,7 +136,15 @@ export async function startSignaling(
     relay,
     keepsRegistry: (roomId) => keepsRegistry(roomId, rollout),
     keepRoom: (roomId) => housekeeping.keep(roomId, hub),
-  });
+  };
+  const sockets = new Map<SocketId, Socket>();
+  const member = cluster && await (await import("./cluster_member.ts")).openClusterMember(
+    cluster,
+    { ...ports, sockets },
+    (...request): void => upgrades.upgradeLink(...request),
+  );
+  opened.use(member);
+  const hub: SocketHub = new SocketHub(ports, sockets, member?.rooms);
   const app = createApp({
     rooms: hub,
     store,
@@ -137,13 +160,7 @@ export async function startSignaling(
     metricsToken: options.metricsToken,
   });
   const upgrades = new Upgrades(hub, relay, limits, isProxied, options.publicUrl);
-  const release = async () => {
-    await housekeeping.finished(limits.stopMs);
-    await userPresence.finished();
-    await stun?.close();
-    await store.close();
-    await identity.close();
-  };
+  await member?.rooms.join();
 
   const connectionsMax = connectionsWithin(await openFilesMax(), limits.connectionsMax);
   if (connectionsMax < limits.connectionsMax) {
@@ -151,17 +168,12 @@ export async function startSignaling(
     log.write("warning", "The system's limit of open files allows fewer connections", fields);
   }
 
-  let listener: Listener;
-  try {
-    listener = await listen({ ...options, ...limits, connectionsMax, isProxied }, {
-      answer: (request, remote) => app.fetch(request, callerOf(request.headers, remote, isProxied)),
-      upgrade: (incoming, connection, head) => upgrades.upgrade(incoming, connection, head),
-      turnedAway: (code) => metrics.count({ kind: "refused", by: "connection", code }),
-    }, log);
-  } catch (error) {
-    await release();
-    throw error;
-  }
+  const listener = await listen({ ...options, ...limits, connectionsMax, isProxied }, {
+    answer: (request, remote) => app.fetch(request, callerOf(request.headers, remote, isProxied)),
+    upgrade: (...request) => member?.tunnels.take(...request) || upgrades.upgrade(...request),
+    turnedAway: (code) => metrics.count({ kind: "refused", by: "connection", code }),
+  }, log);
+  const held = opened.move();
   const keepAll = () => {
     for (const roomId of hub.occupiedRoomIds) housekeeping.keep(roomId, hub);
   };
@@ -188,13 +200,17 @@ export async function startSignaling(
 
   let stopping: Promise<void> | undefined;
   const stop = async () => {
+    // The port closes first: a refused connection sends any load balancer on to the next server.
+    const closing = member && listener.close(limits.handOverMs);
+    await member?.rooms.handOver();
+    member?.tunnels.close();
     for (const timer of timers) clearInterval(timer);
     userPresence.drain();
     hub.drain();
     relay.drain();
     await upgrades.allClosed(limits.stopMs);
-    await listener.close(limits.stopMs);
-    await release();
+    await (closing ?? listener.close(limits.stopMs));
+    await held.disposeAsync();
     log.write("info", "The signaling server has stopped", { url });
   };
   return { url, stop: () => stopping ??= stop() };

@@ -10,6 +10,7 @@ import { path } from "@optique/run/valueparser";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
 import { Failure } from "../base/failure.ts";
 import { defineCommand } from "./command/command.ts";
+import { clusterOf, clusterOptions } from "./option/cluster_option.ts";
 import { linkHelpOf, linkHelpOptions } from "./option/link_help_option.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import {
@@ -51,6 +52,7 @@ const parser = merge(
     ),
   }),
   backendOptions,
+  clusterOptions,
   frontOptions,
   strangerLimitOptions,
   linkHelpOptions,
@@ -67,6 +69,7 @@ export const signalCommand = defineCommand({
     "sleap-rtc signal --host 127.0.0.1 --port 9000 --data /srv/sleap-rtc",
     "sleap-rtc signal --tls-cert lab.pem --tls-key lab.key --public-url https://lab.example.org",
     "sleap-rtc signal --host 127.0.0.1 --trust-proxy --registry-rollout 10",
+    "sleap-rtc signal --cluster redis://10.0.0.5 --trust-proxy",
     "AWS_REGION=… sleap-rtc signal --store dynamodb --identity cognito",
     "sleap-rtc signal --port 0 --store memory --json",
   ],
@@ -77,8 +80,10 @@ export const signalCommand = defineCommand({
     const publicUrl = given.publicUrl === undefined
       ? undefined
       : addressOf("--public-url", given.publicUrl);
+    const cluster = clusterOf(given, io.env);
     const options = {
-      store: storeOf(given, io.env),
+      cluster,
+      store: storeOf(given, io.env, cluster?.url),
       identity: identityProviderOf(given, io.env),
       rollout: rolloutOf(given.registryPercent, io.env),
       tls: await tlsOf(given),
@@ -113,7 +118,7 @@ export const signalCommand = defineCommand({
         });
       try {
         // Credentials of AWS may come from a program, each time that they expire.
-        const isOnAws = typeof options.store === "object" || options.identity !== undefined;
+        const isOnAws = given.store === "dynamodb" || options.identity !== undefined;
         if (!isOnAws) await giveUpRights();
         await logRights(log);
         const url = publicUrl ?? server.url;

@@ -79,6 +79,8 @@ export class ServerListener {
       case "server_draining":
         return outbox.log("warning", message.type, `The server says ${message.type}`);
       case "challenge":
+      case "move":
+      case "resumed":
       case "peer_list":
       case "metadata_updated":
       case "peer_message":

@@ -11,6 +11,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["@aws-sdk/lib-dynamodb", "signaling/store/dynamodb.ts"],
   ["@logtape/logtape", "lib/runtime/system/logging.ts"],
   ["@peculiar/x509", "lib/runtime/path/self_signing.ts"],
+  ["@redis/client", "signaling/store/redis_connection.ts"],
   ["@talmolab/sleap-io.js", "lib/runtime/inputs/package_samples.ts"],
   ["@talmolab/sleap-io.js", "lib/runtime/inputs/training_package/label_writer.ts"],
   ["asciichart", "lib/cli/view/plot.ts"],

@@ -79,6 +79,8 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   "signaling": {
     http: ["socket", "relay", "guard", "identity", "store", "metrics"],
+    cluster: ["ownership", "socket", "guard", "store", "rooms", "metrics"],
+    ownership: ["relay", "rooms"],
     socket: ["relay", "guard", "identity", "rooms", "metrics"],
     guard: ["relay", "identity", "store", "rooms"],
     relay: ["identity", "rooms", "metrics"],

@@ -6,7 +6,14 @@
 import { rule } from "./rule.ts";
 import { onMention } from "./specifier.ts";
 
-const PURE_FOLDERS = ["lib/base/", "lib/mesh/", "lib/job/", "lib/pool/", "lib/transfer/"];
+const PURE_FOLDERS = [
+  "lib/base/",
+  "lib/mesh/",
+  "lib/job/",
+  "lib/pool/",
+  "lib/transfer/",
+  "signaling/ownership/",
+];
 
 /** Each forbidden global, and what stands in for it. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([

@@ -3,7 +3,8 @@
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import type { RoomTicket } from "../../lib/client/room/room_api.ts";
 import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
-import { type FromServer, registrationBytes } from "../../lib/protocol/signal/signal_message.ts";
+import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
+import { type FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { type Role } from "../../lib/protocol/name/name.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../lib/runtime/config/credentials.ts";

@@ -5,7 +5,7 @@ import { type Clock, SECOND_MS } from "../../lib/base/time.ts";
 import { isSignedBy, ownsPeerId } from "../../lib/protocol/name/identity.ts";
 import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
 import type { LinkHelp } from "../../lib/protocol/signal/ice_server.ts";
-import { registrationBytes } from "../../lib/protocol/signal/signal_message.ts";
+import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
 import type { RefusalCode } from "../../lib/protocol/signal/refusal_code.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import type { AdmittedRoom, Registration } from "../rooms/room_event.ts";

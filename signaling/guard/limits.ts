@@ -86,6 +86,8 @@ export interface SignalingLimits extends AuthThrottleLimits, RelayLimits {
   readonly closeMs: number;
   /** For every socket, for every request and for the store to be done when the server stops. */
   readonly stopMs: number;
+  /** For all peers to move to other servers. Higher: one that sleeps holds up an update for longer. */
+  readonly handOverMs: number;
 }
 
 /** The limits of a server that is told nothing else. */
@@ -123,6 +125,7 @@ export const SIGNALING_LIMITS: SignalingLimits = {
   retryAfterMs: SECOND_MS,
   closeMs: 2 * SECOND_MS,
   stopMs: 2 * SECOND_MS,
+  handOverMs: 10 * SECOND_MS,
   relayOpenMs: 10 * SECOND_MS,
   relayIdleMs: 60 * SECOND_MS,
   relaysPerRoomMax: 150,

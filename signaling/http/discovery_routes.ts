@@ -4,7 +4,7 @@ import type { Context, Hono } from "hono";
 import type { RoomId } from "../../lib/base/id.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
 import type { Filters } from "../../lib/protocol/worker/query.ts";
-import type { Authority } from "../guard/authority.ts";
+import { answered, type Authority } from "../guard/authority.ts";
 import type { AppPorts } from "./app_ports.ts";
 import { type AppEnv, bodyOf, credentialsOf, queryOf } from "./request.ts";
 import { discoverQuerySchema, discoverSchema } from "./request_body.ts";
@@ -42,7 +42,7 @@ export function addDiscoveryRoutes(
   ): Promise<Response> {
     const startedAt = clock.now();
     await authority.room(asked.room_id, await credentialsOf(c, asked.token));
-    const list = rooms.workerList(asked.room_id, asked.filters);
+    const list = await answered(rooms.workerList(asked.room_id, asked.filters));
     const feature = `${c.req.method} /discover-workers`;
     meter.count({ kind: "legacy_used", feature, client: c.env.program });
     meter.count({ kind: "discovered", way: "http", tookMs: clock.now() - startedAt });

@@ -36,7 +36,7 @@ export function addMemberRoutes(
     const { room_id } = await bodyOf(c, membersSchema);
     const room = await authority.room(room_id, await credentialsOf(c, undefined));
     const { passes, removals } = readMembers(room.members);
-    return c.json({ passes, removals, present: rooms.presentIn(room_id) });
+    return c.json({ passes, removals, present: await answered(rooms.presentIn(room_id)) });
   });
 
   app.post("/remove-members", async (c) => {
@@ -49,7 +49,8 @@ export function addMemberRoutes(
       (list) => withRemoval(list, removal),
       "removals",
     );
-    const out = rooms.presentIn(room_id).filter(({ machine_key, member_key }) => {
+    const present = await answered(rooms.presentIn(room_id));
+    const out = present.filter(({ machine_key, member_key }) => {
       const pass = passes.find((each) => each.pass.key === member_key)?.pass;
       return isOut(machine_key, pass, removals);
     }).map(({ peer_id }) => peer_id);

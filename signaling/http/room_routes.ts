@@ -94,9 +94,10 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
 
   app.post("/delete-peer", async (c) => {
     const { peer_id, token, ...named } = await bodyOf(c, deletePeerSchema);
-    const room_id = named.room_id ?? roomOf(peer_id);
+    const room_id = named.room_id ?? await roomOf(peer_id);
     await authority.owned(room_id, await credentialsOf(c, token));
-    if (!rooms.removePeer(room_id, peer_id, "The peer was removed from the room")) {
+    const removed = rooms.removePeer(room_id, peer_id, "The peer was removed from the room");
+    if (!await answered(removed)) {
       const text = `Expected a peer of the room, got ${peer_id}, which is not here`;
       throw new HttpRefusal(404, "PEER_NOT_FOUND", text);
     }
@@ -105,8 +106,10 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
 
   app.post("/delete-peers-and-room", async (c) => {
     const { peer_id, token, ...named } = await bodyOf(c, deleteRoomSchema);
-    const room_id = named.room_id ?? roomOf(peer_id);
+    const room_id = named.room_id ?? await roomOf(peer_id);
     await authority.owned(room_id, await credentialsOf(c, token));
+    // Its peers would stay where the server that has the room cannot be told.
+    await answered(rooms.presentIn(room_id));
     await answered(store.deleteRoom(room_id));
     rooms.removeRoom(room_id, "The room was deleted");
     meter.count({ kind: "room_deleted" });
@@ -115,8 +118,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
   });
 
   /** The room that a peer is in; of one that is nowhere, a room that nobody has the token of. */
-  function roomOf(peerId: PeerId | undefined): RoomId {
-    const roomId = peerId === undefined ? undefined : rooms.roomOf(peerId);
+  async function roomOf(peerId: PeerId | undefined): Promise<RoomId> {
+    const roomId = peerId === undefined ? undefined : await answered(rooms.roomOf(peerId));
     return roomId ?? newRoomId(randomBytes);
   }
 

@@ -41,9 +41,10 @@ export function addStatusRoutes(
         { retryAfterMs: limits.retryAfterMs },
       );
     }));
-    if (rooms.draining) {
+    if (rooms.draining || !rooms.isServing) {
+      const text = `The server is ${rooms.draining ? "about to stop" : "out of its cluster"}`;
       const headers = retryAfter(limits.retryAfterMs);
-      throw new HttpRefusal(503, "SERVER_BUSY", "The server is about to stop", { headers });
+      throw new HttpRefusal(503, "SERVER_BUSY", text, { headers });
     }
     return c.json({ status: "ready" });
   });

@@ -74,7 +74,7 @@ export class Upgrades {
   /** Takes a connection whose request wants a socket, or says why not. */
   upgrade(incoming: IncomingMessage, connection: Duplex, head: Buffer): void {
     const path = incoming.url?.split("?")[0] ?? "";
-    if (path === RELAY_PATH) return this.#upgradeLink(incoming, connection, head);
+    if (path === RELAY_PATH) return this.upgradeLink(incoming, connection, head);
     if (!PATHS.has(path)) {
       const text = "Expected a WebSocket at /ws, got another path";
       return refuseUpgrade(connection, new HttpRefusal(404, "NOT_FOUND", text));
@@ -98,7 +98,7 @@ export class Upgrades {
   }
 
   /** Takes one end of a link. Its ticket says who it is: only members of a room are given any. */
-  #upgradeLink(incoming: IncomingMessage, connection: Duplex, head: Buffer): void {
+  upgradeLink(incoming: IncomingMessage, connection: Duplex, head: Buffer): void {
     const ticket = incoming.headers.authorization?.replace(/^Bearer /, "") ?? "";
     if (!this.#relay.expects(ticket)) {
       const text = "Expected a ticket that the server has just given, got none or an old one";

@@ -1,28 +1,16 @@
 /** Identities by keys of this server's own, kept in a file. Needs no provider and no network. */
 
 import { join } from "node:path";
-import { base32nopad } from "@scure/base";
-import { type Clock, DAY_MS, SECOND_MS } from "../../lib/base/time.ts";
+import { type Clock, SECOND_MS } from "../../lib/base/time.ts";
 import type { RandomBytes } from "./credential.ts";
-import { judgeToken, type KeySet, ownKeys, signToken, type TokenRules } from "./id_token.ts";
-import { ANONYMOUS_PREFIX, type Identity, type SignIn, type TokenCheck } from "./identity.ts";
-import {
-  isRotationDue,
-  type KeyAges,
-  type KeyRing,
-  newKey,
-  readRing,
-  rotated,
-  writeRing,
-} from "./key_ring.ts";
+import { judgeToken, type KeySet, ownKeys } from "./id_token.ts";
+import type { Identity, SignIn, TokenCheck } from "./identity.ts";
+import { isRotationDue, type KeyRing, newKey, readRing, rotated, writeRing } from "./key_ring.ts";
+import { KEY_AGES, newName, OWN_TOKEN_RULES, signInBy } from "./own_token.ts";
 
 const FILE_NAME = "identity_key.json";
-const RULES: TokenRules = { algorithm: "EdDSA", issuer: "sleap-rtc", audience: "sleap-rtc" };
-/** How long a sign-in lasts. Longer: a stolen token lasts too; shorter: owners lose their rooms. */
-const SIGN_IN_SECONDS = 30 * DAY_MS / SECOND_MS;
-const AGES: KeyAges = { signsSeconds: 30 * DAY_MS / SECOND_MS, tokenSeconds: SIGN_IN_SECONDS };
 
-/** Signs and checks id tokens: Ed25519 JWTs (RFC 7519, RFC 8037) that only this server takes. */
+/** Signs and checks id tokens that only this server takes. */
 export class LocalIdentity implements Identity {
   readonly #path: string;
   readonly #clock: Pick<Clock, "wallMs">;
@@ -66,15 +54,12 @@ export class LocalIdentity implements Identity {
 
   async anonymousSignIn(): Promise<SignIn> {
     // Only signing makes a key grow old, so this is the one place to look at its age.
-    if (isRotationDue(this.#ring, AGES, secondsOf(this.#clock))) await this.rotate();
-    const username = `${ANONYMOUS_PREFIX}${newName(this.#randomBytes)}`;
-    const key = this.#ring.current;
-    const id_token = await signToken(username, SIGN_IN_SECONDS, key, RULES, this.#clock);
-    return { id_token, username };
+    if (isRotationDue(this.#ring, KEY_AGES, secondsOf(this.#clock))) await this.rotate();
+    return await signInBy(this.#ring.current, this.#clock, this.#randomBytes);
   }
 
   async verify(idToken: string): Promise<TokenCheck> {
-    return await judgeToken(idToken, this.#keys, RULES, this.#clock);
+    return await judgeToken(idToken, this.#keys, OWN_TOKEN_RULES, this.#clock);
   }
 
   /**
@@ -105,7 +90,7 @@ export class LocalIdentity implements Identity {
   async #rotateOnce(): Promise<void> {
     const nowSeconds = secondsOf(this.#clock);
     const next = await newKey(newName(this.#randomBytes), nowSeconds);
-    const ring = rotated(this.#ring, next, AGES, nowSeconds);
+    const ring = rotated(this.#ring, next, KEY_AGES, nowSeconds);
     await writeRing(this.#path, ring);
     this.#ring = ring;
     this.#keys = keysOf(ring);
@@ -114,11 +99,6 @@ export class LocalIdentity implements Identity {
 
 function keysOf({ current, retired }: KeyRing): KeySet {
   return ownKeys([current, ...retired]);
-}
-
-/** A name that is given once: 80 random bits. */
-function newName(randomBytes: RandomBytes): string {
-  return base32nopad.encode(randomBytes(10)).toLowerCase();
 }
 
 function secondsOf(clock: Pick<Clock, "wallMs">): number {

@@ -8,6 +8,8 @@ import { LocalIdentity } from "./local.ts";
 export type IdentityChoice =
   /** Keys in `folder`, which must exist. */
   | { readonly kind: "local"; readonly folder: string }
+  /** Keys of all servers that use the Redis at `url`. */
+  | { readonly kind: "shared"; readonly url: string }
   | { readonly kind: "cognito" } & CognitoOptions;
 
 /**
@@ -19,6 +21,10 @@ export async function openIdentity(choice: IdentityChoice, ports: CognitoPorts):
   switch (choice.kind) {
     case "local":
       return await LocalIdentity.open(choice.folder, ports.clock, ports.randomBytes);
+    case "shared": {
+      const { SharedIdentity } = await import("./shared.ts");
+      return new SharedIdentity(choice.url, ports.clock, ports.randomBytes);
+    }
     case "cognito": {
       const { CognitoIdentity } = await import("./cognito.ts");
       return new CognitoIdentity(choice, ports);

@@ -34,6 +34,10 @@ export type Fact =
     readonly status: number;
     readonly tookMs: number;
   }
+  /** Something went to another server of the cluster. */
+  | { readonly kind: "bridged" }
+  | { readonly kind: "room_handed_over" }
+  | { readonly kind: "lease_lost" }
   | { readonly kind: "room_created" }
   | { readonly kind: "room_deleted" }
   | { readonly kind: "rooms_expired"; readonly count: number }

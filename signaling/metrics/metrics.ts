@@ -19,6 +19,8 @@ export interface LiveCounts {
   readonly bufferedBytes: number;
   /** Links whose frames go through the server. */
   readonly relayedLinks: number;
+  /** Servers that share the rooms: 1 without a cluster, 0 while this one is out of its cluster. */
+  readonly servers: number;
 }
 
 interface FrameSeries {
@@ -97,6 +99,12 @@ export class Metrics implements Meter {
   readonly #roomsCreated = this.#counter("rooms_created_total", "Rooms made");
   readonly #roomsDeleted = this.#counter("rooms_deleted_total", "Rooms deleted on request");
   readonly #roomsExpired = this.#counter("rooms_expired_total", "Rooms removed after their expiry");
+  readonly #bridged = this.#counter("bridged_total", "Messages sent to other servers by Redis");
+  readonly #handOvers = this.#counter("rooms_handed_over_total", "Rooms given to another server");
+  readonly #leasesLost = this.#counter(
+    "leases_lost_total",
+    "Times that it fell out of its cluster",
+  );
   readonly #dialsFailed = this.#counter(
     "mesh_dial_failures_total",
     "Attempts to link two workers that failed, as workers report them",
@@ -129,6 +137,7 @@ export class Metrics implements Meter {
       "Share of the rooms that keep a registry of their own",
       ({ rooms, registryRooms }) => rooms === 0 ? 0 : registryRooms / rooms,
     );
+    this.#gauge("servers", "Servers that share the rooms", ({ servers }) => servers);
     this.#gauge("workers", "Workers in rooms", ({ workers }) => workers);
     this.#gauge("clients", "Clients in rooms", ({ clients }) => clients);
     this.#gauge("sockets", "WebSockets that are open", ({ sockets }) => sockets);
@@ -195,6 +204,12 @@ export class Metrics implements Meter {
         this.#requests.inc({ method, route, status: String(status) });
         return this.#requestSeconds.observe({ route }, tookMs / SECOND_MS);
       }
+      case "bridged":
+        return this.#bridged.inc();
+      case "room_handed_over":
+        return this.#handOvers.inc();
+      case "lease_lost":
+        return this.#leasesLost.inc();
       case "room_created":
         return this.#roomsCreated.inc();
       case "room_deleted":

@@ -114,9 +114,9 @@ export class LinkRelay {
 
   /**
    * Tickets for the two ends of a link; `undefined` where the room, the server or the address of who asks has
-   * too many.
+   * too many. They begin with `prefix`, by which other servers of a cluster find this one.
    */
-  open(roomId: RoomId, address: string): readonly [string, string] | undefined {
+  open(roomId: RoomId, address: string, prefix = ""): readonly [string, string] | undefined {
     const { limits, clock, randomBytes } = this.#ports;
     let [ofRoom, ofAddress] = [0, 0];
     for (const link of this.#links) {
@@ -126,7 +126,7 @@ export class LinkRelay {
     const isFull = ofRoom >= limits.relaysPerRoomMax || ofAddress >= limits.relaysPerAddressMax ||
       this.#links.size >= limits.relaysMax;
     if (isFull) return undefined;
-    const ticket = () => base64urlnopad.encode(randomBytes(TICKET_BYTES));
+    const ticket = () => prefix + base64urlnopad.encode(randomBytes(TICKET_BYTES));
     const tickets = [ticket(), ticket()] as const;
     const link: RelayedLink = { roomId, address, tickets, wires: [], heardAt: clock.now() };
     this.#links.add(link);

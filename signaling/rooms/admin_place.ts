@@ -7,6 +7,7 @@ import type { PeerId } from "../../lib/base/id.ts";
 import type { Instant } from "../../lib/base/time.ts";
 import { TERM_JUMP_MAX } from "../../lib/protocol/signal/signal_message.ts";
 import { type Refusal, refusal } from "./room_event.ts";
+import type { LiveRoomSnapshot } from "./snapshot.ts";
 
 /** One life of a worker, which claims the place or has it. */
 export interface Claimant {
@@ -40,6 +41,18 @@ export class AdminPlace {
   /** Since when there have been workers and no admin. */
   get vacantSince(): Instant | undefined {
     return this.#vacantSince;
+  }
+
+  snapshot(now: Instant): LiveRoomSnapshot["adminPlace"] {
+    const vacantMs = this.#vacantSince === undefined ? undefined : now - this.#vacantSince;
+    return { term: this.#term, holder: this.#holder, isTaken: this.#taken, vacantMs };
+  }
+
+  restore({ term, holder, isTaken, vacantMs }: LiveRoomSnapshot["adminPlace"], now: Instant): void {
+    this.#term = term;
+    this.#holder = holder;
+    this.#taken = isTaken;
+    this.#vacantSince = vacantMs === undefined ? undefined : now - vacantMs;
   }
 
   /** A worker came that could lead. */

@@ -1,6 +1,7 @@
 /** When a room without workers ends, and whether its peers have been told. Knows no store and no peer. */
 
 import { type Instant, MINUTE_MS } from "../../lib/base/time.ts";
+import type { LiveRoomSnapshot } from "./snapshot.ts";
 
 /** How long before its end a room's peers are told. */
 const WARNING_MS = 10 * MINUTE_MS;
@@ -26,6 +27,16 @@ export class Expiry {
     this.#expiresAt = expiresAt;
     this.#endsAt = endsAt;
     if (wasMoved) this.#warned = false;
+  }
+
+  snapshot(now: Instant): LiveRoomSnapshot["expiry"] {
+    const restMs = this.#endsAt === undefined ? null : this.#endsAt - now;
+    return { expiresAt: this.#expiresAt, restMs, isWarned: this.#warned };
+  }
+
+  restore({ expiresAt, restMs, isWarned }: LiveRoomSnapshot["expiry"], now: Instant): void {
+    this.date(expiresAt, restMs, now);
+    this.#warned = isWarned;
   }
 
   /** What is due at `now`. A warning is due once. */

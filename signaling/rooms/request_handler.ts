@@ -35,6 +35,7 @@ export function answerTo(message: PeerRequest, seat: Seat, now: Instant): RoomsE
     case "ping":
       return reply({ type: "pong" });
     case "pong":
+    case "moving":
       return [];
     case "discover_peers": {
       const peers = room.visibleTo(member)

@@ -22,6 +22,7 @@ import {
   type RoomsEffect,
   type SocketId,
 } from "./room_event.ts";
+import type { LiveRoomSnapshot } from "./snapshot.ts";
 
 /** A registered peer. */
 export interface Member {
@@ -83,6 +84,22 @@ export class Room {
   /** Since when there have been workers and no admin. */
   get vacantSince(): Instant | undefined {
     return this.#adminPlace.vacantSince;
+  }
+
+  /** All of the room but its open queries, which are only timed. */
+  snapshot(now: Instant): LiveRoomSnapshot {
+    return {
+      members: this.members.map((member) => shifted(member, -now)),
+      adminPlace: this.#adminPlace.snapshot(now),
+      expiry: this.expiry.snapshot(now),
+    };
+  }
+
+  /** Makes a new room what another was. */
+  restore({ members, adminPlace, expiry }: LiveRoomSnapshot, now: Instant): void {
+    for (const member of members) this.#members.set(member.peer_id, shifted(member, now));
+    this.#adminPlace.restore(adminPlace, now);
+    this.expiry.restore(expiry, now);
   }
 
   /** The member called `peerId`. */
@@ -262,4 +279,8 @@ export class Room {
 
 function hears(listener: Member, other: Member): boolean {
   return listener.role === "worker" || other.role === "worker";
+}
+
+function shifted(member: Member, byMs: number): Member {
+  return { ...member, heardAt: member.heardAt + byMs, pingedAt: member.pingedAt + byMs };
 }

@@ -5,6 +5,7 @@
 
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import type { Instant } from "../../lib/base/time.ts";
+import type { PresentMember } from "../../lib/protocol/member/member_list.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
 import { answerTo, metadataObjection, type Seat } from "./request_handler.ts";
@@ -19,6 +20,7 @@ import {
   type RoomsInput,
   type SocketId,
 } from "./room_event.ts";
+import type { LiveRoomSnapshot } from "./snapshot.ts";
 import { workerListOf } from "./worker_list.ts";
 
 /** What the rooms wait for, in milliseconds. */
@@ -91,9 +93,28 @@ export class Rooms {
     return this.roomIds.filter((roomId) => this.has(roomId, peerId))[0];
   }
 
-  /** Who is in the room. */
-  presentIn(roomId: RoomId): readonly Member[] {
-    return this.#rooms.get(roomId)?.members ?? [];
+  /** Who is in the room, and by which keys. */
+  presentIn(roomId: RoomId): PresentMember[] {
+    return (this.#rooms.get(roomId)?.members ?? []).map((member) => ({
+      peer_id: member.peer_id,
+      role: member.role,
+      machine_key: member.machineKey,
+      member_key: member.memberKey,
+      connected_at: member.connectedAt,
+    }));
+  }
+
+  /** The room as a value; `undefined` where nobody is in it. */
+  snapshot(roomId: RoomId, now: Instant): LiveRoomSnapshot | undefined {
+    return this.#rooms.get(roomId)?.snapshot(now);
+  }
+
+  /** Takes a room over, and tells nobody. Its sockets' numbers must be free here. */
+  restore(roomId: RoomId, snapshot: LiveRoomSnapshot, now: Instant): void {
+    const room = this.#newRoom(roomId);
+    room.restore(snapshot, now);
+    this.#rooms.set(roomId, room);
+    for (const member of room.members) this.#seats.set(member.socket, { room, member });
   }
 
   /** The workers of a room by the server's own copy; none where nobody is in it. */

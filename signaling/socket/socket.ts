@@ -102,19 +102,22 @@ export class Socket {
    * message was.
    */
   send(message: FromServer | LegacyRelay): number {
+    const code = message.type === "error" ? message.code : undefined;
+    return this.write({ type: message.type, text: this.#host.written(message), code });
+  }
+
+  /** The same for a message that is JSON already; `code` is that of a refusal. */
+  write({ type, text, code }: { type: string; text: string; code?: string | undefined }): number {
     if (this.#stage === "over") return 0;
     const { limits, meter } = this.#host;
     if (this.#wire.bufferedBytes() > limits.bufferedBytesMax) {
       this.giveUp();
       return 0;
     }
-    const text = this.#host.written(message);
     this.#wire.send(text);
     // The text is nearly all ASCII: its length is near enough to its bytes for a counter.
-    meter.count({ kind: "frame_sent", type: message.type, bytes: text.length });
-    if (message.type === "error") {
-      meter.count({ kind: "refused", by: "socket", code: message.code });
-    }
+    meter.count({ kind: "frame_sent", type, bytes: text.length });
+    if (code !== undefined) meter.count({ kind: "refused", by: "socket", code });
     return text.length;
   }
 

@@ -5,40 +5,26 @@
 
 import { base64urlnopad } from "@scure/base";
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
-import type { Log } from "../../lib/base/log.ts";
-import { type Clock, SECOND_MS } from "../../lib/base/time.ts";
+import { SECOND_MS } from "../../lib/base/time.ts";
 import type { PresentMember } from "../../lib/protocol/member/member_list.ts";
 import type { Removal } from "../../lib/protocol/member/removal.ts";
 import type { LegacyRelay } from "../../lib/protocol/signal/legacy_relay.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
-import { admit, type Gate } from "../guard/admission.ts";
+import { admit } from "../guard/admission.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { Buckets } from "../../lib/base/bucket.ts";
 import type { Caller } from "../guard/caller.ts";
-import type { RandomBytes } from "../identity/credential.ts";
-import type { Meter } from "../metrics/fact.ts";
 import type { UserPresence } from "../identity/user_presence.ts";
-import type { SignalingLimits } from "../guard/limits.ts";
 import type { LiveCounts } from "../metrics/metrics.ts";
-import {
-  CLOSE_CODE,
-  type RoomsEffect,
-  type RoomsInput,
-  type SocketId,
-} from "../rooms/room_event.ts";
-import { type LinkRelay, RELAY_FULL } from "../relay/link_relay.ts";
-import { Rooms } from "../rooms/rooms.ts";
-import { Socket, type SocketHost, type Traffic, type Wire } from "./socket.ts";
+import { CLOSE_CODE, type SocketId } from "../rooms/room_event.ts";
+import { LocalRooms } from "./local_rooms.ts";
+import type { RoomDriver, RoomDriverPorts, RoomQueries } from "./room_driver.ts";
+import { Socket, type SocketHost, type Wire } from "./socket.ts";
 
 /** The live rooms as HTTP sees them. */
-export interface LiveRooms {
-  workerList(roomId: RoomId, filters: Filters): WorkerList;
-  /** The room that a peer is in; where it is in several, the one that was opened first. */
-  roomOf(peerId: PeerId): RoomId | undefined;
+export interface LiveRooms extends RoomQueries {
   /** Ends a peer's socket, and says whether it was there. */
-  removePeer(roomId: RoomId, peerId: PeerId, reason: string): boolean;
-  /** Who is in the room, and by which keys. */
-  presentIn(roomId: RoomId): readonly PresentMember[];
+  removePeer(roomId: RoomId, peerId: PeerId, reason: string): Promise<boolean>;
   /** Ends the sockets of these, and tells the others of the removals by which they are out. */
   removeMembers(roomId: RoomId, peerIds: readonly PeerId[], removals: readonly Removal[]): void;
   /** Ends the sockets of everybody in the room. */
@@ -51,21 +37,9 @@ export interface LiveRooms {
 }
 
 /** What the socket hub runs on. */
-export interface SocketHubPorts {
-  readonly gate: Gate;
-  readonly clock: Clock;
-  readonly randomBytes: RandomBytes;
-  readonly log: Log;
-  readonly meter: Meter;
+export interface SocketHubPorts extends Omit<RoomDriverPorts, "sockets"> {
   /** Told as whom peers come and go. */
   readonly userPresence: Pick<UserPresence, "arrived" | "left">;
-  readonly limits: SignalingLimits;
-  /** Takes the frames of links that find no path. */
-  readonly relay: Pick<LinkRelay, "open" | "size">;
-  /** Which rooms elect an admin and keep a registry. */
-  keepsRegistry(roomId: RoomId): boolean;
-  /** A worker came into a room that had none, or the last one left: its expiry counts from now. */
-  keepRoom(roomId: RoomId): void;
 }
 
 /** Why no more sockets are taken. */
@@ -73,27 +47,28 @@ export type SocketRefusal = "address_full" | "address_hurried" | "server_full" |
 
 const NONCE_BYTES = 18;
 
-/** Owns the sockets and the rooms. */
+/** Owns the sockets. */
 export class SocketHub implements LiveRooms {
   readonly #ports: SocketHubPorts;
-  readonly #rooms: Rooms;
-  readonly #sockets = new Map<SocketId, Socket>();
+  readonly #rooms: RoomDriver;
+  readonly #sockets: Map<SocketId, Socket>;
   readonly #socketsByAddress = new Map<string, number>();
   readonly #openings: Buckets;
   readonly #host: SocketHost;
-  /** Inputs wait here, so that a step and all its effects finish before the next. */
-  readonly #inputs: RoomsInput[] = [];
-  #stepping = false;
   #lastWritten: { readonly message: FromServer | LegacyRelay; readonly text: string } | undefined;
-  /** What was sent on all sockets so far. */
-  #sent: Traffic = { frames: 0, bytes: 0 };
   #draining = false;
   #lastId: SocketId = 0;
 
-  constructor(ports: SocketHubPorts) {
+  /** @param sockets Empty. The hub fills it, and `rooms` writes to what is in it. */
+  constructor(
+    ports: SocketHubPorts,
+    sockets: Map<SocketId, Socket> = new Map(),
+    rooms: RoomDriver = new LocalRooms({ ...ports, sockets }),
+  ) {
+    this.#sockets = sockets;
     this.#ports = ports;
     this.#openings = new Buckets(ports.limits.openings);
-    this.#rooms = new Rooms(ports.limits, ports.keepsRegistry);
+    this.#rooms = rooms;
     this.#host = {
       clock: ports.clock,
       log: ports.log,
@@ -104,21 +79,17 @@ export class SocketHub implements LiveRooms {
       registered: (socket, room, registration) => {
         if (socket.subject !== undefined) ports.userPresence.arrived(socket.subject);
         const connectedAt = Math.floor(ports.clock.wallMs() / SECOND_MS);
-        this.#step({ kind: "admitted", socket: socket.id, connectedAt, room, registration });
+        this.#rooms.step({ kind: "admitted", socket: socket.id, connectedAt, room, registration });
         this.dateRoom(room.room_id, room.expires_at);
       },
-      requested: (socket, message) => {
-        const { frames, bytes } = this.#sent;
-        this.#step({ kind: "received", socket, message });
-        return { frames: this.#sent.frames - frames, bytes: this.#sent.bytes - bytes };
-      },
+      requested: (socket, message) => this.#rooms.step({ kind: "received", socket, message }),
       ended: (socket) => this.#forget(socket),
     };
   }
 
   /** Why `address` may not open a socket now, or `undefined` where it may, which is counted. */
   objection(address: string): SocketRefusal | undefined {
-    if (this.#draining) return "draining";
+    if (this.#draining || !this.isServing) return "draining";
     if (this.#sockets.size >= this.#ports.limits.socketsMax) return "server_full";
     const present = this.#socketsByAddress.get(address) ?? 0;
     if (present >= this.#ports.limits.socketsPerAddressMax) return "address_full";
@@ -143,7 +114,7 @@ export class SocketHub implements LiveRooms {
     const now = this.#ports.clock.now();
     for (const socket of [...this.#sockets.values()]) socket.tick(now);
     this.#relieve();
-    this.#step({ kind: "tick" });
+    this.#rooms.step({ kind: "tick" });
   }
 
   /** The rooms that workers are in. */
@@ -155,42 +126,40 @@ export class SocketHub implements LiveRooms {
     return this.#draining;
   }
 
-  workerList(roomId: RoomId, filters: Filters): WorkerList {
-    return this.#rooms.workerList(roomId, filters, this.#ports.clock.now());
+  get isServing(): boolean {
+    return this.#rooms.isServing;
   }
 
-  roomOf(peerId: PeerId): RoomId | undefined {
+  workerList(roomId: RoomId, filters: Filters): Promise<WorkerList> {
+    return this.#rooms.workerList(roomId, filters);
+  }
+
+  roomOf(peerId: PeerId): Promise<RoomId | undefined> {
     return this.#rooms.roomOf(peerId);
   }
 
-  removePeer(roomId: RoomId, peerId: PeerId, reason: string): boolean {
-    const present = this.#rooms.has(roomId, peerId);
-    this.#step({ kind: "peer_removed", room_id: roomId, peer_id: peerId, reason });
+  async removePeer(roomId: RoomId, peerId: PeerId, reason: string): Promise<boolean> {
+    const present = (await this.presentIn(roomId)).some(({ peer_id }) => peer_id === peerId);
+    this.#rooms.step({ kind: "peer_removed", room_id: roomId, peer_id: peerId, reason });
     return present;
   }
 
-  presentIn(roomId: RoomId): PresentMember[] {
-    return this.#rooms.presentIn(roomId).map((member) => ({
-      peer_id: member.peer_id,
-      role: member.role,
-      machine_key: member.machineKey,
-      member_key: member.memberKey,
-      connected_at: member.connectedAt,
-    }));
+  presentIn(roomId: RoomId): Promise<readonly PresentMember[]> {
+    return this.#rooms.presentIn(roomId);
   }
 
   removeMembers(roomId: RoomId, peerIds: readonly PeerId[], removals: readonly Removal[]): void {
-    this.#step({ kind: "members_removed", room_id: roomId, peer_ids: peerIds, removals });
+    this.#rooms.step({ kind: "members_removed", room_id: roomId, peer_ids: peerIds, removals });
   }
 
   removeRoom(roomId: RoomId, reason: string): void {
-    this.#step({ kind: "room_removed", room_id: roomId, reason });
+    this.#rooms.step({ kind: "room_removed", room_id: roomId, reason });
   }
 
   dateRoom(roomId: RoomId, expiresAt: number | null): void {
     const wallMs = this.#ports.clock.wallMs();
     const restMs = expiresAt === null ? null : expiresAt * SECOND_MS - wallMs;
-    this.#step({ kind: "dated", room_id: roomId, expires_at: expiresAt, restMs });
+    this.#rooms.step({ kind: "dated", room_id: roomId, expires_at: expiresAt, restMs });
   }
 
   counts(): LiveCounts {
@@ -244,55 +213,6 @@ export class SocketHub implements LiveRooms {
     else this.#socketsByAddress.delete(address);
     if (socket.subject !== undefined) this.#ports.userPresence.left(socket.subject);
     this.#ports.meter.count({ kind: "socket_closed" });
-    this.#step({ kind: "closed", socket: socket.id });
-  }
-
-  #step(input: RoomsInput): void {
-    this.#inputs.push(input);
-    if (this.#stepping) return;
-    this.#stepping = true;
-    try {
-      for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
-        const effects = this.#rooms.step(next, this.#ports.clock.now());
-        for (const effect of effects) this.#perform(effect);
-      }
-    } finally {
-      this.#stepping = false;
-    }
-  }
-
-  #relayLink({ room_id, link_id, sockets }: Extract<RoomsEffect, { kind: "relay_link" }>): void {
-    const [asker, target] = sockets.map((socket) => this.#sockets.get(socket));
-    if (asker === undefined) return;
-    const tickets = this.#ports.relay.open(room_id, asker.caller.address);
-    if (tickets === undefined) return void asker.send(RELAY_FULL);
-    target?.send({ type: "link_relayed", link_id, ticket: tickets[1] });
-    asker.send({ type: "link_relayed", link_id, ticket: tickets[0] });
-  }
-
-  #perform(effect: RoomsEffect): void {
-    switch (effect.kind) {
-      case "send":
-      case "send_legacy": {
-        const bytes = this.#sockets.get(effect.socket)?.send(effect.message) ?? 0;
-        this.#sent = { frames: this.#sent.frames + 1, bytes: this.#sent.bytes + bytes };
-        return;
-      }
-      case "close":
-        this.#sockets.get(effect.socket)?.end(effect.code, effect.reason);
-        return;
-      case "relay_link":
-        return this.#relayLink(effect);
-      case "keep_room":
-        this.#ports.keepRoom(effect.room_id);
-        return;
-      case "count":
-        this.#ports.meter.count(effect.fact);
-        return;
-      case "log":
-        this.#ports.log.write(effect.level, effect.message, effect.fields);
-        return;
-    }
-    return effect satisfies never;
+    this.#rooms.step({ kind: "closed", socket: socket.id });
   }
 }

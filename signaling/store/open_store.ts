@@ -11,6 +11,7 @@ export type StoreChoice =
   | { readonly kind: "memory" }
   /** A file in `folder`, which must exist. */
   | { readonly kind: "sqlite"; readonly folder: string }
+  | { readonly kind: "redis"; readonly url: string }
   | { readonly kind: "dynamodb" } & DynamoOptions;
 
 /**
@@ -28,6 +29,11 @@ export async function openStore(
     case "sqlite": {
       const { SqliteStore } = await import("./sqlite.ts");
       return new SqliteStore(choice.folder);
+    }
+    case "redis": {
+      const { RedisStore } = await import("./redis.ts");
+      const { GuardedStore } = await import("./guarded.ts");
+      return new GuardedStore(await RedisStore.open(choice.url, log), clock);
     }
     case "dynamodb": {
       const { DynamoStore } = await import("./dynamodb.ts");

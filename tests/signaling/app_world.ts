@@ -29,6 +29,7 @@ const COUNTS = {
   sockets: 3,
   bufferedBytes: 0,
   relayedLinks: 0,
+  servers: 1,
 };
 /** What the live rooms answer to every question for workers. */
 export const EMPTY_LIST: WorkerList = {
@@ -70,14 +71,15 @@ export class AppWorld {
     this.rooms = {
       workerList: (_room, filters) => {
         this.asked.push(filters);
-        return EMPTY_LIST;
+        return Promise.resolve(EMPTY_LIST);
       },
-      roomOf: (peer) => this.roomOfPeers.get(peer),
+      roomOf: (peer) => Promise.resolve(this.roomOfPeers.get(peer)),
       removePeer: (_room, peer) => {
         this.removed.push(peer);
-        return peer === "w1";
+        return Promise.resolve(peer === "w1");
       },
-      presentIn: () => [],
+      presentIn: () => Promise.resolve([]),
+      isServing: true,
       removeMembers: (_room, peers) => void this.removed.push(...peers),
       removeRoom: (room) => void this.removed.push(room),
       dateRoom: (room, expiresAt) => void this.dated.push([room, expiresAt]),

@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { Housekeeping } from "../../signaling/housekeeping.ts";
 import { SILENT_METER } from "../../signaling/metrics/fact.ts";
+import { GuardedStore } from "../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
+import type { Store } from "../../signaling/store/store.ts";
 
 const ROOM = {
   room_id: roomIdSchema.parse("aaaaaaaaaaaa"),
@@ -19,7 +21,7 @@ const LIMITS = { roomTtlSeconds: 7_200, sweepGraceSeconds: 1_000 };
 /** Longer than any of it takes. */
 const FINISHED_MS = 5_000;
 
-function housekeepingAt(nowSeconds: number, store: MemoryStore) {
+function housekeepingAt(nowSeconds: number, store: Store) {
   const log: string[] = [];
   const removed: string[] = [];
   const clock = { now: () => 0, wallMs: () => nowSeconds * 1_000 };
@@ -88,4 +90,13 @@ Deno.test("housekeeping: a sweep without end does not keep a server from stoppin
   housekeeping.sweep();
   await housekeeping.finished(1);
   assert.deepEqual(log, ["warning"]);
+});
+
+Deno.test("housekeeping: keeps more rooms than a guarded store takes questions at once", async () => {
+  const store = new GuardedStore(new MemoryStore(), { now: () => 0 });
+  await store.createRoom(ROOM, 100);
+  const { housekeeping, rooms, log, dated } = housekeepingAt(150, store);
+  for (let room = 0; room < 1_000; room++) housekeeping.keep(ROOM.room_id, rooms);
+  await housekeeping.finished(FINISHED_MS);
+  assert.deepEqual([dated.length, log], [1_000, []]);
 });

@@ -8,11 +8,8 @@ import type { PeerId } from "../../lib/base/id.ts";
 import { peerIdOf } from "../../lib/protocol/name/identity.ts";
 import { type Role, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
-import {
-  type FromServer,
-  fromServerSchema,
-  registrationBytes,
-} from "../../lib/protocol/signal/signal_message.ts";
+import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
+import { type FromServer, fromServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 
 const DEADLINE_MS = 20_000;

@@ -15,11 +15,11 @@ const TABLE_DEFAULT = "sleap-rtc-rooms";
 
 /** `--store`, `--identity` and what belongs to either. */
 export const backendOptions = object("Storage and identity", {
-  store: withDefault(
-    option("--store", choice(["sqlite", "memory", "dynamodb"], { metavar: "STORE" }), {
-      description: message`What keeps the rooms; memory forgets them at the end`,
+  store: optional(
+    option("--store", choice(["sqlite", "memory", "dynamodb", "redis"], { metavar: "STORE" }), {
+      description:
+        message`What keeps the rooms (by default sqlite, or redis with --cluster); memory forgets them at the end`,
     }),
-    "sqlite",
   ),
   table: optional(option("--dynamodb-table", string({ metavar: "NAME" }), {
     description: message`The table (else SLEAP_RTC_DYNAMODB_TABLE, else sleap-rtc-rooms)`,
@@ -97,7 +97,7 @@ export const roomLimitOptions = object("Rooms", {
 
 /** What {@linkcode backendOptions} gives. */
 export interface BackendFlags {
-  readonly store: "sqlite" | "memory" | "dynamodb";
+  readonly store: "sqlite" | "memory" | "dynamodb" | "redis" | undefined;
   readonly table: string | undefined;
   readonly storeEndpoint: string | undefined;
   readonly createsTable: boolean;
@@ -117,13 +117,24 @@ export interface DynamoSettings {
 /**
  * What keeps the rooms.
  *
- * @throws {Mistake} Where DynamoDB's region is not known, or its address is none.
+ * @param redisUrl That of the cluster, where the server is in one.
+ * @throws {Mistake} Where a cluster cannot share the store, or DynamoDB's region or address is none.
  */
 export function storeOf(
   { store, table, storeEndpoint, createsTable }: BackendFlags,
   env: Io["env"],
-): "sqlite" | "memory" | DynamoSettings {
-  if (store !== "dynamodb") return store;
+  redisUrl?: string,
+): "sqlite" | "memory" | DynamoSettings | { readonly kind: "redis"; readonly url: string } {
+  if (store !== "dynamodb" && redisUrl !== undefined) {
+    if (store === undefined || store === "redis") return { kind: "redis", url: redisUrl };
+    throw new Mistake(
+      `Expected a store that all servers share for --cluster, got ${store}; leave --store out to keep rooms in Redis, or give dynamodb`,
+    );
+  }
+  if (store === "redis") {
+    throw new Mistake("Expected --cluster redis://HOST for --store redis, got none");
+  }
+  if (store !== "dynamodb") return store ?? "sqlite";
   const region = env("AWS_REGION") ?? env("AWS_DEFAULT_REGION");
   if (region === undefined || !/^[a-z0-9-]+$/.test(region)) {
     const got = region === undefined ? "none" : `\`${region}\``;

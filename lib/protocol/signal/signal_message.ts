@@ -9,7 +9,6 @@ import {
   linkIdSchema,
   peerIdSchema,
   requestIdSchema,
-  type Role,
   roleSchema,
   roomIdSchema,
 } from "../name/name.ts";
@@ -17,6 +16,7 @@ import { passSchema, publicKeySchema } from "../member/pass.ts";
 import { removalsSchema } from "../member/removal.ts";
 import { linkHelpSchema } from "./ice_server.ts";
 import { answerSchema, candidateSchema, offerSchema } from "./link_signal.ts";
+import { registrationSchema } from "./registration.ts";
 import { refusalCodeSchema } from "./refusal_code.ts";
 import { legacyCandidateShape, legacyDescriptionShape } from "./legacy_relay.ts";
 import { filtersSchema, workerListSchema } from "../worker/query.ts";
@@ -51,25 +51,7 @@ export const TERM_JUMP_MAX = 2 ** 20;
 
 /** From a peer to the server. */
 export const toServerSchema = z.discriminatedUnion("type", [
-  z.object({
-    type: z.literal("register"),
-    ...asked,
-    room_id: roomIdSchema,
-    peer_id: peerIdSchema,
-    role: roleSchema,
-    incarnation: z.int().min(0),
-    protocol: z.int().min(1),
-    public_key: z.string().max(64),
-    /** Over {@linkcode registrationBytes}: proves that the sender owns the peer id now. */
-    signature: z.string().max(128),
-    /** The public half of the key that the invite's token is. */
-    member_key: z.string().max(64),
-    /** Over the same by that key: proves that the sender has such an invite. */
-    member_signature: z.string().max(128),
-    /** As whom the peer signed in, where it did: that user is kept while the peer is connected. */
-    id_token: z.string().min(1).max(8_192).optional(),
-    metadata: metadataSchema,
-  }),
+  registrationSchema,
   z.object({
     type: z.literal("discover_peers"),
     ...asked,
@@ -146,6 +128,8 @@ export const toServerSchema = z.discriminatedUnion("type", [
     /** Messages of other versions that it passed over. */
     unknown_messages: counted,
   }),
+  /** The answer to `move`, and the last frame on this socket. */
+  z.object({ type: z.literal("moving") }),
   z.object({ type: z.literal("ping") }),
   z.object({ type: z.literal("pong") }),
 ]);
@@ -264,6 +248,10 @@ export const fromServerSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("room_closed"), reason }),
   /** The room's owner has put somebody out. */
   z.object({ type: z.literal("members_removed"), removals: removalsSchema }),
+  /** This server of a cluster is about to stop: take your seat along to another (`move.ts`). */
+  z.object({ type: z.literal("move") }),
+  /** In the place of `registered_auth` after a move: nothing was missed. */
+  z.object({ type: z.literal("resumed") }),
   /** The server is about to stop; come back after the delay. */
   z.object({ type: z.literal("server_draining"), retry_after_ms: z.int().min(0) }),
   z.object({
@@ -280,20 +268,3 @@ export const fromServerSchema = z.discriminatedUnion("type", [
 ]);
 /** From the server to a peer. */
 export type FromServer = z.infer<typeof fromServerSchema>;
-
-/** What a registration signs: the server's nonce, and everything that it claims to be. */
-export function registrationBytes(
-  claim: { nonce: string; room_id: string; peer_id: string; role: Role; incarnation: number },
-): Uint8Array {
-  return new TextEncoder().encode(
-    [
-      "sleap-rtc/register/1",
-      claim.nonce,
-      claim.room_id,
-      claim.peer_id,
-      claim.role,
-      claim.incarnation,
-    ]
-      .join("\n"),
-  );
-}

@@ -6,7 +6,8 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { PROTOCOL_VERSION } from "../../protocol/name/version.ts";
-import { registrationBytes, type ToServer } from "../../protocol/signal/signal_message.ts";
+import { registrationBytes } from "../../protocol/signal/registration.ts";
+import type { ToServer } from "../../protocol/signal/signal_message.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import { type Role } from "../../protocol/name/name.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
@@ -46,8 +47,8 @@ export class SignedRegistration {
     return this.#idToken !== undefined;
   }
 
-  /** The answer to the server's challenge `nonce`. */
-  answer(nonce: string): ToServer {
+  /** The answer to the server's challenge `nonce`; `resumes` after a move between servers. */
+  answer(nonce: string, resumes = false): ToServer {
     const { roomId: room_id, peerId: peer_id, role, incarnation, identity } = this.#registrant;
     const claim = registrationBytes({ nonce, room_id, peer_id, role, incarnation });
     const idToken = identity.idTokenAt(this.#registrant.server, systemClock.wallMs());
@@ -64,6 +65,8 @@ export class SignedRegistration {
       member_key: this.#memberKey.publicKey,
       member_signature: this.#memberKey.sign(claim),
       metadata: this.#registrant.metadata(),
+      can_move: true,
+      ...(resumes ? { resumes } : {}),
       ...(this.#idToken === undefined ? {} : { id_token: this.#idToken }),
     };
   }

@@ -21,6 +21,7 @@ import { findTlsTrouble, type ServerTrouble, tlsTroubleIn } from "../config/serv
 import { systemRandom } from "../system/chance.ts";
 import { openServerSocket, type ServerSocket } from "../path/server_socket.ts";
 import { isFinal, type Registrant, SignedRegistration } from "./registration.ts";
+import { ServerMove } from "./server_move.ts";
 
 /** For the server to answer a registration. Higher: a dead server is noticed later. */
 const REGISTER_MS = 8 * SECOND_MS;
@@ -66,6 +67,8 @@ export class SignalClient {
   readonly #registration: SignedRegistration;
   #socket: ServerSocket | undefined;
   #registered = false;
+  /** While we change servers. Our owner is told nothing of it, unless it fails. */
+  #move: ServerMove | undefined;
   /** Whether the server ever let us in. */
   #wasIn = false;
   #attempts = 0;
@@ -93,22 +96,24 @@ export class SignalClient {
   /** Says something, if registered. Gives whether it could be said. */
   send(message: ToServer): boolean {
     const socket = this.#socket;
-    if (!this.#registered || socket === undefined || socket.readyState !== socket.OPEN) {
-      return false;
-    }
-    if (socket.bufferedAmount > BUFFERED_BYTES_MAX) {
+    const move = this.#move;
+    if (!this.#registered || socket === undefined) return false;
+    if (move === undefined && socket.readyState !== socket.OPEN) return false;
+    if ((move?.heldBytes ?? socket.bufferedAmount) > BUFFERED_BYTES_MAX) {
       this.#lose(socket, "The server reads too slowly");
       return false;
     }
     this.#frames++;
-    socket.send(JSON.stringify(message));
+    if (move === undefined) socket.send(JSON.stringify(message));
+    else move.hold(JSON.stringify(message));
     return true;
   }
 
   /** The network may have changed: if the server does not answer now, the socket is opened anew. */
   doubt(): void {
     const socket = this.#socket;
-    if (socket !== undefined && this.send({ type: "ping" })) this.#watch(socket, DOUBT_MS);
+    if (socket === undefined || this.#move !== undefined) return;
+    if (this.send({ type: "ping" })) this.#watch(socket, DOUBT_MS);
   }
 
   /** Leaves the server for good. Resolves when the socket is closed. */
@@ -121,7 +126,7 @@ export class SignalClient {
     this.#leaving.abort();
     clearTimeout(this.#timer);
     const socket = this.#socket;
-    if (socket === undefined) return Promise.resolve();
+    if (socket === undefined || socket.readyState === socket.CLOSED) return Promise.resolve();
     return new Promise((resolve) => {
       const deadline = setTimeout(() => socket.terminate(), CLOSE_MS);
       this.#closed = () => {
@@ -133,8 +138,8 @@ export class SignalClient {
   }
 
   #open(): void {
-    const { authority, server } = this.#options;
-    const at = { server, authority, path: "/ws" } as const;
+    const { authority, server, roomId } = this.#options;
+    const at = { server, authority, roomId, path: "/ws" } as const;
     const socket = openServerSocket({ ...at, frameBytesMax: FRAME_BYTES_MAX });
     this.#socket = socket;
     this.#watch(socket, REGISTER_MS);
@@ -149,6 +154,9 @@ export class SignalClient {
       if (this.#stopped) this.#closed();
     };
     socket.onclose = (event) => {
+      const isOurs = this.#socket === socket && !this.#stopped;
+      const retryMs = isOurs ? this.#move?.retryMs(event.code) : undefined;
+      if (retryMs !== undefined) return this.#openIn(retryMs);
       const reason = event.reason || failure || `the socket closed with code ${event.code}`;
       const closed = { reason, next: NEXT_STEP };
       if (wasOpen || this.#stopped) return end(closed);
@@ -175,9 +183,20 @@ export class SignalClient {
     }
     const message = decoded.value;
     switch (message.type) {
-      case "challenge":
-        return socket.send(JSON.stringify(this.#registration.answer(message.nonce)));
+      case "challenge": {
+        const registration = this.#registration.answer(message.nonce, this.#move !== undefined);
+        return socket.send(JSON.stringify(registration));
+      }
+      case "move":
+        this.send({ type: "moving" });
+        this.#move ??= new ServerMove();
+        return this.#watch(socket, REGISTER_MS);
+      case "resumed":
+        for (const frame of this.#move?.held ?? []) socket.send(frame);
+        this.#move = undefined;
+        return this.#watch(socket, this.#silenceMs);
       case "registered_auth":
+        if (this.#move !== undefined) return this.#lose(socket, "the next server is in no cluster");
         this.#registered = true;
         this.#wasIn = true;
         this.#attempts = 0;
@@ -199,13 +218,14 @@ export class SignalClient {
       default:
         break;
     }
-    this.#watch(socket, this.#registered ? this.#silenceMs : REGISTER_MS);
+    this.#watch(socket, this.#registered && !this.#move ? this.#silenceMs : REGISTER_MS);
     this.#options.handlers.said(message);
   }
 
   /** It may be of a key that the server has lost; the room's token lets us in without it. */
   #isSignInRefused(code: RefusalCode): boolean {
-    return code === "IDENTITY_REFUSED" && !this.#registered && this.#registration.isSignedIn;
+    const isRegistering = !this.#registered || this.#move !== undefined;
+    return code === "IDENTITY_REFUSED" && isRegistering && this.#registration.isSignedIn;
   }
 
   /** Registers again at once, as nobody in particular. */
@@ -239,6 +259,7 @@ export class SignalClient {
     if (this.#socket !== socket) return;
     this.#socket = undefined;
     this.#registered = false;
+    this.#move = undefined;
     clearTimeout(this.#timer);
     // Nobody waits for the other end's goodbye: it may be the reason why the socket is given up.
     socket.terminate();
@@ -246,6 +267,11 @@ export class SignalClient {
     this.#options.handlers.lost(reason, next);
     const waitMs = this.#awayMs + fullJitterMs(this.#attempts++, RECONNECT, systemRandom);
     this.#awayMs = 0;
+    this.#openIn(waitMs);
+  }
+
+  #openIn(waitMs: number): void {
+    clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#open(), waitMs);
   }
 }

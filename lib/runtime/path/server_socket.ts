@@ -19,12 +19,15 @@ export interface SocketOptions {
   readonly frameBytesMax: number;
   /** What lets us in, where the path wants it at once. */
   readonly ticket?: string;
+  /** For a load balancer, which may keep the sockets of one room on one server by it. */
+  readonly roomId?: string;
 }
 
 /** Begins to open a socket; its events tell how that goes. */
 export function openServerSocket(options: SocketOptions): ServerSocket {
-  const { server, authority, path, frameBytesMax, ticket } = options;
+  const { server, authority, path, frameBytesMax, ticket, roomId } = options;
   const url = new URL(`${server}${path}`);
+  if (roomId !== undefined) url.searchParams.set("room", roomId);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   // Deno's own WebSocket leaves Nagle's algorithm on: a small frame waits 40 ms for the last one's
   // acknowledgement, which made a relayed query take 44 ms instead of 1 (measured).

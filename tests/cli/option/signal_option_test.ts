@@ -131,3 +131,13 @@ Deno.test("the metrics' token is one long word, and is not repeated where it is 
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("a cluster wants a store that all its servers share", () => {
+  const url = "redis://db";
+  deepEqual(storeOf({ ...FLAGS, store: undefined }, env({}), url), { kind: "redis", url });
+  equal(storeOf({ ...FLAGS, store: undefined }, env({})), "sqlite");
+  for (const store of ["sqlite", "memory"] as const) {
+    throws(() => storeOf({ ...FLAGS, store }, env({}), url), /a store that all servers share/);
+  }
+  throws(() => storeOf({ ...FLAGS, store: "redis" }, env({})), /Expected --cluster/);
+});

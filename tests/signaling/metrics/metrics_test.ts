@@ -8,6 +8,7 @@ const LIVE = {
   clients: 5,
   sockets: 40,
   bufferedBytes: 12,
+  servers: 1,
   relayedLinks: 3,
 };
 

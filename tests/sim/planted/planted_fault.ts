@@ -1,5 +1,5 @@
 /**
- * Plants a fault in a copy of `lib/mesh`, `lib/job` or `lib/rtc`, to see whether the simulator finds it. The copy
+ * Plants a fault in a copy of one folder of the sources, to see whether the simulator finds it. The copy
  * lives in a temporary folder; production code has no switches for tests.
  */
 
@@ -8,6 +8,8 @@ import { pathToFileURL } from "node:url";
 import type { ClientJob } from "../../../lib/job/client/client_job.ts";
 import type { WorkerJobs } from "../../../lib/job/worker/worker_jobs.ts";
 import type { MeshNode } from "../../../lib/mesh/node.ts";
+import type { ClusterNode } from "../../../signaling/ownership/node.ts";
+import type { ClusterNodeOptions } from "../../../signaling/ownership/step.ts";
 import type { ClientJobFactory } from "../client/job_errand.ts";
 import type { PeerLink } from "../../../lib/rtc/peer_link.ts";
 import type { JobsFactory } from "../job/job_surroundings.ts";
@@ -38,7 +40,7 @@ export async function withPlantedFault<T>(
   replacements: readonly Replacement[],
   use: (createNode: NodeFactory) => T,
 ): Promise<T> {
-  return await withCopy("mesh", replacements, async (folder) => {
+  return await withCopy("lib/mesh", replacements, async (folder) => {
     const module: unknown = await import(pathToFileURL(join(folder, "node.ts")).href);
     if (!isNodeModule(module)) throw new Error("Expected the copy of node.ts to export MeshNode");
     const { MeshNode } = module;
@@ -51,7 +53,7 @@ export async function withPlantedJobs<T>(
   replacements: readonly Replacement[],
   use: (createJobs: JobsFactory) => T,
 ): Promise<T> {
-  return await withCopy("job", replacements, async (folder) => {
+  return await withCopy("lib/job", replacements, async (folder) => {
     const file = join(folder, "worker", "worker_jobs.ts");
     const module: unknown = await import(pathToFileURL(file).href);
     if (!isJobsModule(module)) throw new Error(`Expected ${file} to export WorkerJobs`);
@@ -65,7 +67,7 @@ export async function withPlantedClientJob<T>(
   replacements: readonly Replacement[],
   use: (createClientJob: ClientJobFactory) => T,
 ): Promise<T> {
-  return await withCopy("job", replacements, async (folder) => {
+  return await withCopy("lib/job", replacements, async (folder) => {
     const file = join(folder, "client", "client_job.ts");
     const module: unknown = await import(pathToFileURL(file).href);
     if (!isClientJobModule(module)) throw new Error(`Expected ${file} to export ClientJob`);
@@ -79,7 +81,7 @@ export async function withPlantedLink<T>(
   replacements: readonly Replacement[],
   use: (createLink: LinkFactory) => Promise<T>,
 ): Promise<T> {
-  return await withCopy("rtc", replacements, async (folder) => {
+  return await withCopy("lib/rtc", replacements, async (folder) => {
     const module: unknown = await import(pathToFileURL(join(folder, "peer_link.ts")).href);
     if (!isLinkModule(module)) {
       throw new Error("Expected the copy of peer_link.ts to export PeerLink");
@@ -89,13 +91,26 @@ export async function withPlantedLink<T>(
   });
 }
 
-/** Gives a folder that has the faulty copy of `lib/<name>`, until `use` is done. */
+/** Gives a factory of a cluster's servers with the fault; `use` must be done with it when it returns. */
+export async function withPlantedCluster<T>(
+  replacements: readonly Replacement[],
+  use: (createNode: (options: ClusterNodeOptions) => ClusterNode) => T,
+): Promise<T> {
+  return await withCopy("signaling/ownership", replacements, async (folder) => {
+    const copy: { ClusterNode: typeof ClusterNode } = await import(
+      pathToFileURL(join(folder, "node.ts")).href
+    );
+    return use((options) => new copy.ClusterNode(options));
+  });
+}
+
+/** Gives a folder that has the faulty copy of the folder `name`, until `use` is done. */
 async function withCopy<T>(
-  name: "mesh" | "job" | "rtc",
+  name: string,
   replacements: readonly Replacement[],
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
-  const source = new URL(`../../../lib/${name}/`, import.meta.url);
+  const source = new URL(`../../../${name}/`, import.meta.url);
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-planted-" });
   try {
     for (const file of await filesIn(source)) {

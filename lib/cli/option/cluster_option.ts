@@ -1,0 +1,76 @@
+/** The options by which `signal` becomes one of several servers. */
+
+import { object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import { integer, string } from "@optique/core/valueparser";
+import { SECOND_MS } from "../../base/time.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+
+const LEASE_SECONDS = 5;
+
+/** `--cluster` and what belongs to it. */
+export const clusterOptions = object("Several servers", {
+  cluster: optional(option("--cluster", string({ metavar: "URL" }), {
+    description:
+      message`Share rooms with all servers that use this Redis or Valkey; its password goes into SLEAP_RTC_REDIS_PASSWORD`,
+  })),
+  clusterHost: optional(option("--cluster-host", string({ metavar: "ADDRESS" }), {
+    description:
+      message`Where the other servers reach this one for relayed files (by default the address that leads to Redis)`,
+  })),
+  clusterPort: optional(
+    option("--cluster-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
+      description: message`The port for that (by default any free one)`,
+    }),
+  ),
+  leaseSeconds: optional(
+    option("--cluster-lease", integer({ min: 1, max: 30, metavar: "SECONDS" }), {
+      description:
+        message`How long a silent server keeps its rooms; the same on all (by default 5)`,
+    }),
+  ),
+});
+
+/** What {@linkcode clusterOptions} gives. */
+export interface ClusterFlags {
+  readonly cluster: string | undefined;
+  readonly clusterHost: string | undefined;
+  readonly clusterPort: number | undefined;
+  readonly leaseSeconds: number | undefined;
+}
+
+/**
+ * The cluster to join; undefined for a server on its own.
+ *
+ * @throws {Mistake} Where an address is unfit, or options of a cluster come without one.
+ */
+export function clusterOf(
+  { cluster, clusterHost: hostname, clusterPort: port, leaseSeconds }: ClusterFlags,
+  env: Io["env"],
+): { url: string; hostname: string | undefined; port: number; leaseMs: number } | undefined {
+  if (cluster === undefined) {
+    if ((hostname ?? port ?? leaseSeconds) === undefined) return undefined;
+    throw new Mistake(
+      "Expected --cluster redis://HOST besides the other --cluster options, got none",
+    );
+  }
+  const url = URL.parse(cluster);
+  if (!url?.hostname || !/^rediss?:$/.test(url.protocol) || !/^\/?\d*$/.test(url.pathname)) {
+    // What was given may hold a password.
+    throw new Mistake(
+      "Expected redis://HOST[:PORT][/DATABASE] for --cluster, or rediss:// for TLS, got something else",
+    );
+  }
+  if (hostname === "0.0.0.0" || hostname === "::") {
+    throw new Mistake(
+      `Expected an address that other servers can dial for --cluster-host, got ${hostname}`,
+    );
+  }
+  const password = env("SLEAP_RTC_REDIS_PASSWORD");
+  if (password !== undefined) url.password = encodeURIComponent(password);
+  const leaseMs = (leaseSeconds ?? LEASE_SECONDS) * SECOND_MS;
+  return { url: url.href, hostname, port: port ?? 0, leaseMs };
+}

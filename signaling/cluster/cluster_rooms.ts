@@ -1,0 +1,210 @@
+/** The live rooms as a server of a cluster has them: one session after the other, for as long as it runs. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { hex } from "@scure/base";
+import { z } from "zod";
+import type { PeerId, RoomId } from "../../lib/base/id.ts";
+import { SECOND_MS } from "../../lib/base/time.ts";
+import { type PresentMember, presentMemberSchema } from "../../lib/protocol/member/member_list.ts";
+import { isOut } from "../../lib/protocol/member/removal.ts";
+import { roomIdSchema } from "../../lib/protocol/name/name.ts";
+import {
+  type Filters,
+  type WorkerList,
+  workerListSchema,
+} from "../../lib/protocol/worker/query.ts";
+import { readMembers } from "../guard/member_list.ts";
+import type { Admitted } from "../ownership/body.ts";
+import type { ClusterInput } from "../ownership/step.ts";
+import { CLOSE_CODE, type RoomsInput } from "../rooms/room_event.ts";
+import type { RoomsCounts } from "../rooms/rooms.ts";
+import { performNotice, type RoomDriver, type RoomDriverPorts } from "../socket/room_driver.ts";
+import type { Traffic } from "../socket/socket.ts";
+import { StoreUnavailable } from "../store/store.ts";
+import { ClusterSession, type ServerEffect } from "./cluster_session.ts";
+import { OpenQuestions } from "./open_questions.ts";
+
+const ID_BYTES = 6;
+/** Between attempts to join again. */
+const REJOIN_MS = 250;
+/** Between two groups of peers that are asked to move. */
+const DRAIN_STEP_MS = 50;
+/** The room's owner counts what a peer has it send. */
+const NO_TRAFFIC: Traffic = { frames: 0, bytes: 0 };
+
+/** Which cluster, and how this server takes part in it. */
+export interface ClusterMembership {
+  readonly url: string;
+  readonly leaseMs: number;
+  /** `host:port` at which other servers reach this one's relay. */
+  readonly address: string;
+}
+
+/** Takes this server's inputs to the owners of their rooms. */
+export class ClusterRooms implements RoomDriver {
+  readonly #membership: ClusterMembership;
+  readonly #ports: RoomDriverPorts;
+  readonly #questions = new OpenQuestions();
+  #session: ClusterSession;
+  #staying: Promise<void> | undefined;
+  #isLeaving = false;
+
+  constructor(membership: ClusterMembership, ports: RoomDriverPorts) {
+    this.#membership = membership;
+    this.#ports = ports;
+    this.#session = this.#newSession();
+  }
+
+  /**
+   * Joins the cluster, and does so again whenever the lease is lost.
+   *
+   * @throws {StoreUnavailable} Where the first attempt fails.
+   */
+  async join(): Promise<void> {
+    const failure = await this.#session.join();
+    if (failure !== undefined) {
+      const text = `The server could not join its cluster: ${failure}`;
+      throw new StoreUnavailable(text, { retryAfterMs: REJOIN_MS });
+    }
+    this.#staying = this.#stay();
+  }
+
+  /** Hands rooms and peers over to the other servers, where there are any. */
+  async handOver(): Promise<void> {
+    const { clock, limits, log, sockets } = this.#ports;
+    const { node } = this.#session;
+    const before = { rooms: this.counts().rooms, sockets: sockets.size };
+    const startedAt = clock.now();
+    // Sockets that have yet to register are waited for: to a command, losing one means no server.
+    const isDone = () => !node.hasHeirs || (node.isDrained && sockets.size === 0);
+    while (!isDone() && clock.now() - startedAt < limits.handOverMs) {
+      this.#session.step({ kind: "drain" });
+      await sleep(DRAIN_STEP_MS);
+    }
+    log.write("info", "The hand-over has ended", {
+      ...before,
+      rooms_left: this.counts().rooms,
+      sockets_left: sockets.size,
+      took_ms: Math.round(clock.now() - startedAt),
+    });
+  }
+
+  async leave(): Promise<void> {
+    this.#isLeaving = true;
+    await this.#session.leave();
+    await this.#staying;
+  }
+
+  /** `host:port` of the other server that gave out this relay ticket. */
+  relayOf(ticket: string): string | undefined {
+    const id = ticket.slice(0, 2 * ID_BYTES);
+    return id === this.#session.id ? undefined : this.#session.node.servers.get(id)?.address;
+  }
+
+  get isServing(): boolean {
+    return this.#session.node.isServing(this.#ports.clock.now());
+  }
+
+  get occupiedRoomIds(): RoomId[] {
+    return this.#session.node.owned.flatMap((rooms) => rooms.occupiedRoomIds);
+  }
+
+  counts(): RoomsCounts & { readonly servers: number } {
+    const { owned, servers } = this.#session.node;
+    const each = owned.map((rooms) => rooms.counts());
+    const sum = (name: keyof RoomsCounts) => each.reduce((all, counts) => all + counts[name], 0);
+    return {
+      rooms: sum("rooms"),
+      registryRooms: sum("registryRooms"),
+      workers: sum("workers"),
+      clients: sum("clients"),
+      servers: servers.size,
+    };
+  }
+
+  step(input: RoomsInput): Traffic {
+    if (input.kind === "admitted") {
+      const address = this.#ports.sockets.get(input.socket)?.caller.address ?? "unknown";
+      // An id token opens doors, and the room has no use for it.
+      const registration = { ...input.registration, id_token: undefined };
+      this.#session.step({ ...input, address, registration });
+    } else this.#session.step(input);
+    return NO_TRAFFIC;
+  }
+
+  async workerList(room_id: RoomId, filters: Filters): Promise<WorkerList> {
+    const [answer] = await this.#ask(1, (id) => ({ kind: "list_workers", room_id, id, filters }));
+    return workerListSchema.parse(answer);
+  }
+
+  async presentIn(room_id: RoomId): Promise<PresentMember[]> {
+    const [answer] = await this.#ask(1, (id) => ({ kind: "list_members", room_id, id }));
+    return z.array(presentMemberSchema).parse(answer);
+  }
+
+  async roomOf(peer_id: PeerId): Promise<RoomId | undefined> {
+    const { size } = this.#session.node.servers;
+    const answers = await this.#ask(size, (id) => ({ kind: "find_peer", id, peer_id }));
+    return roomIdSchema.optional().parse(answers.find((answer) => answer !== null));
+  }
+
+  #ask(count: number, question: (id: number) => ClusterInput): Promise<unknown[]> {
+    return this.#questions.ask(count, (id) => this.#session.step(question(id)));
+  }
+
+  async #stay(): Promise<void> {
+    const { log, meter } = this.#ports;
+    while (!this.#isLeaving) {
+      const { id, ended } = this.#session;
+      log.write("info", "The server has joined its cluster", { server_id: id });
+      let reason: string | undefined = await ended;
+      if (!this.#isLeaving) meter.count({ kind: "lease_lost" });
+      for (let told = ""; reason !== undefined && !this.#isLeaving;) {
+        const text = "The server is out of its cluster, and takes no peers until it is back";
+        if (reason !== told) log.write("error", text, { reason });
+        told = reason;
+        await sleep(REJOIN_MS);
+        if (this.#isLeaving) return;
+        this.#session = this.#newSession();
+        reason = await this.#session.join(id);
+      }
+    }
+  }
+
+  #newSession(): ClusterSession {
+    const id = hex.encode(this.#ports.randomBytes(ID_BYTES));
+    return new ClusterSession({
+      ...this.#ports,
+      ...this.#membership,
+      id,
+      openRelay: (roomId, address) => this.#ports.relay.open(roomId, address, id),
+      perform: (effect) => this.#perform(effect),
+    });
+  }
+
+  #perform(effect: ServerEffect): void {
+    if (effect.kind === "output") {
+      const { output } = effect;
+      const socket = this.#ports.sockets.get(effect.socket);
+      if (output.kind === "frame") socket?.write(output);
+      else socket?.end(output.code, output.reason);
+    } else if (effect.kind === "answer") this.#questions.answer(effect.id, effect.answer);
+    else if (effect.kind === "seated") void this.#confirm(effect.admitted);
+    else performNotice(effect, this.#ports);
+  }
+
+  /** A removal by way of another server may have overtaken the registration on its way to the room. */
+  async #confirm({ socket, room, registration }: Admitted): Promise<void> {
+    const { gate, clock, log, sockets } = this.#ports;
+    try {
+      const now = Math.floor(clock.wallMs() / SECOND_MS);
+      const stored = await gate.store.findRoom(room.room_id, now);
+      const isIn = stored !== undefined &&
+        !isOut(registration.public_key, room.pass, readMembers(stored.members).removals);
+      if (isIn) return;
+    } catch (error) {
+      log.write("warning", "A registration could not be confirmed", { error: String(error) });
+    }
+    sockets.get(socket)?.end(CLOSE_CODE.tryLater, "The registration could not be confirmed");
+  }
+}

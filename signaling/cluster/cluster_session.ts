@@ -1,0 +1,103 @@
+/** Runs one `ClusterNode` over Redis, from joining until it leaves or is fenced. Decides nothing. */
+
+import type { Clock } from "../../lib/base/time.ts";
+import type { Meter } from "../metrics/fact.ts";
+import type { ServerId } from "../ownership/bus.ts";
+import { ClusterNode } from "../ownership/node.ts";
+import type { ClusterEffect, ClusterInput, ClusterNodeOptions } from "../ownership/step.ts";
+import { StepQueue } from "../socket/step_queue.ts";
+import { RedisBus } from "./redis_bus.ts";
+
+/** Renewals within one lease. Lower: a shorter pause ends it, and a dead server is found later. */
+const RENEWALS = 10;
+
+/** What a session leaves to its server. */
+export type ServerEffect = Exclude<ClusterEffect, { kind: "command" | "fenced" }>;
+
+/** What a session runs on. */
+export interface ClusterSessionOptions extends ClusterNodeOptions {
+  readonly url: string;
+  readonly address: string;
+  readonly clock: Clock;
+  readonly meter: Meter;
+  perform(effect: ServerEffect): void;
+}
+
+/** One session. */
+export class ClusterSession {
+  readonly id: ServerId;
+  readonly node: ClusterNode;
+  readonly #options: ClusterSessionOptions;
+  readonly #bus: RedisBus;
+  readonly #steps = new StepQueue((input: ClusterInput) => this.#step(input));
+  readonly #joined = Promise.withResolvers<undefined>();
+  readonly #ended = Promise.withResolvers<string>();
+
+  constructor(options: ClusterSessionOptions) {
+    this.id = options.id;
+    this.node = new ClusterNode(options);
+    this.#options = options;
+    this.#bus = new RedisBus({
+      ...options,
+      heard: (event) => {
+        this.step({ kind: "bus", event });
+        if (event.kind === "renewed") this.#joined.resolve(undefined);
+      },
+      failed: (reason) => this.#end(reason),
+    });
+  }
+
+  /** Resolves with the reason once the session is over. */
+  get ended(): Promise<string> {
+    return this.#ended.promise;
+  }
+
+  /**
+   * Resolves once the server holds a lease, or with the reason why it got none.
+   *
+   * @param previous This server's last session, whose rooms need not wait for its lease to end.
+   */
+  async join(previous?: ServerId): Promise<string | undefined> {
+    try {
+      await this.#bus.open();
+      if (previous !== undefined) this.#bus.send({ kind: "leave", server: previous });
+      const renew = () => this.step({ kind: "renew" });
+      const timer = setInterval(renew, this.#options.leaseMs / RENEWALS);
+      void this.ended.then(() => clearInterval(timer));
+      renew();
+    } catch (error) {
+      this.#end(error instanceof Error ? error.message : String(error));
+    }
+    return await Promise.race([this.#joined.promise, this.ended]);
+  }
+
+  step(input: ClusterInput): void {
+    this.#steps.push(input);
+  }
+
+  /** Gives the lease back. Takes no longer than the lease lasts. */
+  async leave(): Promise<void> {
+    if (this.node.isServing(this.#options.clock.now())) {
+      this.#bus.send({ kind: "leave", server: this.id });
+      await this.#bus.flushed();
+    }
+    this.#end("it stops");
+  }
+
+  #end(reason: string): void {
+    this.step({ kind: "bus_failed", reason });
+  }
+
+  #step(input: ClusterInput): void {
+    const { clock, meter, perform } = this.#options;
+    for (const effect of this.node.step(input, clock.now())) {
+      if (effect.kind === "command") {
+        this.#bus.send(effect.command);
+        if ("body" in effect.command) meter.count({ kind: "bridged" });
+      } else if (effect.kind === "fenced") {
+        this.#bus.close();
+        this.#ended.resolve(effect.reason);
+      } else perform(effect);
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/** One session's line to the bus in Redis. It never reconnects: what was published meanwhile would be missing. */
+
+import { z } from "zod";
+import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { type BusCommand, type BusEvent, busEventSchema, type ServerId } from "../ownership/bus.ts";
+import { RedisConnection } from "../store/redis_connection.ts";
+import { BUS_SCRIPT, INBOX_PREFIX, scriptArguments } from "./bus_script.ts";
+
+/** Characters in one run of the script. Higher: Redis keeps others waiting; lower: more round trips. */
+const BATCH_LENGTH_MAX = 512 * 1024;
+
+const eventsSchema = z.array(busEventSchema);
+
+/** Whose line it is. */
+export interface RedisBusOptions {
+  readonly url: string;
+  readonly id: ServerId;
+  readonly address: string;
+  readonly leaseMs: number;
+  heard(event: BusEvent): void;
+  /** Commands or events may have been lost. May be called more than once. */
+  failed(reason: string): void;
+}
+
+/** Sends commands in order and in batches. What waits is bounded by the lease: renewals wait behind it. */
+export class RedisBus {
+  readonly #options: RedisBusOptions;
+  readonly #writer: RedisConnection;
+  readonly #reader: RedisConnection;
+  readonly #waiting: string[][] = [];
+  #head: readonly string[] = [];
+  #sending: Promise<void> | undefined;
+
+  constructor(options: RedisBusOptions) {
+    this.#options = options;
+    this.#writer = new RedisConnection(options.url, options.failed);
+    this.#reader = new RedisConnection(options.url, options.failed);
+  }
+
+  /**
+   * Connects. Nothing may be sent before.
+   *
+   * @throws {StoreUnavailable} Where Redis does not answer, or refuses.
+   */
+  async open(): Promise<void> {
+    const { id, address, leaseMs, heard, failed } = this.#options;
+    await this.#reader.subscribe(`${INBOX_PREFIX}${id}`, (text) => {
+      const events = decodeJson(text, eventsSchema);
+      if (events.ok) events.value.forEach((event) => heard(event));
+      else failed(`Redis sent what is no event: ${events.reason}`);
+    });
+    const info = await this.#writer.ask(["INFO", "server"], z.string().regex(/run_id:\w+/));
+    const runId = /run_id:(\w+)/.exec(info)?.[1] ?? "";
+    const script = await this.#writer.ask(["SCRIPT", "LOAD", BUS_SCRIPT], z.string());
+    this.#head = ["EVALSHA", script, "0", id, address, String(leaseMs), runId];
+  }
+
+  send(command: BusCommand): void {
+    this.#waiting.push(scriptArguments(command));
+    this.#sending ??= Promise.resolve().then(() => this.#sendAll());
+  }
+
+  /** Resolves once Redis has taken all that was sent, or the line has failed. */
+  async flushed(): Promise<void> {
+    await this.#sending;
+  }
+
+  close(): void {
+    this.#writer.close();
+    this.#reader.close();
+  }
+
+  /** One batch at a time, and none after a failure: none may overtake one that was lost. */
+  async #sendAll(): Promise<void> {
+    try {
+      while (this.#waiting.length > 0) {
+        const batch = [...this.#head];
+        let [count, length] = [0, 0];
+        for (const words of this.#waiting) {
+          if (length > BATCH_LENGTH_MAX) break;
+          count++;
+          batch.push(...words);
+          for (const word of words) length += word.length;
+        }
+        this.#waiting.splice(0, count);
+        await this.#writer.send(batch);
+      }
+      this.#sending = undefined;
+    } catch (error) {
+      this.#options.failed(String(error));
+    }
+  }
+}

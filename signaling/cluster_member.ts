@@ -1,0 +1,69 @@
+/** All that a server has more when it is one of a cluster: shared rooms, and a port for the other servers. */
+
+import { z } from "zod";
+import { ClusterRooms } from "./cluster/cluster_rooms.ts";
+import { addressTowards } from "./cluster/own_address.ts";
+import { listen, type ListenerHandlers } from "./http/listener.ts";
+import { RelayTunnels } from "./http/relay_tunnel.ts";
+import type { RoomDriverPorts } from "./socket/room_driver.ts";
+import { RedisClient } from "./store/redis_connection.ts";
+import { SetupError } from "./store/setup_error.ts";
+
+/** Which cluster a server joins, and how. */
+export interface ClusterOptions {
+  /** Of Redis, with its password. */
+  readonly url: string;
+  readonly leaseMs: number;
+  /** Where other servers reach this one's relay: the address that leads to Redis where left out. */
+  readonly hostname?: string | undefined;
+  /** 0 for a free one. */
+  readonly port: number;
+}
+
+/** A server's part in a cluster. Disposing of it gives the lease back. */
+export interface ClusterMember extends AsyncDisposable {
+  readonly rooms: ClusterRooms;
+  readonly tunnels: RelayTunnels;
+}
+
+/**
+ * Opens the port for the other servers. `rooms` has yet to join.
+ *
+ * @param upgrade Takes the end of a relayed link that another server passes on.
+ * @throws {StoreUnavailable} Where Redis does not answer.
+ * @throws {SetupError} Where the port cannot be opened.
+ */
+export async function openClusterMember(
+  { url, leaseMs, port, ...options }: ClusterOptions,
+  ports: RoomDriverPorts,
+  upgrade: ListenerHandlers["upgrade"],
+): Promise<ClusterMember> {
+  const { limits, log, meter } = ports;
+  const redis = new RedisClient(url);
+  await redis.ask(["PING"], z.string()).finally(() => redis.close());
+  const hostname = options.hostname ?? await addressTowards(url);
+  const connectionsMax = 2 * limits.relaysMax;
+  const listener = await listen({ ...limits, hostname, port, connectionsMax, isProxied: true }, {
+    answer: () => new Response(null, { status: 404 }),
+    upgrade,
+    turnedAway: (code) => meter.count({ kind: "refused", by: "connection", code }),
+  }, log).catch((cause: unknown) => {
+    throw new SetupError(
+      `Expected to listen on ${hostname}:${port} for the other servers, got refused by the system; give another --cluster-host or --cluster-port`,
+      { cause },
+    );
+  });
+  const address = listener.url.replace("http://", "");
+  log.write("info", "The server joins its cluster, which takes one lease if Redis is new", {
+    address,
+  });
+  const rooms = new ClusterRooms({ url, leaseMs, address }, ports);
+  return {
+    rooms,
+    tunnels: new RelayTunnels((ticket) => rooms.relayOf(ticket), limits, log),
+    async [Symbol.asyncDispose]() {
+      await rooms.leave();
+      await listener.close(limits.stopMs);
+    },
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * Passes one end of a relayed link on to the server of the cluster that gave out its ticket, byte for byte.
+ * Files never go through Redis. The limits of the link are that server's to keep.
+ */
+
+import type { Buffer } from "node:buffer";
+import type { IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import type { Duplex } from "node:stream";
+import { clearTimeout, setTimeout } from "node:timers";
+import type { Log } from "../../lib/base/log.ts";
+import type { RelayLimits } from "../relay/link_relay.ts";
+
+/** All that the other server needs of the request. */
+const HEADERS = ["upgrade", "authorization", "sec-websocket-key", "sec-websocket-version"];
+
+/** The tunnels of this server. */
+export class RelayTunnels {
+  readonly #homeOf: (ticket: string) => string | undefined;
+  readonly #limits: RelayLimits;
+  readonly #log: Log;
+  readonly #open = new Set<() => void>();
+
+  /** @param homeOf `host:port` of the other server that gave out a ticket. */
+  constructor(homeOf: (ticket: string) => string | undefined, limits: RelayLimits, log: Log) {
+    this.#homeOf = homeOf;
+    this.#limits = limits;
+    this.#log = log;
+  }
+
+  /** Takes the connection if it wants another server's relay, and says whether it did. */
+  take(incoming: IncomingMessage, connection: Duplex, head: Buffer): boolean {
+    const { headers } = incoming;
+    const address = this.#homeOf(headers.authorization?.replace(/^Bearer /, "") ?? "");
+    if (address === undefined || this.#open.size >= 2 * this.#limits.relaysMax) return false;
+    const colon = address.lastIndexOf(":");
+    const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+    const home = connect({ host, port: Number(address.slice(colon + 1)), noDelay: true });
+    let isReached = false;
+    const end = () => {
+      if (!this.#open.delete(end)) return;
+      clearTimeout(idle);
+      home.destroy();
+      connection.destroy();
+      if (isReached) return;
+      const text = "Another server's relay was not reached; check its --cluster-host and firewall";
+      this.#log.write("warning", text, { address });
+    };
+    this.#open.add(end);
+    const idle = setTimeout(end, this.#limits.relayIdleMs);
+    home.once("connect", () => isReached = true);
+    const lines = HEADERS.map((name) => `${name}: ${headers[name] ?? ""}\r\n`).join("");
+    home.write(`GET /relay HTTP/1.1\r\nhost: ${address}\r\nconnection: upgrade\r\n${lines}\r\n`);
+    if (head.length > 0) home.write(head);
+    connection.pipe(home).pipe(connection);
+    home.on("error", end).on("data", () => idle.refresh());
+    connection.on("close", end).on("finish", end).on("data", () => idle.refresh());
+    return true;
+  }
+
+  /** Ends all of them. */
+  close(): void {
+    for (const end of [...this.#open]) end();
+  }
+}

@@ -1,0 +1,38 @@
+/** The id tokens that servers sign themselves: Ed25519 JWTs (RFC 7519, RFC 8037). Knows not where keys are kept. */
+
+import { base32nopad } from "@scure/base";
+import { type Clock, DAY_MS, SECOND_MS } from "../../lib/base/time.ts";
+import type { RandomBytes } from "./credential.ts";
+import { signToken, type TokenRules } from "./id_token.ts";
+import { ANONYMOUS_PREFIX, type SignIn } from "./identity.ts";
+import type { KeyAges, KeyRing } from "./key_ring.ts";
+
+/** What such a token must be. */
+export const OWN_TOKEN_RULES: TokenRules = {
+  algorithm: "EdDSA",
+  issuer: "sleap-rtc",
+  audience: "sleap-rtc",
+};
+/** How long a sign-in lasts. Longer: a stolen token lasts too; shorter: owners lose their rooms. */
+const SIGN_IN_SECONDS = 30 * DAY_MS / SECOND_MS;
+/** How long its keys are used. */
+export const KEY_AGES: KeyAges = {
+  signsSeconds: 30 * DAY_MS / SECOND_MS,
+  tokenSeconds: SIGN_IN_SECONDS,
+};
+
+/** A new anonymous user, with a token that `key` has signed. */
+export async function signInBy(
+  key: KeyRing["current"],
+  clock: Pick<Clock, "wallMs">,
+  randomBytes: RandomBytes,
+): Promise<SignIn> {
+  const username = `${ANONYMOUS_PREFIX}${newName(randomBytes)}`;
+  const id_token = await signToken(username, SIGN_IN_SECONDS, key, OWN_TOKEN_RULES, clock);
+  return { id_token, username };
+}
+
+/** A name that is given once: 80 random bits. */
+export function newName(randomBytes: RandomBytes): string {
+  return base32nopad.encode(randomBytes(10)).toLowerCase();
+}

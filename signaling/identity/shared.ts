@@ -1,0 +1,69 @@
+/**
+ * Identities that all servers of a cluster take. Each server signs with a key that never leaves its memory, and
+ * keeps the public half in Redis for as long as a token by it may live.
+ */
+
+import { z } from "zod";
+import { type Clock, SECOND_MS } from "../../lib/base/time.ts";
+import { REDIS_PREFIX, RedisClient } from "../store/redis_connection.ts";
+import type { RandomBytes } from "./credential.ts";
+import { judgeToken, type KeySet, ownKeys } from "./id_token.ts";
+import { type Identity, IdentityUnavailable, type SignIn, type TokenCheck } from "./identity.ts";
+import { isRotationDue, type KeyRing, newKey } from "./key_ring.ts";
+import { KEY_AGES, newName, OWN_TOKEN_RULES, signInBy } from "./own_token.ts";
+
+const KEY = `${REDIS_PREFIX}key:`;
+const replySchema = z.string().nullable();
+
+/** Signs id tokens, and checks those of any server of the cluster. */
+export class SharedIdentity implements Identity {
+  readonly #redis: RedisClient;
+  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #randomBytes: RandomBytes;
+  #key: KeyRing["current"] | undefined;
+
+  constructor(url: string, clock: Pick<Clock, "wallMs">, randomBytes: RandomBytes) {
+    this.#redis = new RedisClient(url);
+    this.#clock = clock;
+    this.#randomBytes = randomBytes;
+  }
+
+  async anonymousSignIn(): Promise<SignIn> {
+    const now = Math.floor(this.#clock.wallMs() / SECOND_MS);
+    let current = this.#key;
+    if (current === undefined || isRotationDue({ current, retired: [] }, KEY_AGES, now)) {
+      current = this.#key = await newKey(newName(this.#randomBytes), now);
+    }
+    await this.#ask("SET", `${KEY}${current.kid}`, current.x, "EX", String(KEY_AGES.tokenSeconds));
+    return await signInBy(current, this.#clock, this.#randomBytes);
+  }
+
+  verify(idToken: string): Promise<TokenCheck> {
+    const keys: KeySet = async (header, token) => {
+      const kid = typeof header.kid === "string" ? header.kid : "";
+      const x = await this.#ask("GET", `${KEY}${kid}`);
+      return await ownKeys(x === null ? [] : [{ kid, x }])(header, token);
+    };
+    return judgeToken(idToken, keys, OWN_TOKEN_RULES, this.#clock);
+  }
+
+  /** A user is nothing but its token. */
+  async keep(): Promise<void> {}
+
+  /** A user is nothing but its token. */
+  async forget(): Promise<void> {}
+
+  close(): Promise<void> {
+    this.#redis.close();
+    return Promise.resolve();
+  }
+
+  async #ask(...words: readonly string[]): Promise<string | null> {
+    try {
+      return await this.#redis.ask(words, replySchema);
+    } catch (cause) {
+      const text = "Expected the cluster's keys in Redis, got no answer";
+      throw new IdentityUnavailable(text, { cause, retryAfterMs: SECOND_MS });
+    }
+  }
+}

@@ -1,0 +1,254 @@
+/**
+ * One session of a server in a cluster: which rooms it owns, and where inputs and outputs go (decision 048).
+ * Pure: knows no Redis, no socket but its number, and no clock.
+ */
+
+import type { z } from "zod";
+import type { RoomId } from "../../lib/base/id.ts";
+import type { Instant } from "../../lib/base/time.ts";
+import { decode } from "../../lib/protocol/name/decode.ts";
+import type { Rooms } from "../rooms/rooms.ts";
+import {
+  handOverSchema,
+  type Mail,
+  mailSchema,
+  type OwnerInput,
+  ownerInputSchema,
+  type OwnerMail,
+} from "./body.ts";
+import type { BusCommand, BusEvent, ClusterServer, Grant, ServerId } from "./bus.ts";
+import { Lease } from "./lease.ts";
+import { SEAT_LOST } from "./output.ts";
+import { OwnedRoom } from "./owned_room.ts";
+import { SocketTable } from "./socket_table.ts";
+import type { ClusterEffect, ClusterInput, ClusterNodeOptions, Emit } from "./step.ts";
+
+interface Holding {
+  readonly grant: Grant;
+  readonly room: OwnedRoom;
+  state:
+    /** Inputs of this server from before the grant may still be on the bus; newer ones wait. */
+    | { readonly kind: "catching_up"; readonly waiting: OwnerInput[] }
+    | { readonly kind: "serving" | "freezing" };
+}
+
+/**
+ * Invariants:
+ * 1. No room is stepped once the lease may have ended, so no room has two owners.
+ * 2. A socket's inputs reach its room once and in order, and so do the outputs; or the socket is closed.
+ * 3. A room is handed over only after the bus has frozen it, so the snapshot misses no input.
+ */
+export class ClusterNode {
+  readonly #options: ClusterNodeOptions;
+  readonly #lease: Lease;
+  readonly #holdings = new Map<RoomId, Holding>();
+  readonly #effects: ClusterEffect[] = [];
+  readonly #emit: Emit = (effect) => void this.#effects.push(effect);
+  readonly #sockets = new SocketTable(this.#emit);
+  #servers: ReadonlyMap<ServerId, ClusterServer> = new Map();
+
+  constructor(options: ClusterNodeOptions) {
+    this.#options = options;
+    this.#lease = new Lease(options.leaseMs);
+  }
+
+  /** The servers of the cluster, this one among them. */
+  get servers(): ReadonlyMap<ServerId, ClusterServer> {
+    return this.#servers;
+  }
+
+  /** The rooms that this server owns. */
+  get owned(): Rooms[] {
+    return [...this.#holdings.values()].map(({ room }) => room.rooms);
+  }
+
+  /** Whether another server could take rooms and peers. */
+  get hasHeirs(): boolean {
+    return this.#heirs.length > 0;
+  }
+
+  /** Whether the server drains, and has nothing left to hand over. */
+  get isDrained(): boolean {
+    return this.#isDraining && this.#holdings.size === 0 && this.#sockets.size === 0;
+  }
+
+  /** Whether the server holds its lease at `now`. */
+  isServing(now: Instant): boolean {
+    return this.#lease.isHeld(now);
+  }
+
+  /** Takes in what happened at `now` and says what to do, in order. */
+  step(input: ClusterInput, now: Instant): ClusterEffect[] {
+    // Before anything else: the process may have been paused (invariant 1).
+    if (this.#lease.isOverdue(now)) this.#fence("its lease ran out before it was renewed");
+    if (input.kind === "admitted" && !this.#lease.isHeld(now)) {
+      this.#emit({ kind: "output", socket: input.socket, output: SEAT_LOST });
+    } else if (!this.#lease.isOver) this.#take(input, now);
+    return this.#effects.splice(0);
+  }
+
+  /** By the bus's word: until then it may still grant rooms to this server. */
+  get #isDraining(): boolean {
+    return this.#servers.get(this.#options.id)?.isDraining ?? false;
+  }
+
+  get #heirs(): ServerId[] {
+    return [...this.#servers.values()]
+      .filter(({ id, isDraining }) => !isDraining && id !== this.#options.id).map(({ id }) => id);
+  }
+
+  #take(input: ClusterInput, now: Instant): void {
+    if (input.kind === "bus") return this.#hear(input.event, now);
+    if (input.kind === "bus_failed") return this.#fence(input.reason);
+    if (input.kind === "renew") return this.#command(this.#lease.request(now));
+    if (!this.#lease.isHeld(now)) return;
+    switch (input.kind) {
+      case "tick":
+        for (const { room } of this.#holdings.values()) room.tick(this.#servers, now);
+        return this.#reconcile();
+      case "drain":
+        if (!this.#isDraining) return this.#command({ kind: "drain" });
+        if (this.hasHeirs) this.#sockets.askToMove(this.#options.limits.retryAfterMs);
+        return this.#reconcile();
+      case "find_peer":
+        for (const server of this.#servers.keys()) {
+          this.#command({ kind: "mail", server, body: input });
+        }
+        return;
+      default:
+        return this.#route(input, now);
+    }
+  }
+
+  #route(input: OwnerInput, now: Instant): void {
+    const room = this.#sockets.take(input);
+    if (room === undefined) return;
+    const holding = this.#holdings.get(room);
+    if (holding === undefined) this.#command({ kind: "input", room, body: input });
+    else if (holding.state.kind === "catching_up") holding.state.waiting.push(input);
+    else holding.room.take(input, this.#options.id, now);
+  }
+
+  #hear(event: BusEvent, now: Instant): void {
+    switch (event.kind) {
+      case "wait":
+        return this.#lease.postponed();
+      case "renewed":
+        return this.#lease.renewed(event.at);
+      case "expired":
+        return this.#fence("Redis has ended its lease");
+      case "servers":
+        this.#servers = new Map(event.servers.map((server) => [server.id, server]));
+        return;
+      case "lost": {
+        const lost = new Set(event.rooms);
+        return this.#sockets.close((room) => lost.has(room), SEAT_LOST);
+      }
+      case "granted":
+        return this.#own({ room: event.room, epoch: event.epoch }, event.body, now);
+      case "frozen":
+        return this.#handOver(event.room, now);
+      case "input": {
+        const input = this.#read(event.body, ownerInputSchema);
+        return input && this.#holdings.get(event.room)?.room.take(input, event.from, now);
+      }
+      case "mail": {
+        const mail = this.#read(event.body, mailSchema);
+        return mail && this.#open(mail, event.from, now);
+      }
+    }
+    return event satisfies never;
+  }
+
+  #open(mail: Mail, from: ServerId, now: Instant): void {
+    switch (mail.kind) {
+      case "output":
+      case "answer":
+        return this.#deliver(mail);
+      case "find_peer": {
+        const answer = this.#sockets.roomOf(mail.peer_id) ?? null;
+        const body: Mail = { kind: "answer", id: mail.id, answer };
+        return this.#command({ kind: "mail", server: from, body });
+      }
+      case "caught_up": {
+        const holding = this.#holdings.get(mail.room_id);
+        if (holding?.state.kind !== "catching_up") return;
+        for (const input of holding.state.waiting) holding.room.take(input, from, now);
+        holding.state = { kind: "serving" };
+        return;
+      }
+    }
+    return mail satisfies never;
+  }
+
+  #deliver(mail: OwnerMail): void {
+    if (mail.kind === "output") this.#sockets.write(mail.socket, mail.output);
+    else this.#emit(mail);
+  }
+
+  #own(grant: Grant, body: unknown, now: Instant): void {
+    const options = this.#options;
+    const post = (server: ServerId, mail: OwnerMail) => {
+      if (server === options.id) this.#deliver(mail);
+      else this.#command({ kind: "output", ...grant, server, body: mail });
+    };
+    const handOver = this.#read(body, handOverSchema) ?? null;
+    const room = new OwnedRoom(grant.room, handOver, { options, emit: this.#emit, post }, now);
+    this.#holdings.set(grant.room, { grant, room, state: { kind: "catching_up", waiting: [] } });
+    const caughtUp: Mail = { kind: "caught_up", room_id: grant.room };
+    this.#command({ kind: "mail", server: options.id, body: caughtUp });
+    // A room that keeps changing hands would miss every owner's hourly extension.
+    for (const room_id of room.rooms.occupiedRoomIds) this.#emit({ kind: "keep_room", room_id });
+  }
+
+  /** Gives up rooms that are empty or better off elsewhere: a room follows its sockets. */
+  #reconcile(): void {
+    const heirs = this.#heirs;
+    for (const holding of this.#holdings.values()) {
+      if (holding.state.kind !== "serving") continue;
+      const { seats } = holding.room;
+      const here = seats.countOn(this.#options.id);
+      // Twice as many, so that one laptop that comes and goes does not move the room each time.
+      const isWanted = heirs.some((heir) => this.#isDraining || seats.countOn(heir) > 2 * here);
+      if (!isWanted && seats.all.length > 0) continue;
+      holding.state = { kind: "freezing" };
+      this.#command({ kind: "freeze", ...holding.grant });
+    }
+  }
+
+  #handOver(roomId: RoomId, now: Instant): void {
+    const holding = this.#holdings.get(roomId);
+    if (holding === undefined) return;
+    this.#holdings.delete(roomId);
+    const { room, grant } = holding;
+    const heirs = this.#heirs;
+    const most = Math.max(...heirs.map((heir) => room.seats.countOn(heir)));
+    const best = heirs.filter((heir) => room.seats.countOn(heir) === most);
+    const server = best[this.#holdings.size % best.length] ?? this.#options.id;
+    const body = room.handOver(now);
+    this.#command({ kind: "hand_over", ...grant, server, body });
+    if (body !== null) this.#emit({ kind: "count", fact: { kind: "room_handed_over" } });
+  }
+
+  #fence(reason: string): void {
+    if (this.#lease.isOver) return;
+    this.#lease.end();
+    this.#holdings.clear();
+    this.#servers = new Map();
+    this.#sockets.close(() => true, SEAT_LOST);
+    this.#emit({ kind: "fenced", reason });
+  }
+
+  #read<T>(body: unknown, schema: z.ZodType<T>): T | undefined {
+    const read = decode(body, schema);
+    if (read.ok) return read.value;
+    const message =
+      "Another server sent what this version cannot read; finish updating the cluster";
+    this.#emit({ kind: "log", level: "error", message, fields: { reason: read.reason } });
+    return undefined;
+  }
+
+  #command(command: BusCommand | undefined): void {
+    if (command !== undefined) this.#emit({ kind: "command", command });
+  }
+}

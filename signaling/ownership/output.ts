@@ -1,0 +1,19 @@
+/** Messages and closes as they travel to a socket's server. */
+
+import type { LegacyRelay } from "../../lib/protocol/signal/legacy_relay.ts";
+import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
+import { MOVE_CODE } from "../../lib/protocol/signal/move.ts";
+import type { SocketOutput } from "./body.ts";
+
+/** Ends a socket whose room does not know it. The peer registers again. */
+export const SEAT_LOST: SocketOutput = {
+  kind: "close",
+  code: MOVE_CODE.seatLost,
+  reason: "The cluster has lost this registration",
+};
+
+/** `message`, ready to be written. */
+export function frameOutput(message: FromServer | LegacyRelay): SocketOutput & { kind: "frame" } {
+  const code = message.type === "error" ? message.code : undefined;
+  return { kind: "frame", type: message.type, text: JSON.stringify(message), code };
+}

@@ -1,0 +1,107 @@
+/** Where the sockets of one room's peers are, and what waits for peers that move. Knows no room. */
+
+import type { Instant } from "../../lib/base/time.ts";
+import { MOVE_CODE, MOVE_MS } from "../../lib/protocol/signal/move.ts";
+import type { Registration, SocketId } from "../rooms/room_event.ts";
+import type { Admitted, OwnerMail, SeatRecord, SocketOutput } from "./body.ts";
+import type { ServerId } from "./bus.ts";
+import { frameOutput } from "./output.ts";
+
+/** The seats of one room. A seat ends when its socket is told to close. */
+export class SeatTable {
+  readonly #seats: Map<number, SeatRecord>;
+  readonly #post: (server: ServerId, mail: OwnerMail) => void;
+  readonly #backlogBytesMax: number;
+  /** By the place of a seat that moves. */
+  readonly #movingSince = new WeakMap<object, Instant>();
+  #lastId: number;
+
+  constructor(
+    seats: readonly SeatRecord[],
+    backlogBytesMax: number,
+    post: (server: ServerId, mail: OwnerMail) => void,
+  ) {
+    this.#seats = new Map(seats.map((seat) => [seat.id, seat]));
+    this.#lastId = Math.max(0, ...this.#seats.keys());
+    this.#backlogBytesMax = backlogBytesMax;
+    this.#post = post;
+  }
+
+  get all(): SeatRecord[] {
+    return [...this.#seats.values()];
+  }
+
+  get(id: number): SeatRecord | undefined {
+    return this.#seats.get(id);
+  }
+
+  /** The seat of that server's socket. */
+  at(server: ServerId, socket: SocketId): SeatRecord | undefined {
+    return this.#seats.values().find(({ place }) =>
+      place.kind === "socket" && place.socket === socket && place.server === server
+    );
+  }
+
+  /** The seat of the process that registers. */
+  of({ peer_id, incarnation }: Registration): SeatRecord | undefined {
+    return this.all.find((seat) => seat.peer_id === peer_id && seat.incarnation === incarnation);
+  }
+
+  /** Makes a seat, and gives its id. */
+  add(server: ServerId, { socket, address, registration }: Admitted): number {
+    const id = ++this.#lastId;
+    const { peer_id, incarnation } = registration;
+    const place = { kind: "socket", server, socket } as const;
+    this.#seats.set(id, { id, peer_id, incarnation, address, place });
+    return id;
+  }
+
+  delete(id: number): void {
+    this.#seats.delete(id);
+  }
+
+  /** Sends `output` to the seat's socket, or keeps it for the next one. */
+  send(id: number, output: SocketOutput): void {
+    const place = this.#seats.get(id)?.place;
+    if (place?.kind === "socket") {
+      this.#post(place.server, { kind: "output", socket: place.socket, output });
+      if (output.kind === "close") this.#seats.delete(id);
+    } else if (place !== undefined && place.bytes <= this.#backlogBytesMax) {
+      place.backlog.push(output);
+      if (output.kind === "frame") place.bytes += output.text.length;
+    }
+  }
+
+  /** Closes the seat's socket and keeps the seat. */
+  park(seat: SeatRecord): void {
+    this.send(seat.id, { kind: "close", code: MOVE_CODE.seatKept, reason: "Resume elsewhere" });
+    seat.place = { kind: "moving", backlog: [], bytes: 0 };
+    this.#seats.set(seat.id, seat);
+  }
+
+  /** Gives a parked seat its new socket, and says whether nothing was missed in between. */
+  resume(seat: SeatRecord, server: ServerId, socket: SocketId): boolean {
+    const { place } = seat;
+    if (place.kind !== "moving" || place.bytes > this.#backlogBytesMax) return false;
+    seat.place = { kind: "socket", server, socket };
+    this.send(seat.id, frameOutput({ type: "resumed" }));
+    for (const output of place.backlog) this.send(seat.id, output);
+    return true;
+  }
+
+  /** The seats whose server is not among `servers`, or whose peer has moved for too long. */
+  abandoned(servers: ReadonlyMap<ServerId, unknown>, now: Instant): SeatRecord[] {
+    return this.all.filter(({ place }) => {
+      if (place.kind === "socket") return !servers.has(place.server);
+      const since = this.#movingSince.get(place) ?? now;
+      this.#movingSince.set(place, since);
+      return now - since >= MOVE_MS;
+    });
+  }
+
+  /** How many of the sockets are on `server`. */
+  countOn(server: ServerId): number {
+    return this.all.filter(({ place }) => place.kind === "socket" && place.server === server)
+      .length;
+  }
+}

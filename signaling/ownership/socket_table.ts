@@ -1,0 +1,85 @@
+/** The registered sockets of this server and the rooms that they lead to, whoever owns those. */
+
+import type { PeerId, RoomId } from "../../lib/base/id.ts";
+import { CLOSE_CODE, type SocketId } from "../rooms/room_event.ts";
+import type { Admitted, OwnerInput, SocketOutput } from "./body.ts";
+import { frameOutput } from "./output.ts";
+import type { Emit } from "./step.ts";
+
+/** Peers that are asked to move at a time. Higher: they crowd the other servers; lower: a slower drain. */
+const MOVES_MAX = 100;
+
+interface Row {
+  readonly roomId: RoomId;
+  readonly peerId: PeerId;
+  readonly canMove: boolean;
+  /** Until the room's owner has answered. */
+  pending: Admitted | undefined;
+  isAskedToMove: boolean;
+}
+
+/** This server's sockets. */
+export class SocketTable {
+  readonly #rows = new Map<SocketId, Row>();
+  readonly #emit: Emit;
+
+  constructor(emit: Emit) {
+    this.#emit = emit;
+  }
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  /** Notes what `input` says of a socket, and gives the room that is to hear of it, if any. */
+  take(input: OwnerInput): RoomId | undefined {
+    if ("room_id" in input) return input.room_id;
+    if (input.kind === "admitted") {
+      const { room_id: roomId, peer_id: peerId, can_move: canMove = false } = input.registration;
+      const row = { roomId, peerId, canMove, pending: input, isAskedToMove: false };
+      this.#rows.set(input.socket, row);
+      return roomId;
+    }
+    const row = this.#rows.get(input.socket);
+    if (input.kind === "closed") this.#rows.delete(input.socket);
+    // A seat without a socket counts against no limit of sockets, so nobody gets one unasked.
+    else if (input.message.type === "moving" && !row?.isAskedToMove) return undefined;
+    return row?.roomId;
+  }
+
+  /** The room of `peerId`. All rows are looked at, so that the time tells a stranger nothing. */
+  roomOf(peerId: PeerId): RoomId | undefined {
+    return [...this.#rows.values()].filter((row) => row.peerId === peerId)[0]?.roomId;
+  }
+
+  /** Does on a socket what its room's owner has decided. */
+  write(socket: SocketId, output: SocketOutput): void {
+    const row = this.#rows.get(socket);
+    if (row === undefined) return;
+    this.#emit({ kind: "output", socket, output });
+    if (output.kind === "close") this.#rows.delete(socket);
+    else if (row.pending !== undefined) this.#emit({ kind: "seated", admitted: row.pending });
+    row.pending = undefined;
+  }
+
+  /** Closes the sockets of some rooms. Like any socket, each is reported as `closed` afterwards. */
+  close(isMeant: (roomId: RoomId) => boolean, output: SocketOutput): void {
+    for (const [socket, { roomId }] of this.#rows) {
+      if (isMeant(roomId)) this.#emit({ kind: "output", socket, output });
+    }
+  }
+
+  /** Asks some more peers to move. Those too old for that are told to come back in `retryAfterMs`. */
+  askToMove(retryAfterMs: number): void {
+    const rows = this.#rows.entries()
+      .filter(([, row]) => row.pending === undefined && !row.isAskedToMove).take(MOVES_MAX);
+    for (const [socket, row] of rows) {
+      row.isAskedToMove = true;
+      const outputs: SocketOutput[] = row.canMove ? [frameOutput({ type: "move" })] : [
+        frameOutput({ type: "server_draining", retry_after_ms: retryAfterMs }),
+        { kind: "close", code: CLOSE_CODE.goingAway, reason: "The server stops" },
+      ];
+      for (const output of outputs) this.#emit({ kind: "output", socket, output });
+    }
+  }
+}

@@ -1,0 +1,36 @@
+/** A live room as a value, for the server that takes it over. Clocks differ: instants count from the snapshot. */
+
+import { z } from "zod";
+import { publicKeySchema } from "../../lib/protocol/member/pass.ts";
+import { peerIdSchema, roleSchema } from "../../lib/protocol/name/name.ts";
+import { metadataSchema } from "../../lib/protocol/worker/worker.ts";
+
+const life = { peer_id: peerIdSchema, incarnation: z.int() };
+
+/** A live room. */
+export const liveRoomSnapshotSchema = z.object({
+  members: z.array(z.object({
+    ...life,
+    socket: z.int(),
+    role: roleSchema,
+    machineKey: publicKeySchema,
+    memberKey: publicKeySchema,
+    metadata: metadataSchema,
+    connectedAt: z.int(),
+    heardAt: z.number(),
+    pingedAt: z.number(),
+  })),
+  adminPlace: z.object({
+    term: z.int(),
+    holder: z.object(life).optional(),
+    isTaken: z.boolean(),
+    vacantMs: z.number().optional(),
+  }),
+  expiry: z.object({
+    expiresAt: z.int().nullable(),
+    restMs: z.number().nullable(),
+    isWarned: z.boolean(),
+  }),
+});
+/** A live room. */
+export type LiveRoomSnapshot = z.infer<typeof liveRoomSnapshotSchema>;

@@ -1,0 +1,140 @@
+/** Rooms in Redis or Valkey, for the servers of a cluster. Each change is one script, and so atomic. */
+
+import { z } from "zod";
+import type { RoomId } from "../../lib/base/id.ts";
+import type { Log } from "../../lib/base/log.ts";
+import { REDIS_PREFIX, RedisClient } from "./redis_connection.ts";
+import { type Store, type StoredRoom, storedRoomSchema } from "./store.ts";
+
+/** Before an id: a hash of `owner`, `expires_at`, `members`, and the `rest` as JSON. */
+const ROOM = `${REDIS_PREFIX}room:`;
+/** Ids by their expiry: of all rooms, and before an owner's name, of that owner's. */
+const ALL = `${REDIS_PREFIX}rooms`;
+const OWNED = `${REDIS_PREFIX}rooms-of:`;
+const NEVER = "+inf";
+/** Rooms that one script removes. Higher: Redis keeps others waiting. */
+const SWEEP_MAX = 500;
+
+const FUNCTIONS = `
+local call = redis.call
+local function field(id, name) return call('HGET', '${ROOM}' .. id, name) end
+local function lives(id, at)
+  local ends = field(id, 'expires_at')
+  return ends == '${NEVER}' or (ends and tonumber(ends) > tonumber(at))
+end
+local function date(id, ends)
+  call('HSET', '${ROOM}' .. id, 'expires_at', ends)
+  call('ZADD', '${ALL}', ends, id)
+  call('ZADD', '${OWNED}' .. field(id, 'owner'), ends, id)
+end
+local function delete(id)
+  call('ZREM', '${OWNED}' .. (field(id, 'owner') or ''), id)
+  call('ZREM', '${ALL}', id)
+  return call('DEL', '${ROOM}' .. id)
+end`;
+const CREATE = `
+local id, now, owner, ends, members, rest = unpack(ARGV)
+if lives(id, now) then return 0 end
+delete(id)
+call('HSET', '${ROOM}' .. id, 'owner', owner, 'members', members, 'rest', rest)
+date(id, ends)
+return 1`;
+const EXTEND = `
+local id, ends, now = unpack(ARGV)
+if not lives(id, now) then return 0 end
+if not lives(id, ends) then date(id, ends) end
+return 1`;
+const KEEP_MEMBERS = `
+local id, members, before = unpack(ARGV)
+if field(id, 'members') ~= before then return 0 end
+call('HSET', '${ROOM}' .. id, 'members', members)
+return 1`;
+const SWEEP = `
+local ids = call('ZRANGEBYSCORE', '${ALL}', '-inf', ARGV[1], 'LIMIT', 0, ${SWEEP_MAX})
+for _, id in ipairs(ids) do delete(id) end
+return #ids`;
+
+const fieldsSchema = z.array(z.string().nullable());
+const countSchema = z.int();
+
+/** Keeps rooms in Redis. */
+export class RedisStore implements Store {
+  readonly #redis: RedisClient;
+
+  private constructor(redis: RedisClient) {
+    this.#redis = redis;
+  }
+
+  /**
+   * Connects, and warns of settings by which Redis would forget rooms.
+   *
+   * @throws {StoreUnavailable} Where Redis does not answer, or refuses.
+   */
+  static async open(url: string, log: Log): Promise<RedisStore> {
+    const redis = new RedisClient(url);
+    const info = await redis.ask(["INFO"], z.string());
+    if (info.includes("aof_enabled:0")) {
+      log.write("warning", "Redis may forget rooms when it restarts; set `appendonly yes` there");
+    }
+    if (info.includes("maxmemory_policy:allkeys")) {
+      const text = "Redis may evict rooms and leases; set `maxmemory-policy noeviction` there";
+      log.write("warning", text);
+    }
+    return new RedisStore(redis);
+  }
+
+  async createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
+    const { room_id, owner, expires_at, members, ...rest } = room;
+    const fields = [owner, expires_at ?? NEVER, members, JSON.stringify(rest)];
+    return await this.#run(CREATE, room_id, nowSeconds, ...fields) === 1;
+  }
+
+  async findRoom(room_id: RoomId, nowSeconds: number): Promise<StoredRoom | undefined> {
+    const words = ["HMGET", `${ROOM}${room_id}`, "owner", "expires_at", "members", "rest"];
+    const [owner, ends, members, rest] = await this.#redis.ask(words, fieldsSchema);
+    const expires_at = ends === NEVER ? null : Number(ends);
+    if (typeof rest !== "string" || (expires_at ?? Infinity) <= nowSeconds) return undefined;
+    return storedRoomSchema.parse({ ...JSON.parse(rest), room_id, owner, expires_at, members });
+  }
+
+  async extendRoom(
+    roomId: RoomId,
+    expiresAt: number,
+    nowSeconds: number,
+  ): Promise<StoredRoom | undefined> {
+    await this.#run(EXTEND, roomId, expiresAt, nowSeconds);
+    return await this.findRoom(roomId, nowSeconds);
+  }
+
+  async keepMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
+    return await this.#run(KEEP_MEMBERS, roomId, members, before) === 1;
+  }
+
+  async deleteRoom(roomId: RoomId): Promise<boolean> {
+    return await this.#run("return delete(ARGV[1])", roomId) === 1;
+  }
+
+  countRooms(nowSeconds: number, owner?: string): Promise<number> {
+    const key = owner === undefined ? ALL : `${OWNED}${owner}`;
+    return this.#redis.ask(["ZCOUNT", key, `(${nowSeconds}`, NEVER], countSchema);
+  }
+
+  async sweepExpired(nowSeconds: number): Promise<number> {
+    const count = await this.#run(SWEEP, nowSeconds);
+    return count < SWEEP_MAX ? count : count + await this.sweepExpired(nowSeconds);
+  }
+
+  async ping(): Promise<void> {
+    await this.#redis.ask(["PING"], z.string());
+  }
+
+  close(): Promise<void> {
+    this.#redis.close();
+    return Promise.resolve();
+  }
+
+  #run(script: string, ...words: readonly (string | number)[]): Promise<number> {
+    const command = ["EVAL", `${FUNCTIONS}\n${script}`, "0", ...words.map(String)];
+    return this.#redis.ask(command, countSchema);
+  }
+}

@@ -1,0 +1,31 @@
+import { deepEqual, equal, throws } from "node:assert/strict";
+import { clusterOf } from "../../../lib/cli/option/cluster_option.ts";
+
+const NONE = {
+  cluster: undefined,
+  clusterHost: undefined,
+  clusterPort: undefined,
+  leaseSeconds: undefined,
+};
+
+Deno.test("a cluster takes its password from the environment", () => {
+  equal(clusterOf(NONE, () => undefined), undefined);
+  deepEqual(clusterOf({ ...NONE, cluster: "rediss://db/2" }, () => "p@ss%"), {
+    url: "rediss://:p%40ss%25@db/2",
+    hostname: undefined,
+    port: 0,
+    leaseMs: 5_000,
+  });
+});
+
+Deno.test("options that make no cluster are refused", () => {
+  const cases = [
+    [{ cluster: "db:6379" }, /Expected redis:\/\/HOST/],
+    [{ cluster: "redis://:secret@db/rooms" }, /got something else$/],
+    [{ clusterPort: 9 }, /Expected --cluster/],
+    [{ cluster: "redis://db", clusterHost: "0.0.0.0" }, /other servers can dial/],
+  ] as const;
+  for (const [flags, text] of cases) {
+    throws(() => clusterOf({ ...NONE, ...flags }, () => undefined), text);
+  }
+});

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
+import { SharedIdentity } from "../../../signaling/identity/shared.ts";
+import { RedisStore } from "../../../signaling/store/redis.ts";
+import { testIdentity } from "../../contract/identity_contract.ts";
+import { testStore } from "../../contract/store_contract.ts";
+
+if (HAS_REDIS) {
+  testStore("redis", async () => {
+    const redis = await RedisLab.start();
+    const store = await RedisStore.open(redis.url, SILENT_LOG);
+    return { store, dispose: () => redis[Symbol.asyncDispose]() };
+  });
+
+  testIdentity("shared", async () => {
+    const redis = await RedisLab.start();
+    const time = { wallMs: Date.now() };
+    const identity = new SharedIdentity(redis.url, { wallMs: () => time.wallMs }, randomBytes);
+    return { identity, time, dispose: () => redis[Symbol.asyncDispose]() };
+  });
+}
+
+Deno.test(
+  "store redis: names a wrong password without showing it, and warns of forgetful settings",
+  { ignore: !HAS_REDIS },
+  async () => {
+    await using redis = await RedisLab.start(
+      "--requirepass",
+      "right",
+      "--maxmemory-policy",
+      "allkeys-lru",
+    );
+    const said: string[] = [];
+    const open = (password: string) =>
+      RedisStore.open(redis.url.replace("//", `//:${password}@`), {
+        write: (_, text) => said.push(text),
+      });
+    await assert.rejects(open("hunter2"), /^(?!.*hunter2).*Expected Redis at 127.*WRONGPASS/);
+    await (await open("right")).close();
+    assert.match(said.join(), /appendonly yes.*noeviction/);
+  },
+);

@@ -1,0 +1,27 @@
+/** A simulated cluster holds, and the simulation finds each fault that is planted in a copy of it. */
+
+import assert from "node:assert/strict";
+import { PLANTED_IN_CLUSTERS } from "../planted/planted_cluster.ts";
+import { withPlantedCluster } from "../planted/planted_fault.ts";
+import { simulateCluster } from "./cluster_simulation.ts";
+
+const SEEDS = Array.from({ length: 100 }, (_, index) => index + 1);
+
+Deno.test("cluster: thirty seeds hold, and a seed runs alike twice", () => {
+  for (const seed of SEEDS.slice(0, 30)) {
+    assert.equal(simulateCluster({ seed }).violation, undefined, `seed ${seed}`);
+  }
+  assert.deepEqual(simulateCluster({ seed: 1 }), simulateCluster({ seed: 1 }));
+});
+
+for (const { name, replacements, report } of PLANTED_IN_CLUSTERS) {
+  Deno.test(`cluster: planted fault found within ${SEEDS.length} seeds: ${name}`, async () => {
+    const seed = await withPlantedCluster(
+      replacements,
+      (createNode) =>
+        SEEDS.find((seed) => report.test(simulateCluster({ seed, createNode }).violation ?? "")),
+    );
+    assert(seed !== undefined, "No seed found it");
+    assert.equal(simulateCluster({ seed }).violation, undefined, `seed ${seed}, without the fault`);
+  });
+}
