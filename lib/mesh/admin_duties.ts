@@ -4,10 +4,12 @@
  */
 
 import { isRequestId, type PeerId, type RequestId } from "../base/id.ts";
+import { memoizeLast } from "../base/memo.ts";
 import type { Instant } from "../base/time.ts";
 import type { PeerInfo } from "../protocol/link/mesh_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../protocol/worker/worker.ts";
+import type { Candidate } from "./election/candidate.ts";
 import type { Decision } from "./election/decision.ts";
 import type { Election } from "./election/election.ts";
 import type { Heartbeats } from "./heartbeats.ts";
@@ -42,6 +44,13 @@ export interface AdminDutiesParts {
 /** What one worker does about who leads. */
 export class AdminDuties {
   readonly #parts: AdminDutiesParts;
+  readonly #candidates = memoizeLast((
+    ownMb: number,
+    others: readonly KnownWorker[],
+  ): Candidate[] => [
+    { peerId: this.#parts.self, gpuMemoryMb: ownMb },
+    ...others.map(({ peerId, metadata }) => ({ peerId, gpuMemoryMb: gpuMemoryMb(metadata) })),
+  ]);
   #requests = 0;
 
   constructor(parts: AdminDutiesParts) {
@@ -51,17 +60,13 @@ export class AdminDuties {
   /** Has it decided who leads, and does what follows. */
   reconcile(now: Instant): void {
     const { self, own, election, links, membership, server } = this.#parts;
-    const living = membership.living(now).map(({ peerId, metadata }) => ({
-      peerId,
-      gpuMemoryMb: gpuMemoryMb(metadata),
-    }));
     for (const { peerId } of membership.unmet(now)) {
       // Also of a server that is gone since: who is cut off from it may be cut off from the others too.
       if (server.spokeOf(peerId)) election.majority.expect(peerId);
     }
     const decisions = election.reconcile({
-      living: [own.candidate, ...living],
-      linked: new Set(links.peers),
+      living: this.#candidates(own.candidate.gpuMemoryMb, membership.living(now)),
+      linked: { has: (peerId) => links.to(peerId) !== undefined },
       inGrace: this.#inGrace(now),
       server: server.wordOnAdmin(election.term, now),
     }, now);

@@ -122,7 +122,7 @@ export class Heartbeats {
     const { majority } = election;
     this.#report = renewed(this.#report, {
       heads: state.toldHeads,
-      heard: signs.map(({ age_ms: _, ...worker }) => worker),
+      heard: signs.map(({ peer_id, incarnation, direct }) => ({ peer_id, incarnation, direct })),
       suspects,
       admin_peer_id: election.admin ?? null,
       term: election.term,
@@ -137,6 +137,8 @@ export class Heartbeats {
 }
 
 /** Changes to the room state are sent as they are made: their versions can wait for a link's turn. */
-function isUrgent({ type: _type, ages: _ages, heads: _heads, ...others }: Heartbeat): boolean {
-  return Object.keys(others).length > 0;
+function isUrgent(beat: Heartbeat): boolean {
+  return Object.keys(beat).some((field) =>
+    field !== "type" && field !== "ages" && field !== "heads"
+  );
 }

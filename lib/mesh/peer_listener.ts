@@ -119,13 +119,13 @@ export class PeerListener {
     return spokenOf;
   }
 
-  #beat(link: OpenLink, { type: _, ages, ...news }: Heartbeat, now: Instant): void {
-    const report = { ...this.#reports.get(link) ?? NO_REPORT, ...news };
+  #beat(link: OpenLink, beat: Heartbeat, now: Instant): void {
+    const report = Object.assign(this.#reports.get(link) ?? { ...NO_REPORT }, beat);
     this.#reports.set(link, report);
-    const signs = report.heard.flatMap((worker, index) => {
-      const age_ms = ages[index];
-      return age_ms === undefined ? [] : [{ ...worker, age_ms }];
-    });
+    const signs = report.heard.slice(0, beat.ages.length).map((
+      { peer_id, incarnation, direct },
+      index,
+    ) => ({ peer_id, incarnation, direct, age_ms: beat.ages[index] ?? Infinity }));
     this.#hearReport(link, report, signs, now);
   }
 
@@ -152,12 +152,13 @@ export class PeerListener {
       roster.drop(link.linkId, "We hear the worker, but it does not hear us");
     }
     this.#spokenOf ||= report.suspects.includes(self);
+    const { agreed, joining } = report;
     election.heard(from, {
       adminPeerId: report.admin_peer_id ?? undefined,
       term: report.term,
       agreedTerm: report.agreed_term,
       partitioned: report.partitioned,
-      noted: new Set([...report.agreed, ...report.joining]),
+      noted: { has: (peerId) => agreed.includes(peerId) || joining.includes(peerId) },
     });
     // A newcomer itself cannot tell who the members are.
     const belongs = report.admin_peer_id !== null && !report.partitioned &&

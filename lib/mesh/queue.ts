@@ -4,7 +4,8 @@
  */
 
 import type { JobId, LinkId, PeerId } from "../base/id.ts";
-import type { Instant } from "../base/time.ts";
+import { haveSameItems } from "../base/memo.ts";
+import { type Instant, MINUTE_MS } from "../base/time.ts";
 import type { Removal } from "../protocol/member/removal.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
@@ -26,6 +27,9 @@ import type { Subscribers } from "./view/subscribers.ts";
 /** What a client is told whose request another process of its key withdrew. */
 const WITHDRAWN = { reason: "Another process withdrew it", is_withdrawn: true } as const;
 
+/** Between two decisions while nothing changes: the places of absent clients expire by time alone. */
+const RECHECK_MS = MINUTE_MS;
+
 /** What a queue works with. */
 export interface QueueParts {
   readonly self: PeerId;
@@ -45,6 +49,8 @@ export class Queue {
   readonly #book: QueueBook;
   readonly #slotHold = new SlotHold();
   #removals: readonly Removal[] = [];
+  /** What the last decision was made from, and when; `undefined` once a client has said something. */
+  #decided: { readonly from: readonly unknown[]; readonly at: Instant } | undefined;
 
   constructor(parts: QueueParts) {
     this.#parts = parts;
@@ -64,6 +70,7 @@ export class Queue {
   /** A client that watches wants to wait. */
   join(linkId: LinkId, visitor: Visitor, now: Instant): void {
     const { outbox, subscribers } = this.#parts;
+    this.#decided = undefined;
     const reason = subscribers.has(linkId)
       ? this.#obstacle(now) ?? this.#book.join(linkId, visitor, this.#requests(now))
       : "Expected a client that watches the room; watch it first";
@@ -74,6 +81,7 @@ export class Queue {
 
   /** A client need not wait any more. */
   leave(linkId: LinkId, client: PeerId, jobId: JobId): void {
+    this.#decided = undefined;
     this.#book.withdraw(linkId, jobId, client);
   }
 
@@ -84,6 +92,7 @@ export class Queue {
 
   /** A link is over. */
   close(linkId: LinkId): void {
+    this.#decided = undefined;
     this.#book.close(linkId);
   }
 
@@ -96,14 +105,17 @@ export class Queue {
   reconcile(now: Instant): boolean {
     const { subscribers, own, outbox, state, sync } = this.#parts;
     if (state.rows.size === 0 && this.#book.isEmpty && this.#slotHold.isIdle) return false;
+    if (!this.#takeNews(now)) return false;
     const self = own.unheld;
+    let requests = this.#requests(now);
     const changes = this.#book.reconcile({
-      requests: this.#requests(now),
+      requests,
       runningJobIds: jobsOf(self).flatMap(({ job_id, isStarted }) => isStarted ? [job_id] : []),
       watches: (linkId) => subscribers.has(linkId),
       removals: this.#removals,
     }, now);
     sync.publishRows(changes);
+    if (changes.size > 0) requests = this.#requests(now);
     for (const { linkId, jobId: job_id } of this.#book.takeDismissed()) {
       const message = { type: "queue_refused", job_id, ...WITHDRAWN } as const;
       outbox.add({ type: "tell_subscriber", linkId, message });
@@ -111,7 +123,7 @@ export class Queue {
     const facts = {
       self,
       others: this.#livingOthers(now),
-      requests: this.#requests(now).filter((one) => holdAgainst(own.entry, one) === undefined),
+      requests: requests.filter((one) => holdAgainst(own.entry, one) === undefined),
     };
     for (const change of this.#slotHold.reconcile(facts, now)) {
       if (change.type === "held") {
@@ -127,6 +139,25 @@ export class Queue {
       }
     }
     return own.hold(this.#slotHold.held);
+  }
+
+  /** Whether anything differs from the last decision. Most steps are heartbeats, and a long queue is costly to order. */
+  #takeNews(now: Instant): boolean {
+    const { own, roomView, sharing, state, subscribers } = this.#parts;
+    const from = [
+      state.rows,
+      state.entries,
+      own.entry,
+      roomView.living(now),
+      sharing.shares,
+      this.#removals,
+      ...subscribers.links,
+    ];
+    const last = this.#decided;
+    const isDue = last === undefined || now >= Math.min(this.nextAt, last.at + RECHECK_MS);
+    if (!isDue && haveSameItems(from, last.from)) return false;
+    this.#decided = { from, at: now };
+    return true;
   }
 
   /** Why nobody can begin to wait in a room where nobody does: a worker would not know of it. */
@@ -145,18 +176,20 @@ export class Queue {
     if (state.rows.size === 0) return [];
     // The own entry is newer here than in the room state, where it is written at the end of the step.
     const entries = new Map(state.entries).set(self, own.unheld);
+    const living = roomView.living(now);
     return requestsIn({
       rows: state.rows,
       shares: this.#parts.sharing.shares,
       entries,
-      isLiving: (peerId) => peerId === self || roomView.isLiving(peerId, now),
+      isLiving: (peerId) => living.has(peerId),
     });
   }
 
   #livingOthers(now: Instant): readonly WorkerEntry[] {
     const { roomView, self, state } = this.#parts;
+    const living = roomView.living(now);
     return [...state.entries.values()].filter(({ peer_id }) =>
-      peer_id !== self && roomView.isLiving(peer_id, now)
+      peer_id !== self && living.has(peer_id)
     );
   }
 }

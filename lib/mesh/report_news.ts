@@ -1,6 +1,6 @@
 /** What is new in a report of the room since an earlier one. Knows nothing of whom it is told. */
 
-import { type RoomReport, roomReportSchema } from "../protocol/link/heartbeat.ts";
+import { type HeardWorker, type RoomReport, roomReportSchema } from "../protocol/link/heartbeat.ts";
 
 const FIELDS: readonly (keyof RoomReport)[] = roomReportSchema.keyof().options;
 
@@ -18,8 +18,7 @@ export function newsIn(report: RoomReport, before: RoomReport): ReportNews {
 export function renewed(before: RoomReport, report: RoomReport): RoomReport {
   const news: ReportNews = {};
   for (const field of FIELDS) {
-    const isSame = JSON.stringify(report[field]) === JSON.stringify(before[field]);
-    if (!isSame) copy(field, report, news);
+    if (!isSame(report[field], before[field])) copy(field, report, news);
   }
   return Object.keys(news).length === 0 ? before : { ...before, ...news };
 }
@@ -30,4 +29,15 @@ function copy<Field extends keyof RoomReport>(
   to: ReportNews,
 ): void {
   to[field] = from[field];
+}
+
+function isSame(one: RoomReport[keyof RoomReport], other: RoomReport[keyof RoomReport]): boolean {
+  if (one === other || !Array.isArray(one) || !Array.isArray(other)) return one === other;
+  return one.length === other.length && one.every((item, index) => isSameItem(item, other[index]));
+}
+
+function isSameItem(one: string | HeardWorker, other: string | HeardWorker | undefined): boolean {
+  if (typeof one !== "object" || typeof other !== "object") return one === other;
+  return one.peer_id === other.peer_id && one.incarnation === other.incarnation &&
+    one.direct === other.direct;
 }

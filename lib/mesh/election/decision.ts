@@ -8,7 +8,7 @@ export interface Situation {
   /** Those who live, this worker among them. */
   readonly living: readonly Candidate[];
   /** Those that can be asked. */
-  readonly linked: ReadonlySet<PeerId>;
+  readonly linked: Pick<ReadonlySet<PeerId>, "has">;
   /** Those that are dead, or were never met, but not for long enough to stop counting. */
   readonly inGrace: ReadonlySet<PeerId>;
   /** What the server says of the admin; `undefined` where it is out of reach. */

@@ -14,6 +14,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
+import { memoizeLast } from "../../base/memo.ts";
 import type { Instant } from "../../base/time.ts";
 import type { MeshTiming } from "../step/timing.ts";
 import { compareCandidates, electAdmin } from "./candidate.ts";
@@ -21,6 +22,7 @@ import type { Decision, Situation } from "./decision.ts";
 import { Term } from "./term.ts";
 import { Majority } from "./majority.ts";
 import { Verification } from "./verification.ts";
+import type { Noted } from "./voter_set.ts";
 
 /** The election as one worker takes part in it. */
 export class Election {
@@ -29,6 +31,10 @@ export class Election {
   readonly #self: PeerId;
   readonly #timing: MeshTiming;
   readonly #verification: Verification;
+  readonly #field = memoizeLast((candidates: Situation["living"]) => ({
+    living: new Set(candidates.map(({ peerId }) => peerId)),
+    best: electAdmin(candidates),
+  }));
   #claimedAt: Instant = -Infinity;
   #following: { readonly peerId: PeerId; readonly term: number } | undefined;
   readonly #term = new Term();
@@ -108,7 +114,7 @@ export class Election {
       agreedTerm: number;
       partitioned: boolean;
       /** All members of which it knows. */
-      noted: ReadonlySet<PeerId>;
+      noted: Noted;
     },
   ): void {
     const isCutOff = says.partitioned && this.#term.isCredible(says.agreedTerm);
@@ -140,7 +146,7 @@ export class Election {
 
   /** Decides what follows from `situation`. Calling it twice with the same decides nothing new. */
   reconcile(situation: Situation, now: Instant): Decision[] {
-    const living = new Set(situation.living.map((candidate) => candidate.peerId));
+    const { living, best } = this.#field(situation.living);
     const isFollowing = this.#following !== undefined;
     const decisions = this.majority.judge(living, situation.server, isFollowing, now);
     if (decisions === undefined) return [];
@@ -153,7 +159,6 @@ export class Election {
       return decisions;
     }
     this.#leaderlessSince ??= this.#following === undefined ? now : undefined;
-    const best = electAdmin(situation.living);
     if (best === this.#self) decisions.push(...this.#lead(now));
     else if (best !== undefined) decisions.push(...this.#follow(best, situation, now));
     if (this.#following !== undefined && living.has(this.#following.peerId)) {

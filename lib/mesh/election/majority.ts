@@ -10,7 +10,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Decision, Situation } from "./decision.ts";
 import { isHalf, isMajority } from "./quorum.ts";
-import { VoterSet } from "./voter_set.ts";
+import { type Noted, VoterSet } from "./voter_set.ts";
 
 /** The majority of a room, as one worker sees it. */
 export class Majority {
@@ -130,7 +130,7 @@ export class Majority {
    * A worker says whom it has noted, and in which term its room last agreed if it is cut off from that;
    * `undefined` where it is not.
    */
-  heard(from: PeerId, noted: ReadonlySet<PeerId>, cutOffTerm: number | undefined): void {
+  heard(from: PeerId, noted: Noted, cutOffTerm: number | undefined): void {
     if (cutOffTerm === undefined) this.#cutOff.delete(from);
     else this.#cutOff.set(from, cutOffTerm);
     this.#voters.acknowledged(from, noted);

@@ -29,5 +29,5 @@ export function isMajority({ agreed, living, server }: Quorum): boolean {
 }
 
 function countOf(agreed: ReadonlySet<PeerId>, living: ReadonlySet<PeerId>): number {
-  return agreed.intersection(living).size;
+  return agreed.isSubsetOf(living) ? agreed.size : agreed.intersection(living).size;
 }

@@ -67,7 +67,7 @@ export class Verification {
 
   /** The search is over. */
   clear(): void {
-    this.#questions.clear();
+    if (this.#questions.size > 0) this.#questions.clear();
   }
 
   /** By when each of those that have not answered is to answer. */

@@ -18,6 +18,9 @@ import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 /** Members that are noted, as many as a heartbeat can name: names that a liar makes up must not be more. */
 const NOTED_MAX = KNOWN_WORKERS_MAX;
 
+/** The members that a worker says it knows of. */
+export type Noted = Pick<ReadonlySet<PeerId>, "has">;
+
 /** Those who count in a majority, as one worker sees it. */
 export class VoterSet {
   readonly #self: PeerId;
@@ -26,7 +29,7 @@ export class VoterSet {
   readonly #settled = new Set<PeerId>();
   readonly #out = new Set<PeerId>();
   /** Whom others have noted, by their own word. */
-  readonly #notedBy = new Map<PeerId, ReadonlySet<PeerId>>();
+  readonly #notedBy = new Map<PeerId, Noted>();
 
   constructor(self: PeerId) {
     this.#self = self;
@@ -50,6 +53,7 @@ export class VoterSet {
 
   /** Those of whom a majority is needed: the settled, and newcomers that are not among the living. */
   counted(living: ReadonlySet<PeerId>): ReadonlySet<PeerId> {
+    if (this.#noted.size === this.#settled.size) return this.#settled;
     return this.#settled.union(this.#noted.difference(living));
   }
 
@@ -110,7 +114,7 @@ export class VoterSet {
   }
 
   /** A worker says whom it has noted. */
-  acknowledged(from: PeerId, noted: ReadonlySet<PeerId>): void {
+  acknowledged(from: PeerId, noted: Noted): void {
     this.#notedBy.set(from, noted);
   }
 
@@ -122,6 +126,8 @@ export class VoterSet {
     for (const peerId of this.#notedBy.keys()) {
       if (!living.has(peerId)) this.#notedBy.delete(peerId);
     }
+    const isSettled = this.#noted.size === living.size && living.isSubsetOf(this.#settled);
+    if (isSettled) return false;
     const before = this.#noted.size;
     for (const peerId of living) this.note(peerId);
     const isNews = this.#noted.size > before;

@@ -106,6 +106,7 @@ export class DialTable {
     for (const peerId of this.#retries.keys()) {
       if (!wanted.includes(peerId)) this.#retries.delete(peerId);
     }
+    if (wanted.length === 0) return [];
     const busy = new Set([...this.#flights.values()].map((flight) => flight.peerId));
     const dials: Dial[] = [];
     for (const peerId of wanted) {

@@ -1,6 +1,7 @@
 /** The open links to other workers. A peer is not a link: it may have had many, and one counts. */
 
 import type { LinkId, PeerId } from "../../base/id.ts";
+import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import type { Instant } from "../../base/time.ts";
 
 /** An open link to a worker. */
@@ -14,7 +15,7 @@ export interface OpenLink {
 export class LinkTable {
   readonly #byPeer = new Map<PeerId, OpenLink>();
   /** Whom each linked worker says it hears on links of its own. */
-  readonly #reach = new Map<PeerId, Set<PeerId>>();
+  readonly #reach = new Map<PeerId, PeerId[]>();
 
   /** The links, one a peer. */
   get links(): Iterable<OpenLink> {
@@ -57,16 +58,17 @@ export class LinkTable {
 
   /** A linked worker says whom it hears on links of its own. */
   reported(relay: PeerId, reach: Iterable<PeerId>): void {
-    this.#reach.set(relay, new Set(reach));
+    this.#reach.set(relay, [...reach]);
   }
 
   /** A linked worker introduces another, and so has a link to it. */
   introduced(relay: PeerId, peerId: PeerId): void {
-    this.#reach.get(relay)?.add(peerId);
+    const reach = this.#reach.get(relay);
+    if (reach?.includes(peerId) === false && reach.length < KNOWN_WORKERS_MAX) reach.push(peerId);
   }
 
   /** Whether a linked worker hears another on a link of its own; `undefined` where it has not said. */
   reaches(relay: PeerId, peerId: PeerId): boolean | undefined {
-    return this.#reach.get(relay)?.has(peerId);
+    return this.#reach.get(relay)?.includes(peerId);
   }
 }

@@ -32,6 +32,8 @@ export class Membership {
   readonly #out = new Set<PeerId>();
   /** No verdict before: this process was away for so long that the others closed their links to it. */
   #noVerdictBefore: Instant = -Infinity;
+  /** Unset by all that changes who lives, or what one says of itself. */
+  #living: readonly KnownWorker[] | undefined;
 
   constructor(timing: MeshTiming) {
     this.#timing = timing;
@@ -65,6 +67,7 @@ export class Membership {
     }
     if (incarnation < member.incarnation) return false;
     member.metadata = metadata;
+    this.#living = undefined;
     if (incarnation === member.incarnation) return false;
     this.#members.set(peer_id, newMember(peer_id, incarnation, metadata, now));
     return true;
@@ -125,6 +128,7 @@ export class Membership {
     const member = this.#members.get(peerId);
     if (member === undefined || member.incarnation !== incarnation) return false;
     member.leftAt ??= now;
+    this.#living = undefined;
     member.check = undefined;
     return true;
   }
@@ -143,6 +147,7 @@ export class Membership {
   /** Nobody needs to remember it. */
   forget(peerId: PeerId): void {
     this.#members.delete(peerId);
+    this.#living = undefined;
   }
 
   /** What is held of its life at `now`. */
@@ -157,6 +162,7 @@ export class Membership {
    * Those that nobody has heard of for `forgetMs`: dead, gone, or announced and never met.
    */
   forgettable(now: Instant): KnownWorker[] {
+    if (this.living(now).length === this.#members.size) return [];
     return [...this.#members.values()].filter((member) => {
       const { leftAt, deadAt, evidenceAt, announcedAt } = member;
       const goneAt = leftAt ?? deadAt ?? (evidenceAt === undefined ? announcedAt : undefined);
@@ -169,6 +175,7 @@ export class Membership {
    * taken for death.
    */
   unmet(now: Instant): KnownWorker[] {
+    if (this.living(now).length === this.#members.size) return [];
     const lateMs = this.#timing.quietMs + this.#timing.checkMs;
     return [...this.#members.values()].filter(({ evidenceAt, leftAt, announcedAt }) =>
       evidenceAt === undefined && leftAt === undefined && now - announcedAt > lateMs
@@ -181,9 +188,9 @@ export class Membership {
     return false;
   }
 
-  /** The workers that count as living: those that are alive, and suspects until the verdict. */
-  living(now: Instant): KnownWorker[] {
-    return [...this.#members.values()].filter((member) => {
+  /** Those that are alive, and suspects until the verdict. The same array while nothing changes. */
+  living(now: Instant): readonly KnownWorker[] {
+    return this.#living ??= [...this.#members.values()].filter((member) => {
       const liveness = this.livenessOf(member, now);
       return liveness === "alive" || liveness === "suspect";
     });
@@ -206,6 +213,7 @@ export class Membership {
       } else if (now >= this.#verdictAt(member, alone)) {
         member.check = undefined;
         member.deadAt = now;
+        this.#living = undefined;
         died.push(member);
       }
     }
@@ -280,6 +288,7 @@ export class Membership {
   }
 
   #evidence(member: KnownWorker, at: Instant): void {
+    if (member.evidenceAt === undefined || member.deadAt !== undefined) this.#living = undefined;
     if (member.evidenceAt === undefined || at > member.evidenceAt) member.evidenceAt = at;
     const doubtedAt = member.check?.startedAt ?? member.deadAt;
     if (doubtedAt === undefined || at < doubtedAt) return;

@@ -54,6 +54,7 @@ export function requestsIn(facts: QueueFacts): readonly QueuedRequest[] {
 }
 
 function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedRequest[] {
+  const started = [...entries.values()].flatMap(jobsOf).filter(({ isStarted }) => isStarted);
   const byJob = new Map<JobId, { jobId: JobId; rows: AuthoredRow[] }[]>();
   for (const [author, written] of rows) {
     for (const [jobId, row] of counted(written)) {
@@ -63,8 +64,8 @@ function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedReque
       const request = requests.find(({ rows: [first] }) =>
         first !== undefined && haveOneKey(first.client_id, row.client_id)
       );
-      if (request === undefined) requests.push({ jobId, rows: [{ ...row, author }] });
-      else request.rows.push({ ...row, author });
+      if (request === undefined) requests.push({ jobId, rows: [{ author, ...row }] });
+      else request.rows.push({ author, ...row });
     }
   }
   const requests = [...byJob.values()].flat().flatMap(({ jobId, rows }): QueuedRequest[] => {
@@ -79,7 +80,7 @@ function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedReque
     const { client_id, pass, needs } = present.at(-1) ?? first;
     const { ticket, queued_at_ms } = first;
     const isOver = rows.some(({ standing }) => standing === "over") ||
-      isStarted(jobId, client_id, entries.values());
+      started.some((job) => job.job_id === jobId && haveOneKey(job.client_id, client_id));
     const is_present = present.length > 0;
     return [{
       job_id: jobId,
@@ -107,13 +108,6 @@ export function waitingIn(facts: QueueFacts): readonly Waiting[] {
 export function nextTicket(requests: readonly QueuedRequest[]): number {
   const last = requests.reduce((highest, { ticket }) => Math.max(highest, ticket), 0);
   return Math.min(last + 1, TICKET_MAX);
-}
-
-/** Whether a worker runs the job, by its own word. */
-function isStarted(jobId: JobId, client: PeerId, entries: Iterable<WorkerEntry>): boolean {
-  return [...entries].flatMap(jobsOf).some((job) =>
-    job.isStarted && job.job_id === jobId && haveOneKey(job.client_id, client)
-  );
 }
 
 /** The rows of one author that count: what a member writes beyond the limit, nobody heeds. */

@@ -1,6 +1,7 @@
 /** Who writes to a room state, and what the signature of a change covers. */
 
 import type { PeerId, RoomId } from "../../base/id.ts";
+import { memoizeLast } from "../../base/memo.ts";
 import type { ChangeFacts } from "./change_facts.ts";
 import type { Signer } from "./signer.ts";
 
@@ -14,11 +15,13 @@ export interface Author {
   readonly decode?: (text: string) => ChangeFacts | undefined;
 }
 
-const ENCODER = new TextEncoder();
+const domainOf = memoizeLast((roomId: RoomId) =>
+  new TextEncoder().encode(`sleap-rtc/change/1\n${roomId}\n`)
+);
 
 /** What the signature of a change covers: the change, and the room that it is for. */
 export function changeBytes(roomId: RoomId, chunk: Uint8Array): Uint8Array {
-  const domain = ENCODER.encode(`sleap-rtc/change/1\n${roomId}\n`);
+  const domain = domainOf(roomId);
   const bytes = new Uint8Array(domain.length + chunk.length);
   bytes.set(domain);
   bytes.set(chunk, domain.length);

@@ -4,11 +4,14 @@
  */
 
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import { decode, decodeJson } from "../../protocol/name/decode.ts";
+import { decode, decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
 import { type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
 import { type WorkerEntry, workerEntrySchema } from "../../protocol/worker/worker.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import { withSlotList } from "./slot_fields.ts";
+
+const entrySchema = lazilyCompiled(workerEntrySchema);
+const rowSchema = lazilyCompiled(queueRowSchema);
 
 /** Which parts of a document were written to. */
 export interface Touched {
@@ -80,7 +83,7 @@ export class WorkerRecords {
 /** The entries of `author`'s that can be read, one a life. */
 function livesIn(stored: readonly unknown[], author: PeerId): WorkerEntry[] {
   return stored.flatMap((value) => {
-    const entry = decode(withSlotList(value), workerEntrySchema);
+    const entry = decode(withSlotList(value), entrySchema());
     return entry.ok && entry.value.peer_id === author ? [entry.value] : [];
   });
 }
@@ -90,7 +93,7 @@ function rowsIn(stored: ReadonlyMap<string, unknown>): ReadonlyMap<JobId, QueueR
   const rows = new Map<JobId, QueueRow>();
   for (const [jobId, text] of stored) {
     if (!isJobId(jobId) || typeof text !== "string") continue;
-    const row = decodeJson(text, queueRowSchema);
+    const row = decodeJson(text, rowSchema());
     if (row.ok) rows.set(jobId, row.value);
   }
   return rows;

@@ -1,12 +1,14 @@
 /** What this worker sees of its room at a time: who lives, who leads, and whether it is cut off. Tells nobody. */
 
 import type { PeerId } from "../../base/id.ts";
+import { memoizeLast } from "../../base/memo.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { Election } from "../election/election.ts";
+import type { KnownWorker } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Sharing } from "../queue/sharing.ts";
-import { waitingIn } from "../queue/waiting_list.ts";
+import { type QueueFacts, waitingIn } from "../queue/waiting_list.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { Life, RoomStatus } from "./directory.ts";
 
@@ -22,6 +24,15 @@ export interface RoomViewParts {
 /** One worker's view of its room. */
 export class RoomView {
   readonly #parts: RoomViewParts;
+  readonly #living = memoizeLast((others: readonly KnownWorker[]): ReadonlySet<PeerId> =>
+    new Set([this.#parts.self, ...others.map(({ peerId }) => peerId)])
+  );
+  readonly #waiting = memoizeLast((
+    rows: QueueFacts["rows"],
+    entries: QueueFacts["entries"],
+    shares: QueueFacts["shares"],
+    living: ReadonlySet<PeerId>,
+  ) => waitingIn({ rows, entries, shares, isLiving: (peerId) => living.has(peerId) }));
 
   constructor(parts: RoomViewParts) {
     this.#parts = parts;
@@ -49,13 +60,12 @@ export class RoomView {
   waiting(now: Instant): readonly Waiting[] {
     const { rows, entries } = this.#parts.state;
     if (rows.size === 0) return [];
-    const { shares } = this.#parts.sharing;
-    return waitingIn({ rows, entries, shares, isLiving: (peerId) => this.isLiving(peerId, now) });
+    return this.#waiting(rows, entries, this.#parts.sharing.shares, this.living(now));
   }
 
-  /** Whether a worker counts as living; this one does. */
-  isLiving(peerId: PeerId, now: Instant): boolean {
-    return this.#lifeOf(peerId, now)?.alive ?? false;
+  /** The workers that count as living, this one among them. The same set while nothing changes. */
+  living(now: Instant): ReadonlySet<PeerId> {
+    return this.#living(this.#parts.membership.living(now));
   }
 
   #lifeOf(peerId: PeerId, now: Instant): Life | undefined {

@@ -61,6 +61,11 @@ export class Subscribers {
     return this.#subscribers.size;
   }
 
+  /** Their links. */
+  get links(): Iterable<LinkId> {
+    return this.#subscribers.keys();
+  }
+
   /** Whether the client on that link watches. */
   has(linkId: LinkId): boolean {
     return this.#subscribers.has(linkId);

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import type { RequestId } from "../../base/id.ts";
 import { memberMessageSchema } from "../member/member_message.ts";
-import { decodeJson } from "../name/decode.ts";
+import { decodeJson, lazilyCompiled } from "../name/decode.ts";
 import { requestIdSchema } from "../name/name.ts";
 import {
   recordBetweenWorkersSchema,
@@ -123,6 +123,8 @@ export type HeardOnLink<Message> =
   | { readonly is: "unknown"; readonly type: string; readonly requestId: RequestId | undefined }
   | { readonly is: "nonsense"; readonly reason: string };
 
+const betweenWorkers = lazilyCompiled(betweenWorkersSchema);
+
 /** Reads what a client says to a worker. Never throws. */
 export function readFromClient(text: string): HeardOnLink<FromClient> {
   return read(text, fromClientSchema, "a client may send");
@@ -145,7 +147,7 @@ export function readFromWorker(text: string): HeardOnLink<FromWorker> {
  * ```
  */
 export function readBetweenWorkers(text: string): HeardOnLink<BetweenWorkers> {
-  return read(text, betweenWorkersSchema, "a worker may send to another");
+  return read(text, betweenWorkers(), "a worker may send to another");
 }
 
 function read<Message>(

@@ -1,6 +1,6 @@
 /** How text from outside becomes a value: parsed, checked by a schema, or refused in words. */
 
-import type { z } from "zod";
+import { z } from "zod";
 
 /** A value, or why there is none. */
 export type Decoded<T> =
@@ -44,4 +44,10 @@ export function decode<T>(value: unknown, schema: z.ZodType<T>): Decoded<T> {
   const path = issue === undefined ? "" : issue.path.map(String).join(".");
   const where = path === "" ? "" : `${path}: `;
   return { ok: false, reason: `${where}${issue?.message ?? "Unexpected value"}`.slice(0, 500) };
+}
+
+/** Gives `schema` compiled, for what is decoded all the time. That takes milliseconds, so it waits for the first call. */
+export function lazilyCompiled<T>(schema: z.ZodType<T>): () => z.ZodType<T> {
+  let compiled: z.ZodType<T> | undefined;
+  return () => compiled ??= z.compile(schema);
 }

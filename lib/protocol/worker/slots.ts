@@ -15,15 +15,13 @@ export type Slotted = Pick<WorkerEntry, "status" | "metadata" | "slots">;
 export function slotsOf<Worker extends Slotted>(worker: Worker): readonly Worker[] {
   const { slots, metadata } = worker;
   if (slots === undefined) return [worker];
-  return slots.map(({ properties, ...work }) => {
-    const slot = {
-      ...worker,
-      ...work,
-      metadata: { ...metadata, properties: { ...metadata.properties, ...properties } },
-    };
-    delete slot.slots;
-    return slot;
-  });
+  const machine = { ...worker };
+  delete machine.slots;
+  return slots.map(({ properties, ...work }) => ({
+    ...machine,
+    ...work,
+    metadata: { ...metadata, properties: { ...metadata.properties, ...properties } },
+  }));
 }
 
 /** A job that holds slots of a worker. */
@@ -38,12 +36,13 @@ export interface SlottedJob extends CurrentJob {
 export function jobsOf(
   worker: Pick<WorkerEntry, "status" | "current_job" | "slots">,
 ): readonly SlottedJob[] {
+  if (worker.slots === undefined && worker.current_job === null) return [];
   const jobs = new Map<string, SlottedJob>();
   for (const { status, current_job: job } of worker.slots ?? [worker]) {
     if (job === null || status === "left") continue;
     const key = `${job.job_id} ${job.client_id}`;
     const gpus = (jobs.get(key)?.gpus ?? 0) + 1;
-    jobs.set(key, { ...job, isStarted: status !== "reserved", gpus });
+    jobs.set(key, { isStarted: status !== "reserved", gpus, ...job });
   }
   return [...jobs.values()];
 }

@@ -148,7 +148,7 @@ export class SimEnd {
   #take(offset: number, bytes: Uint8Array): void {
     const word = this.#next();
     const isNext = word?.is === "piece" && offset === word.offset + this.#pieceBytes;
-    const isWhole = isNext && Buffer.alloc(bytes.length, word.offset & 0xff).equals(bytes);
+    const isWhole = isNext && isFilledWith(bytes, word.offset & 0xff);
     if (!isWhole) return this.#object(`${bytes.length} bytes at ${offset}`, word);
     this.#pieceBytes += bytes.length;
     if (this.#pieceBytes < word.bytes) return;
@@ -189,4 +189,10 @@ export class SimEnd {
 function textOf(word: Word): string {
   if (word.is === "message") return `message ${word.text.slice(0, 20)}`;
   return `a piece at ${word.offset}`;
+}
+
+/** Compares the bytes with themselves, shifted by one: many times faster than to look at each. */
+function isFilledWith(bytes: Uint8Array, byte: number): boolean {
+  return (bytes[0] ?? byte) === byte &&
+    Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0;
 }

@@ -5,6 +5,7 @@
 
 import type { LinkId, PeerId } from "../../../lib/base/id.ts";
 import { fullJitterMs } from "../../../lib/base/backoff.ts";
+import { memoizeLast } from "../../../lib/base/memo.ts";
 import type { Instant } from "../../../lib/base/time.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
@@ -43,6 +44,8 @@ export class WorkerLife implements LinkUser, SocketUser {
   readonly gpus: readonly Properties[];
   slots: Shown;
   readonly #around: Surroundings;
+  readonly #view = memoizeLast((now: Instant, _steps: number) => this.node.view(now));
+  #steps = 0;
   #timers = 0;
   #socket: Socket | undefined;
   #attempts = 0;
@@ -106,13 +109,13 @@ export class WorkerLife implements LinkUser, SocketUser {
 
   /** What the room state has of it, as it stands here; absent before it is up. */
   get entry(): Shown | undefined {
-    const entry = this.#isUp ? this.view.entries.get(this.peerId) : undefined;
+    const entry = this.#isUp ? this.node.entries.get(this.peerId) : undefined;
     return entry && slotsOf(entry);
   }
 
   /** What its node knows. */
   get view(): ReturnType<SimulatedNode["view"]> {
-    return this.node.view(this.now);
+    return this.#view(this.now, this.#steps);
   }
 
   /** Wakes that it asked for and that have not come yet. */
@@ -237,6 +240,7 @@ export class WorkerLife implements LinkUser, SocketUser {
       this.#socket?.send({ type: "pong" });
     }
     this.#tellJobService(input);
+    this.#steps++;
     const effects = this.node.step(input, this.now);
     this.#around.watcher.stepped(this, input, effects);
     for (const effect of effects) this.#perform(effect);
