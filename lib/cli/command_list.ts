@@ -18,6 +18,12 @@ const KEEP_RIGHTS: readonly string[] = [
   "jobs",
   "why",
   "doctor",
+  "history",
+  "usage",
+  "hold",
+  "limits",
+  "timeline",
+  "support-bundle",
   "follow",
   "stop",
   "cancel",
@@ -137,6 +143,26 @@ export const COMMANDS: readonly CommandEntry[] = [
     async () => (await import("./results.ts")).resultsCommand,
   ),
   entry(
+    "history",
+    "List the jobs that have run in a room, and whose they were",
+    async () => (await import("./history.ts")).historyCommand,
+  ),
+  entry(
+    "usage",
+    "Show GPU hours by person and week",
+    async () => (await import("./usage.ts")).usageCommand,
+  ),
+  entry(
+    "hold",
+    "Have a worker take only your jobs for a while",
+    async () => (await import("./hold.ts")).holdCommand,
+  ),
+  entry(
+    "limits",
+    "Show or set each person's hours of high priority and of holds",
+    async () => (await import("./limits.ts")).limitsCommand,
+  ),
+  entry(
     "cleanup-cognito",
     "Delete the users that anonymous sign-in left in Amazon Cognito",
     async () => (await import("./cleanup_cognito.ts")).cleanupCognitoCommand,
@@ -150,6 +176,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     "doctor",
     "Find out what keeps this computer from a worker, or makes it slow",
     async () => (await import("./doctor.ts")).doctorCommand,
+  ),
+  entry(
+    "timeline",
+    "Show what workers recorded, in one order",
+    async () => (await import("./timeline.ts")).timelineCommand,
+  ),
+  entry(
+    "support-bundle",
+    "Collect what a bug report needs in one file, without secrets",
+    async () => (await import("./support_bundle.ts")).supportBundleCommand,
   ),
   entry(
     "version",

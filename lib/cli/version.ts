@@ -26,24 +26,7 @@ export const versionCommand = defineCommand({
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
   async run({ json, verbose }, io) {
-    const { PROTOCOL_VERSION, SOFTWARE_VERSION } = await import("../protocol/name/version.ts");
-    const { selectBackend } = await import("../rtc/webrtc/backend.ts");
-    const reasons: string[] = [];
-    const backend = await selectBackend("auto", {
-      write: (_level, _sentence, { why } = {}) => {
-        if (typeof why === "string") reasons.push(why);
-      },
-    });
-    await backend.dispose();
-    const facts = {
-      version: SOFTWARE_VERSION,
-      protocol: PROTOCOL_VERSION,
-      deno: Deno.version.deno,
-      v8: Deno.version.v8,
-      platform: `${Deno.build.os} ${Deno.build.arch}`,
-      rtc: backend.name,
-      rtc_reason: reasons.join("; "),
-    };
+    const facts = await programFacts();
     const trainer = await findTrainer(io);
     const gpus = verbose ? await lookAtGpus(io) : undefined;
     if (json) io.out(jsonText({ ...facts, ...trainer, ...gpus?.facts }));
@@ -52,7 +35,9 @@ export const versionCommand = defineCommand({
       io.out(`Deno      ${facts.deno}, V8 ${facts.v8}`);
       io.out(`Platform  ${facts.platform}`);
       io.out(
-        `WebRTC    ${facts.rtc}${reasons.length === 0 ? "" : ` (${cleanText(facts.rtc_reason)})`}`,
+        `WebRTC    ${facts.rtc}${
+          facts.rtc_reason === "" ? "" : ` (${cleanText(facts.rtc_reason)})`
+        }`,
       );
       io.out(`Trainer   ${cleanText(trainerText(trainer))}`);
       for (const line of gpus?.lines ?? []) io.out(line);
@@ -60,6 +45,32 @@ export const versionCommand = defineCommand({
     return EXIT.ok;
   },
 });
+
+/** What `version --verbose --json` prints. */
+export async function versionFacts(io: Io): Promise<Readonly<Record<string, unknown>>> {
+  return { ...await programFacts(), ...await findTrainer(io), ...(await lookAtGpus(io)).facts };
+}
+
+async function programFacts() {
+  const { PROTOCOL_VERSION, SOFTWARE_VERSION } = await import("../protocol/name/version.ts");
+  const { selectBackend } = await import("../rtc/webrtc/backend.ts");
+  const reasons: string[] = [];
+  const backend = await selectBackend("auto", {
+    write: (_level, _sentence, { why } = {}) => {
+      if (typeof why === "string") reasons.push(why);
+    },
+  });
+  await backend.dispose();
+  return {
+    version: SOFTWARE_VERSION,
+    protocol: PROTOCOL_VERSION,
+    deno: Deno.version.deno,
+    v8: Deno.version.v8,
+    platform: `${Deno.build.os} ${Deno.build.arch}`,
+    rtc: backend.name,
+    rtc_reason: reasons.join("; "),
+  };
+}
 
 /** The trainer that a worker of this machine would use. */
 interface Trainer {

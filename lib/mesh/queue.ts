@@ -9,7 +9,6 @@ import { type Instant, MINUTE_MS } from "../base/time.ts";
 import type { Removal } from "../protocol/member/removal.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
-import { holdAgainst } from "../protocol/worker/hold.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerEntry } from "../protocol/worker/worker.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -123,7 +122,7 @@ export class Queue {
     const facts = {
       self,
       others: this.#livingOthers(now),
-      requests: requests.filter((one) => holdAgainst(own.entry, one) === undefined),
+      requests,
     };
     for (const change of this.#slotHold.reconcile(facts, now)) {
       if (change.type === "held") {

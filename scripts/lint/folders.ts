@@ -8,8 +8,8 @@ import type { Fault } from "./rule.ts";
 /** What each folder may import besides itself, the highest first: each imports only from below. */
 export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "lib/cli": {
+    record: ["room", "option", "terminal"],
     room: ["command", "option", "view", "terminal"],
-    record: ["job", "option", "view", "terminal"],
     pool: ["option", "terminal"],
     drop_in: ["job", "command", "option", "view", "terminal"],
     subprocess: ["unattended", "command", "terminal"],

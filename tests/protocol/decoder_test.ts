@@ -22,6 +22,11 @@ import {
   watchFromWorkerSchema,
 } from "../../lib/protocol/link/watch_message.ts";
 import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
+import {
+  recordBetweenWorkersSchema,
+  recordFromClientSchema,
+  recordFromWorkerSchema,
+} from "../../lib/protocol/record/record_message.ts";
 import { legacyRelaySchema } from "../../lib/protocol/signal/legacy_relay.ts";
 import { linkSignalSchema } from "../../lib/protocol/signal/link_signal.ts";
 import { fromServerSchema, toServerSchema } from "../../lib/protocol/signal/signal_message.ts";
@@ -43,6 +48,13 @@ const UNIONS: readonly [name: string, options: readonly z.ZodType[]][] = [
   ["transfer message", transferMessageSchema.options],
   ["watch message", [...watchFromClientSchema.options, ...watchFromWorkerSchema.options]],
   ["queue message", [...queueFromClientSchema.options, queueFromWorkerSchema]],
+  ["record message", [
+    ...new Set([
+      ...recordFromClientSchema.options,
+      ...recordFromWorkerSchema.options,
+      ...recordBetweenWorkersSchema.options,
+    ]),
+  ]],
   ["queue row", [queueRowSchema]],
   ["message to the server", toServerSchema.options],
   ["message from the server", fromServerSchema.options],
@@ -99,6 +111,7 @@ const LIMITED_ELSEWHERE: readonly RegExp[] = [
   /^filters \.properties\{\}$/,
   /\.held\{\}$/,
   /\.slots\[\]\.properties\{\}$/,
+  /\.entries\[\]\.fields\{\}$/,
   // Checked as a key, and counted in bytes.
   /^hello \.public_key$/,
   /config_content(s\[\])?$/,

@@ -2,13 +2,14 @@
 
 import type { JobRequest } from "../../client/job/job_request.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
+import type { Priority } from "../../protocol/worker/shares.ts";
 import type { MountTable } from "../../runtime/inputs/mount_table.ts";
 import type { ThreadedDigest } from "../../runtime/transfer/threaded_digest.ts";
 import { giveUpRights } from "../../runtime/system/rights.ts";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { integer, string } from "@optique/core/valueparser";
+import { choice, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { Detachment } from "./detachment.ts";
 import { showJob } from "./shown_job.ts";
@@ -34,6 +35,9 @@ export const submissionOptions = {
   })),
   worker: optional(option("--worker", nameValue("WORKER"), {
     description: message`The worker to use, as discover names it (by default the best free one)`,
+  })),
+  priority: optional(option("--priority", choice(["low", "normal", "high"], { metavar: "LEVEL" }), {
+    description: message`Its rank in the queue; hours at high priority are limited`,
   })),
   minGpuMemory: optional(option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
     description: message`Only workers with at least this much GPU memory`,
@@ -82,6 +86,7 @@ export interface SubmissionFlags extends JobSessionFlags {
   readonly file?: string;
   readonly runName: string | undefined;
   readonly worker: string | undefined;
+  readonly priority?: Priority | undefined;
   readonly minGpuMemory: number | undefined;
   readonly durationMs?: number | undefined;
   readonly output: string | undefined;
@@ -197,6 +202,7 @@ export function requestOf(
     mayWait: !given.noWait,
     spec,
     ...(given.worker === undefined ? {} : { worker: given.worker }),
+    ...(given.priority && { priority: given.priority }),
     ...(given.minGpuMemory === undefined ? {} : { minGpuMemoryMb: given.minGpuMemory }),
   };
 }

@@ -11,7 +11,7 @@ import type { RoomGiven } from "./given.ts";
 /** Does `use` with what a client needs to link to workers. The process can run no programs after that. */
 export async function withRoomLinks<T>(
   room: RoomAccess,
-  given: RoomGiven,
+  given: Pick<RoomGiven, "rtc" | "verbose" | "logLevel">,
   io: Io,
   use: (options: LinkedOptions) => Promise<T>,
 ): Promise<T> {

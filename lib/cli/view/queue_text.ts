@@ -21,10 +21,11 @@ export function waitingText(queueStatus: QueueStatus, nowMs = Date.now()): strin
 
 /** The same for a program; names are those of the protocol. */
 export function waitingFacts(queueStatus: QueueStatus): Readonly<Record<string, unknown>> {
-  const { obstacles, position, trouble, turnAt, waiting } = queueStatus;
+  const { obstacles, position, rank, trouble, turnAt, waiting } = queueStatus;
   return {
     position: position ?? null,
     waiting,
+    ...(rank !== undefined && { rank }),
     turn_at: turnAt ?? null,
     workers: obstacles.map(obstacleFacts),
     ...(trouble !== undefined && { trouble }),
@@ -47,7 +48,8 @@ export function obstacleText(
 }
 
 /** Its place in the queue. */
-export function placeText({ position, waiting }: QueueStatus): string {
+export function placeText({ position, waiting, rank }: QueueStatus): string {
   if (position === undefined) return "not in the queue yet";
-  return position === 1 ? "next in line" : `${ordinal(position)} of ${waiting} in line`;
+  const place = position === 1 ? "next in line" : `${ordinal(position)} of ${waiting} in line`;
+  return rank === undefined ? place : `${place} (${rank})`;
 }

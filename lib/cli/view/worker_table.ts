@@ -4,6 +4,7 @@ import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
+import { holdOn } from "../../protocol/worker/hold.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
@@ -150,10 +151,10 @@ function answererOf(answered: Answered, nameOf: (peerId: PeerId) => string): str
 }
 
 /** Whether a worker could begin a training now: one whose GPU or sleap-nn fails is free in vain. */
-export function isAvailable({ status, alive, metadata: { properties } }: WorkerView): boolean {
-  const { gpu_fault: gpuFault, trainer_fault: trainerFault } = properties;
+export function isAvailable({ status, alive, metadata }: WorkerView): boolean {
+  const { gpu_fault: gpuFault, trainer_fault: trainerFault } = metadata.properties;
   return alive && status === "available" && typeof gpuFault !== "string" &&
-    typeof trainerFault !== "string";
+    typeof trainerFault !== "string" && holdOn({ metadata }) === undefined;
 }
 
 /** What a worker is doing, and what is wrong with it. */
@@ -164,6 +165,10 @@ export function statusText(view: WorkerView): string {
   const { properties } = view.metadata;
   if (typeof properties["gpu_fault"] === "string") return `${view.status} (GPU failed)`;
   if (typeof properties["trainer_fault"] === "string") return `${view.status} (trainer fails)`;
+  const hold = holdOn(view);
+  if (hold !== undefined) {
+    return `${view.status === "available" ? "" : `${view.status}, `}held by ${hold.person}`;
+  }
   return properties["gpu_in_use_by_others"] === true
     ? `${view.status} (in use by others)`
     : view.status;

@@ -8,6 +8,7 @@ import type { PeerId, Sha256 } from "../../base/id.ts";
 import { originsOf } from "../../job/output/origin.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { FileEntry, Manifest, Origin } from "../../protocol/job/manifest.ts";
+import type { Priority } from "../../protocol/worker/shares.ts";
 import type { InputFile, UnpackedArchive } from "../../runtime/inputs/input_bundle.ts";
 import type { MountTable } from "../../runtime/inputs/mount_table.ts";
 import { digestFile, sha256OfBytes } from "../../runtime/transfer/file_digest.ts";
@@ -35,6 +36,8 @@ export interface JobRequest {
   readonly worker?: string;
   /** GPU memory in MB that the worker must have at least. */
   readonly minGpuMemoryMb?: number;
+  /** Its rank in the queue; normal where left out. */
+  readonly priority?: Priority;
   /** How long the job takes in ms, by its owner's estimate. */
   readonly durationMs?: number | undefined;
   /** A folder that is new or empty. It is there when the results are whole, and not before. */
@@ -127,13 +130,14 @@ export function requestDigest({ spec }: Pick<JobRequest, "spec">, inputs: Manife
 
 /** Which worker the request is for. */
 export function wishOf(
-  { durationMs, worker, minGpuMemoryMb, spec: { runner, gpus } }: AddressedRequest,
+  { durationMs, worker, minGpuMemoryMb, priority, spec: { runner, gpus } }: AddressedRequest,
 ): WorkerWish {
   return {
     runner,
     ...(durationMs !== undefined && { durationMs }),
     ...(gpus === undefined ? {} : { gpus }),
     ...(worker === undefined ? {} : { worker }),
+    ...(priority && { priority }),
     ...(minGpuMemoryMb === undefined ? {} : { minGpuMemoryMb }),
   };
 }

@@ -8,6 +8,7 @@ import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, saverFor } from "../../protocol/worker/gpu_fit.ts";
+import { holdAgainst } from "../../protocol/worker/hold.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { Needs, Waiting } from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
@@ -38,6 +39,8 @@ export interface QueueStatus {
   readonly position: number | undefined;
   /** How many those are. */
   readonly waiting: number;
+  /** What moves it up or down the queue, if anything does besides its person's share. */
+  readonly rank?: string;
   /** The worker that is held for it: it is its turn. */
   readonly turnAt: PeerId | undefined;
   readonly obstacles: readonly Obstacle[];
@@ -56,6 +59,7 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
   return {
     position: index < 0 ? undefined : index + 1,
     waiting: present.length,
+    ...rankOf(present[index]),
     turnAt: holderOf(list, jobId)?.peer_id,
     obstacles: list.workers.flatMap((worker) =>
       obstacleOf(worker, { jobId, needs, ahead }, list).map((found) => ({
@@ -88,6 +92,13 @@ export function serversOf(
   );
 }
 
+function rankOf(request: Waiting | undefined): Pick<QueueStatus, "rank"> {
+  if (request?.priority === undefined) return {};
+  if (request.is_overdue === true) return { rank: "overdue" };
+  if (request.priority !== "normal") return { rank: `${request.priority} priority` };
+  return request.needs.priority === "high" ? { rank: "no high-priority hours left" } : {};
+}
+
 function obstacleOf(
   worker: WorkerView,
   { jobId, needs, ahead }: { jobId: JobId; needs: Needs; ahead: readonly Waiting[] },
@@ -100,6 +111,12 @@ function obstacleOf(
   if (!alive) return is("away", "does not respond");
   const shortcoming = shortcomingOf(worker, needs);
   if (shortcoming !== undefined) return is("unfit", shortcoming);
+  const request = waitingJob(list, jobId);
+  const hold = request && holdAgainst(worker, request);
+  if (hold !== undefined) {
+    const freeAtMs = Math.max(hold.untilMs, freeAtMsOf(slot) ?? 0);
+    return is("busy", `is held by ${hold.person}`).map((obstacle) => ({ ...obstacle, freeAtMs }));
+  }
   const of = job === null ? "another job" : `${job.job_id} of ${ownerName(job)}`;
   switch (status) {
     case "available": {

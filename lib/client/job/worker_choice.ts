@@ -9,6 +9,7 @@ import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { isAskedFor, pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
+import type { Priority } from "../../protocol/worker/shares.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { freeText } from "../room/free_text.ts";
 import { type Said, sentencesOf } from "./said_alike.ts";
@@ -19,6 +20,8 @@ export interface WorkerWish {
   readonly worker?: PeerId;
   /** GPU memory in MB that it must have at least. */
   readonly minGpuMemoryMb?: number;
+  /** Its rank in the queue; normal where left out. */
+  readonly priority?: Priority;
   /** How many GPUs it takes at once; 1 where left out. */
   readonly gpus?: number;
   /** Time in ms that it must have left. */
@@ -59,13 +62,16 @@ export function chooseWorkers(
 }
 
 /** What `wish` needs, as it is told to workers. */
-export function needsOf({ worker, minGpuMemoryMb, runner, gpus, durationMs }: WorkerWish): Needs {
+export function needsOf(
+  { worker, minGpuMemoryMb, priority, runner, gpus, durationMs }: WorkerWish,
+): Needs {
   return {
     runner,
     min_gpu_memory_mb: minGpuMemoryMb ?? 0,
     free_gpu_memory_mb: runnerCalled(runner)?.freeGpuMemoryMb ?? 0,
     ...(gpus === undefined ? {} : { gpus }),
     worker: worker ?? null,
+    ...(priority && { priority }),
     ...(durationMs !== undefined && { duration_ms: durationMs }),
   };
 }

@@ -187,12 +187,9 @@ export class Accounting {
     this.#effects.push({ type: "shares", shares: sharesOf(records, wallMs) });
     if (hold === this.#hold) return;
     this.#hold = hold;
+    const left = hold && `${hold.person} holds the worker for ${formatDuration(untilMs - wallMs)}`;
+    this.#log(hold ? "hold_started" : "hold_ended", left ?? "The hold is over");
     this.#effects.push({ type: "hold", hold: hold && { person: hold.person, untilMs } });
-    if (hold === undefined) {
-      return this.#log("hold_ended", "The worker takes everybody's jobs again");
-    }
-    const left = formatDuration(untilMs - wallMs);
-    this.#log("hold_started", `${hold.person} holds the worker for ${left}`);
   }
 
   #broadcast(record: SignedRecord): void {

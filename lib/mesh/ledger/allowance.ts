@@ -24,9 +24,11 @@ export function limitsIn(records: readonly LedgerRecord[]): LimitsRecord {
 
 /** What `person` may use under `limits`. */
 export function allowanceOf(limits: LimitsRecord, person: string): Allowance {
-  const { high_hours, hold_hours } = limits.exceptions.find((one) => one.person === person) ??
-    limits.everyone;
-  return { high_hours, hold_hours };
+  const own = limits.exceptions.find((one) => one.person === person);
+  return {
+    high_hours: own?.high_hours ?? limits.everyone.high_hours,
+    hold_hours: own?.hold_hours ?? limits.everyone.hold_hours,
+  };
 }
 
 /** What `person` has used in the last seven days. A hold counts in full from its start. */

@@ -10,7 +10,7 @@ import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import { allowanceOf, limitsIn, spentBy } from "./allowance.ts";
 
 /** The longest hold, whatever the limits. Higher: a forgotten one idles a worker for longer. */
-const LONGEST_HOLD_MS = 7 * DAY_MS;
+export const LONGEST_HOLD_MS = 7 * DAY_MS;
 
 /** A request to hold a worker, and its circumstances. */
 export interface AskedHold {
@@ -45,9 +45,7 @@ export function holdRefusal(
   const person = personOf(client);
   const leftMs = current === undefined ? 0 : endOfHold(current) - nowMs;
   if (request.duration_ms > LONGEST_HOLD_MS) {
-    return `a hold lasts at most ${
-      formatDuration(LONGEST_HOLD_MS)
-    }; for longer, use \`sleap-rtc drain\``;
+    return `a hold lasts at most ${formatDuration(LONGEST_HOLD_MS)}`;
   }
   if (request.is_forced) {
     return client.pass === undefined ? undefined : "only the room's owner may use --force";

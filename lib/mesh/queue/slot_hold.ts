@@ -56,7 +56,7 @@ interface Hold {
  */
 export function lineFor({ self, others, requests }: HoldFacts): readonly QueuedRequest[] {
   return requests.filter((request) =>
-    !request.isOver && request.is_present && shortcomingOf(self, request.needs) === undefined &&
+    !request.isOver && request.is_present && couldTake(self, request) &&
     ![self, ...others].some((entry) => serves(entry, request))
   );
 }
@@ -126,9 +126,7 @@ export class SlotHold {
     const slots = freeFor(self, needs).filter((slot) => !held.has(slot) && !this.#saved.has(slot));
     if (slots.length === 0) return [];
     if (slots.length < gpus) {
-      const able = [self, ...others].filter((entry) =>
-        shortcomingOf(entry, needs) === undefined && holdAgainst(entry, request) === undefined
-      );
+      const able = [self, ...others].filter((entry) => couldTake(entry, request));
       if (saverFor(able, needs) === self) slots.forEach((slot) => this.#saved.set(slot, request));
       return [];
     }
@@ -140,7 +138,7 @@ export class SlotHold {
   #keeps({ job, slots }: Hold, { others, requests, self }: HoldFacts): boolean {
     const request = requests.find((one) => isSame(one, job));
     if (request === undefined || request.isOver || !request.is_present) return false;
-    if (shortcomingOf(self, request.needs) !== undefined) return false;
+    if (!couldTake(self, request)) return false;
     const free = freeFor(self, request.needs);
     if (!slots.every((slot) => free.includes(slot))) return false;
     return !others.some((entry) =>
@@ -154,6 +152,11 @@ export class SlotHold {
     this.#passedOver.set(jobId, now + PASS_MS);
     return [{ type: "passed_over", jobId }];
   }
+}
+
+/** Whether `worker` fits the request, and no other person holds it. */
+function couldTake(worker: WorkerEntry, request: QueuedRequest): boolean {
+  return (shortcomingOf(worker, request.needs) ?? holdAgainst(worker, request)) === undefined;
 }
 
 function before(count: number): string {

@@ -1,13 +1,13 @@
 /** Puts what several workers recorded into one order, although their clocks disagree. */
 
 import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
-import { ClockTree } from "./clock_tree.ts";
+import { CommonTime } from "./common_time.ts";
 
 /** An entry of a merged timeline. */
 export interface MergedEntry extends Omit<TimelineEntry, "clock" | "compared"> {
   /** How far the worker's clock was ahead of the common time, in which `at_ms` now is. */
   readonly skew_ms: number;
-  /** By how much `at_ms` may be off; null if the clock was never compared with another. */
+  /** About how far `at_ms` may be off; null if the clock was never compared with another. */
   readonly error_ms: number | null;
 }
 
@@ -19,11 +19,11 @@ export function mergeTimelines(entries: readonly TimelineEntry[]): MergedEntry[]
   const distinct = [
     ...new Map(entries.map((entry) => [`${entry.worker}/${entry.sequence}`, entry])).values(),
   ].sort((one, other) => one.worker.localeCompare(other.worker) || one.sequence - other.sequence);
-  const clocks = new ClockTree(distinct);
+  const common = new CommonTime(distinct);
   const events = distinct.filter(({ compared }) => compared === undefined);
   return [...Map.groupBy(events, ({ worker }) => worker).values()].flatMap((own) =>
     inOwnOrder(own.map(({ clock, compared: _, ...entry }) => {
-      const time = clocks.commonTime(clock, entry.at_ms);
+      const time = common.of(clock, entry.at_ms);
       const at_ms = Math.round(time?.atMs ?? entry.at_ms);
       const error_ms = time === undefined ? null : Math.ceil(time.errorMs);
       return { ...entry, at_ms, skew_ms: entry.at_ms - at_ms, error_ms };

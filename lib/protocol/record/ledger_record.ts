@@ -51,7 +51,9 @@ const limitsSchema = z.object({
   kind: z.literal("limits"),
   written_at_ms: millisecondsSchema,
   everyone: allowanceSchema,
-  exceptions: z.array(allowanceSchema.extend({ person: personSchema })).max(EXCEPTIONS_MAX),
+  exceptions: z.array(allowanceSchema.partial().extend({ person: personSchema })).max(
+    EXCEPTIONS_MAX,
+  ),
 });
 /** The limits of a room, signed with the room's own key. */
 export type LimitsRecord = z.infer<typeof limitsSchema>;

@@ -4,11 +4,16 @@
  */
 
 import { join } from "node:path";
-import type { RoomId } from "../../base/id.ts";
+import { isRoomId, type RoomId } from "../../base/id.ts";
 
 /** The folder for one kind of record of one room. */
 export function recordFolder(home: string, roomId: RoomId, kind: "ledger" | "timelines"): string {
   return join(home, "records", roomId, kind);
+}
+
+/** The rooms of which there are records. */
+export async function recordedRooms(home: string): Promise<RoomId[]> {
+  return (await namesMatching(join(home, "records"), /./)).filter(isRoomId);
 }
 
 /** The result of `reading`; `undefined` if its file or folder does not exist. */

@@ -1,13 +1,13 @@
 /** Timelines on disk: one JSON object a line, in two files for each worker, of which the older is dropped. */
 
 import { join } from "node:path";
-import type { PeerId } from "../../base/id.ts";
+import type { PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { DAY_MS } from "../../base/time.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
 import { removeIfPresent } from "../system/file_removal.ts";
-import { namesMatching, unlessMissing } from "./record_folder.ts";
+import { namesMatching, recordedRooms, recordFolder, unlessMissing } from "./record_folder.ts";
 
 /** Bytes from which on a file is set aside. Higher: a longer past, and a slower start. */
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -22,9 +22,15 @@ export function parseTimeline(text: string): TimelineEntry[] {
   });
 }
 
-/** The entries of all workers in `folder`. @throws {Error} If a file cannot be read. */
-export async function readTimelines(folder: string): Promise<TimelineEntry[]> {
-  return await readFiles(await pathsIn(folder));
+/**
+ * What the workers of the installation in `home` recorded in one room, or in all.
+ *
+ * @throws {Error} If a file cannot be read.
+ */
+export async function readTimelines(home: string, roomId?: RoomId): Promise<TimelineEntry[]> {
+  const rooms = roomId === undefined ? await recordedRooms(home) : [roomId];
+  const paths = await Promise.all(rooms.map((id) => pathsIn(recordFolder(home, id, "timelines"))));
+  return await readFiles(paths.flat());
 }
 
 /** The files of one worker. A failing disk is logged once and stops nothing. */

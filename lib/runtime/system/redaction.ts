@@ -12,6 +12,8 @@ const SECRET_LENGTH_MIN = 6;
 /** What is a secret by its form, and what replaces it. */
 const SECRET_FORMS: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*-----|$)/g, WITHHELD],
+  // A room's token or secret: 128 bits in base32.
+  [/\b[a-z2-7]{26}\b/g, WITHHELD],
   // A JSON web token.
   [/\beyJ[\w-]+\.[\w-]+\.[\w-]*/g, WITHHELD],
   // A URL's user and password, and its query.
@@ -19,7 +21,7 @@ const SECRET_FORMS: readonly (readonly [RegExp, string])[] = [
   [/(:\/\/[^\s?]+\?)\S+/g, `$1${WITHHELD}`],
   [/\b(Bearer|Basic) [\w.~+/=-]{8,}/g, `$1 ${WITHHELD}`],
   [
-    /((?:token|secret|password|credential|(?:api|access|private)[_-]?key)["']?\s?[=:]\s?)\S+/gi,
+    /((?:token|secret|password|credential|(?:api|access|private)[_-]?key)["']?\s?[=:]\s?)("[^"]*"|'[^']*'|\S+)/gi,
     `$1${WITHHELD}`,
   ],
 ];

@@ -105,7 +105,7 @@ export async function withPlantedCluster<T>(
 }
 
 /** Gives a folder that has the faulty copy of the folder `name`, until `use` is done. */
-async function withCopy<T>(
+export async function withCopy<T>(
   name: string,
   replacements: readonly Replacement[],
   use: (folder: string) => Promise<T>,

@@ -8,7 +8,7 @@ export const PLANTED_IN_QUEUES: readonly PlantedFault[] = [
     name: "whoever is cut off takes nobody from the queue",
     replacements: [{
       file: "queue.ts",
-      sound: "others: this.#livingOthers(now),\n      requests: requests",
+      sound: "others: this.#livingOthers(now),\n      requests",
       faulty: "others: this.#livingOthers(now),\n      requests: " +
         "(this.#parts.election.majority.partitionedSince === undefined ? this.#requests(now) : [])",
     }],

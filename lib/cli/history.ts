@@ -1,0 +1,97 @@
+/** The command `history`: the jobs that have run in a room, and whose they were. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import { integer, string } from "@optique/core/valueparser";
+import { formatDuration } from "../base/time.ts";
+import { METER_MS } from "../mesh/ledger/accounting.ts";
+import { namesAmong, workersNamed } from "../protocol/name/peer_name.ts";
+import type { LedgerRecord, RunRecord } from "../protocol/record/ledger_record.ts";
+import { defineCommand } from "./command/command.ts";
+import { ledgerFor, RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { localTime } from "./record/local_time.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { fitText, jsonText } from "./terminal/terminal_text.ts";
+import { tableLines } from "./view/table.ts";
+
+const parser = merge(
+  object("Filter", {
+    person: optional(option("--person", string({ metavar: "NAME" }), {
+      description: message`Only this person's jobs`,
+    })),
+    worker: optional(option("--worker", string({ metavar: "NAME" }), {
+      description: message`Only jobs on this worker`,
+    })),
+    last: withDefault(
+      option("--last", integer({ min: 1, metavar: "N" }), {
+        description: message`How many jobs to show`,
+      }),
+      20,
+    ),
+  }),
+  recordOptions,
+);
+
+/** `sleap-rtc history`. */
+export const historyCommand = defineCommand({
+  name: "history",
+  purpose: "List the jobs that have run in a room, and whose they were",
+  examples: ["sleap-rtc history", "sleap-rtc history --person ann --last 100 --json"],
+  exits: RECORD_EXITS,
+  parser,
+  async run(given, io) {
+    const { records, staleBecause } = await ledgerFor(given, io);
+    const runs = pastRuns(records, given, Date.now());
+    const jobs = runs.slice(0, given.last);
+    if (given.json) {
+      io.out(jsonText({ jobs, total: runs.length, stale: staleBecause !== undefined }));
+    } else for (const line of historyLines(jobs, runs.length, io)) io.out(line);
+    return EXIT.ok;
+  },
+});
+
+/** A run; `unknown` if its worker stopped reporting while it ran. */
+type PastRun = Omit<RunRecord, "kind" | "written_at_ms" | "state"> & {
+  readonly state: RunRecord["state"] | "unknown";
+};
+
+/** The runs that match, newest first. */
+export function pastRuns(
+  records: readonly LedgerRecord[],
+  { person, worker }: {
+    readonly person?: string | undefined;
+    readonly worker?: string | undefined;
+  },
+  nowMs: number,
+): PastRun[] {
+  return records.filter((record) => record.kind === "run")
+    .filter((run) => person === undefined || run.person === person)
+    .filter((run) => worker === undefined || workersNamed(worker, [run.worker]).length > 0)
+    .sort((one, other) => other.started_at_ms - one.started_at_ms)
+    .map(({ kind: _, written_at_ms, ...run }) => {
+      if (run.state !== "running") return run;
+      const silentMs = Math.max(0, nowMs - written_at_ms);
+      if (silentMs > 3 * METER_MS) return { ...run, state: "unknown" };
+      return { ...run, duration_ms: run.duration_ms + silentMs };
+    });
+}
+
+function historyLines(runs: readonly PastRun[], total: number, screen: Io): string[] {
+  if (runs.length === 0) return ["No jobs"];
+  const nameOf = namesAmong(runs.map(({ worker }) => worker));
+  const table = tableLines(runs, [
+    { head: "JOB", droppedAt: 0, cell: ({ job_id }) => job_id },
+    { head: "PERSON", droppedAt: 0, cell: ({ person }) => fitText(person, 20) },
+    { head: "STATE", droppedAt: 1, cell: ({ state }) => state },
+    { head: "STARTED", droppedAt: 2, cell: (run) => localTime(run.started_at_ms, "minute") },
+    { head: "TIME", droppedAt: 3, align: "right", cell: (run) => formatDuration(run.duration_ms) },
+    { head: "WORKER", droppedAt: 4, cell: ({ worker }) => nameOf(worker) },
+    { head: "RUN", droppedAt: 5, cell: ({ run_name }) => fitText(run_name, 20) },
+    { head: "GPUS", droppedAt: 6, align: "right", cell: ({ gpus }) => String(gpus) },
+  ], screen);
+  if (runs.length === total) return table;
+  return [...table, "", `${runs.length} of ${total} jobs; --last N shows more`];
+}

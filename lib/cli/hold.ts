@@ -1,0 +1,104 @@
+/** The command `hold`: has a worker take only your jobs for a while. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { argument, flag, option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { formatDuration } from "../base/time.ts";
+import { LONGEST_HOLD_MS } from "../mesh/ledger/hold_rule.ts";
+import { personOf } from "../protocol/member/person.ts";
+import { workerName } from "../protocol/name/peer_name.ts";
+import { jobsOf } from "../protocol/worker/slots.ts";
+import { defineCommand } from "./command/command.ts";
+import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { localTime, parseSpan, parseUntil } from "./record/local_time.ts";
+import { ownedRoomAccess, roomAccess } from "./room/owned_room.ts";
+import { withRoomLinks } from "./room/room_links.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+
+const parser = merge(
+  object("Hold", {
+    worker: argument(string({ metavar: "WORKER" }), {
+      description: message`The worker, as discover names it`,
+    }),
+    until: optional(option("--until", string({ metavar: "TIME" }), {
+      description: message`When the hold ends, in your time zone: 18:00 or 2027-03-01T09:00`,
+    })),
+    span: optional(option("--for", string({ metavar: "DURATION" }), {
+      description: message`How long the hold lasts, such as 90m or 2h`,
+    })),
+    end: withDefault(flag("--end", { description: message`End the hold now` }), false),
+    force: withDefault(
+      flag("--force", {
+        description: message`As the room's owner: override limits and other people's holds`,
+      }),
+      false,
+    ),
+  }),
+  recordOptions,
+);
+
+/** `sleap-rtc hold`. */
+export const holdCommand = defineCommand({
+  name: "hold",
+  purpose: "Have a worker take only your jobs for a while",
+  examples: [
+    "sleap-rtc hold gpu-1 --until 18:00",
+    "sleap-rtc hold gpu-1 --for 2h",
+    "sleap-rtc hold gpu-1 --end",
+  ],
+  exits: RECORD_EXITS,
+  parser,
+  async run(given, io) {
+    const hold = { untilMs: untilMsOf(given, Date.now()), is_forced: given.force };
+    const { holdWorker } = await import("../client/record/room_ledger.ts");
+    const room = await (given.force ? ownedRoomAccess : roomAccess)(given, io);
+    const { person, worker } = await withRoomLinks(
+      room,
+      given,
+      io,
+      (options) => holdWorker(given.worker, hold, options),
+    );
+    const name = workerName(worker.peer_id);
+    if (given.json) {
+      const [held_for, held_until_ms] = given.end ? [null, null] : [person, hold.untilMs];
+      io.out(jsonText({ worker: worker.peer_id, held_for, held_until_ms }));
+    } else if (given.end) io.out(`${name} takes everybody's jobs`);
+    else {
+      io.out(`${name} is held for ${cleanText(person)} until ${localTime(hold.untilMs, "minute")}`);
+      for (const job of jobsOf(worker).filter((job) => personOf(job) !== person && job.isStarted)) {
+        io.out(
+          `${job.job_id} of ${cleanText(personOf(job))} is still running there, and will finish`,
+        );
+      }
+      io.out(`To end the hold early: sleap-rtc hold ${name} --end`);
+    }
+    return EXIT.ok;
+  },
+});
+
+/** When the hold is to end; 0 for now. */
+function untilMsOf(
+  { until, span, end }: { until: string | undefined; span: string | undefined; end: boolean },
+  nowMs: number,
+): number {
+  const [untilMs, ...others] = [
+    ...(until === undefined ? [] : [parseUntil(until, nowMs)]),
+    ...(span === undefined ? [] : [nowMs + parseSpan("--for", span)]),
+    ...(end ? [0] : []),
+  ];
+  if (untilMs === undefined || others.length > 0) {
+    const got = untilMs === undefined ? "none" : "several";
+    throw new Mistake(`Expected one of --until, --for and --end, got ${got}`);
+  }
+  if (untilMs - nowMs <= LONGEST_HOLD_MS) return untilMs;
+  throw new Mistake(
+    `Expected a hold of at most ${formatDuration(LONGEST_HOLD_MS)}, got ${
+      formatDuration(untilMs - nowMs)
+    }; ` +
+      "`sleap-rtc drain` takes a worker out of service for longer",
+  );
+}

@@ -1,0 +1,150 @@
+/** The command `limits`: how much high priority and how many hours of holds each person gets. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { argument, flag, option } from "@optique/core/primitives";
+import { float, string } from "@optique/core/valueparser";
+import type { LedgerReading } from "../client/record/room_ledger.ts";
+import { allowanceOf, limitsIn, spentBy } from "../mesh/ledger/allowance.ts";
+import { spansByPerson } from "../mesh/ledger/usage.ts";
+import { EVERYONE, personSchema } from "../protocol/member/person.ts";
+import {
+  type Allowance,
+  EXCEPTIONS_MAX,
+  LIMIT_HOURS_MAX,
+  type LimitsRecord,
+} from "../protocol/record/ledger_record.ts";
+import { defineCommand } from "./command/command.ts";
+import {
+  ledgerFor,
+  RECORD_EXITS,
+  type RecordFlags,
+  recordOptions,
+} from "./record/ledger_access.ts";
+import { ownedRoomAccess } from "./room/owned_room.ts";
+import { withRoomLinks } from "./room/room_links.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+import { tableLines } from "./view/table.ts";
+
+const hours = float({ min: 0, max: LIMIT_HOURS_MAX, metavar: "HOURS" });
+
+const parser = merge(
+  object("Limits", {
+    person: withDefault(
+      argument(string({ metavar: "PERSON" }), {
+        description: message`Whose limits, as usage names them`,
+      }),
+      EVERYONE,
+    ),
+    high: optional(option("--high", hours, {
+      description: message`Set the GPU hours at high priority in any 7 days (owner only)`,
+    })),
+    hold: optional(option("--hold", hours, {
+      description: message`Set the hours of holds in any 7 days (owner only)`,
+    })),
+    reset: withDefault(
+      flag("--reset", { description: message`Go back to the default limits (owner only)` }),
+      false,
+    ),
+  }),
+  recordOptions,
+);
+
+/** What is to change. */
+interface LimitChange {
+  readonly person: string;
+  readonly high?: number | undefined;
+  readonly hold?: number | undefined;
+  readonly reset?: boolean;
+}
+
+interface Row extends Allowance {
+  readonly person: string;
+  readonly used?: Allowance;
+}
+
+/** `sleap-rtc limits`. */
+export const limitsCommand = defineCommand({
+  name: "limits",
+  purpose: "Show or set each person's hours of high priority and of holds",
+  examples: [
+    "sleap-rtc limits",
+    "sleap-rtc limits --high 4 --hold 12",
+    "sleap-rtc limits ann --high 100",
+    "sleap-rtc limits ann --reset",
+  ],
+  exits: RECORD_EXITS,
+  parser,
+  async run(given, io) {
+    const { person, high, hold, reset } = given;
+    if (!personSchema.safeParse(person).success) {
+      throw new Mistake(`Expected a person as \`sleap-rtc usage\` names them, got \`${person}\``);
+    }
+    const isChange = high !== undefined || hold !== undefined || reset;
+    const { records, staleBecause } = await (isChange ? change : ledgerFor)(given, io);
+    const limits = limitsIn(records);
+    const known = [...spansByPerson(records).keys()];
+    if (person !== EVERYONE && !known.includes(person)) {
+      io.err(`Nobody called ${cleanText(person)} has used this room yet; check the spelling`);
+    }
+    const all = new Set([...known, ...limits.exceptions.map(({ person }) => person)]);
+    const people = (person === EVERYONE ? [...all].sort() : [person]).map((person) => ({
+      person,
+      ...allowanceOf(limits, person),
+      used: spentBy(records, person, Date.now()),
+    }));
+    const { everyone } = limits;
+    if (given.json) io.out(jsonText({ everyone, people, stale: staleBecause !== undefined }));
+    else {for (const line of limitLines([{ person: EVERYONE, ...everyone }, ...people], io)) {
+        io.out(line);
+      }}
+    return EXIT.ok;
+  },
+});
+
+/** `limits` after a change. @throws {Mistake} If too many people would have limits of their own. */
+export function changedLimits(
+  limits: LimitsRecord,
+  { person, high, hold, reset }: LimitChange,
+): LimitsRecord {
+  const set = {
+    ...(high !== undefined && { high_hours: high }),
+    ...(hold !== undefined && { hold_hours: hold }),
+  };
+  if (person === EVERYONE) {
+    return { ...limits, everyone: { ...(reset ? limitsIn([]) : limits).everyone, ...set } };
+  }
+  const others = limits.exceptions.filter((one) => one.person !== person);
+  const before = reset ? undefined : limits.exceptions.find((one) => one.person === person);
+  if (before === undefined && Object.keys(set).length === 0) {
+    return { ...limits, exceptions: others };
+  }
+  if (others.length >= EXCEPTIONS_MAX) {
+    throw new Mistake(
+      `At most ${EXCEPTIONS_MAX} people can have limits of their own; --reset somebody's first`,
+    );
+  }
+  return { ...limits, exceptions: [...others, { ...before, person, ...set }] };
+}
+
+async function change(given: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
+  const { changeLimits } = await import("../client/record/room_ledger.ts");
+  const changed = (limits: LimitsRecord) => changedLimits(limits, given);
+  const room = await ownedRoomAccess(given, io);
+  return await withRoomLinks(room, given, io, (options) => changeLimits(changed, options));
+}
+
+function limitLines(rows: readonly Row[], screen: Io): string[] {
+  const cell = (kind: keyof Allowance) => (row: Row) =>
+    `${row.used === undefined ? "" : `${row.used[kind].toFixed(1)} of `}${row[kind]}`;
+  const table = tableLines(rows, [
+    { head: "PERSON", droppedAt: 0, cell: ({ person }) => person },
+    { head: "HIGH PRIORITY", droppedAt: 0, align: "right", cell: cell("high_hours") },
+    { head: "HOLDS", droppedAt: 0, align: "right", cell: cell("hold_hours") },
+  ], screen);
+  return [...table, "", "Hours per person in the last 7 days"];
+}

@@ -1,0 +1,89 @@
+/** What goes into a support bundle. No file is copied whole, and jobs' configurations and output are not read. */
+
+import { join } from "node:path";
+import { diagnose } from "../../client/doctor/diagnosis.ts";
+import { JobRecords } from "../../client/job/job_records.ts";
+import { readLedger } from "../../client/record/room_ledger.ts";
+import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
+import { discoverWorkers } from "../../client/room/discovery.ts";
+import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import { installationFolder, loadConfig } from "../../runtime/config/config.ts";
+import { readTimelines } from "../../runtime/record/timeline_file.ts";
+import { roomAccess } from "../room/owned_room.ts";
+import { withRoomLinks } from "../room/room_links.ts";
+import type { Io } from "../terminal/io.ts";
+import { shownSettings, SupportBundle } from "./bundle.ts";
+import type { RecordFlags } from "./ledger_access.ts";
+
+/** The newest records of the ledger that are included. */
+const LEDGER_RECORDS_MAX = 200;
+/** Variables whose values a trainer or a library may have repeated in an error. */
+const SECRET_VARIABLES = [
+  "SLEAP_RTC_INVITE",
+  "SLEAP_RTC_ROOM_TOKEN",
+  "SLEAP_RTC_ROOM_SECRET",
+  "WANDB_API_KEY",
+  "HF_TOKEN",
+  "AWS_SECRET_ACCESS_KEY",
+  "AWS_SESSION_TOKEN",
+];
+
+/**
+ * Collects all that can be collected.
+ *
+ * @param version Describes this program and its machine.
+ * @throws The reason of the interruption, if there is one.
+ */
+export async function collectBundle(
+  given: RecordFlags & { readonly offline: boolean },
+  io: Io,
+  version: (io: Io) => Promise<unknown>,
+): Promise<SupportBundle> {
+  const bundle = new SupportBundle(io.interruption());
+  const home = installationFolder(io.env);
+  bundle.withhold(SECRET_VARIABLES.map((name) => io.env(name)));
+  await bundle.add("made_at", () => new Date());
+  await bundle.add("version", () => version(io));
+  await bundle.add("settings", async () => {
+    const config = await loadConfig({}, io.env);
+    bundle.withhold([config.get("token")?.value, config.get("secret")?.value]);
+    bundle.withhold(config.get("ice_servers")?.value.map(({ credential }) => credential) ?? []);
+    return shownSettings(config);
+  });
+  await bundle.add("jobs", () => sentJobs(home));
+  const room = await bundle.attempt("the room", () => roomAccess(given, io));
+  bundle.withhold([room?.token, room?.secret]);
+  bundle.addTimeline(
+    await bundle.attempt("timeline", () => readTimelines(home, room?.roomId)) ?? [],
+  );
+  if (room === undefined || given.offline) return bundle;
+  if (!given.json) io.err("Checking the connection and asking the room's workers");
+  const ask = (options: LinkedOptions) => askRoom(bundle, home, options);
+  await bundle.attempt("the room", () => withRoomLinks(room, given, io, ask));
+  return bundle;
+}
+
+async function sentJobs(home: string): Promise<unknown> {
+  const unreadable: string[] = [];
+  const records = await new JobRecords(join(home, "jobs")).list((why) => unreadable.push(why));
+  const sent = records.map(({ job_id, worker, run_name, started_at_ms, standing }) => (
+    { job_id, worker, run_name, started_at_ms, standing }
+  ));
+  return { sent, unreadable };
+}
+
+async function askRoom(bundle: SupportBundle, home: string, options: LinkedOptions): Promise<void> {
+  await bundle.add("doctor", () => Array.fromAsync(diagnose(options, undefined)));
+  // If the server cannot be reached, this throws, and the rest is not tried.
+  const { list } = await discoverWorkers(options.room, {}, options);
+  await bundle.add("room", () => list);
+  await bundle.add("ledger", async () => {
+    const { records } = await readLedger(home, options);
+    return records.toSorted((one, other) => other.written_at_ms - one.written_at_ms).slice(
+      0,
+      LEDGER_RECORDS_MAX,
+    );
+  });
+  const { entries, missing } = await fetchTimelines(options);
+  bundle.addTimeline(entries, missing);
+}

@@ -1,0 +1,51 @@
+/** How commands get at a room's ledger. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { flag } from "@optique/core/primitives";
+import type { LedgerReading } from "../../client/record/room_ledger.ts";
+import { logOptions } from "../option/log_option.ts";
+import { roomOptions } from "../option/room_option.ts";
+import { rtcOption } from "../option/rtc_option.ts";
+import { roomAccess } from "../room/owned_room.ts";
+import { withRoomLinks } from "../room/room_links.ts";
+import type { Io } from "../terminal/io.ts";
+import { cleanText } from "../terminal/terminal_text.ts";
+
+/** The options of every command that asks workers what they have recorded. */
+export const recordOptions = merge(
+  object({
+    rtc: rtcOption,
+    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  }),
+  roomOptions,
+  logOptions,
+);
+/** What those options come to. */
+export type RecordFlags = InferValue<typeof recordOptions>;
+
+/** How those commands can fail. */
+export const RECORD_EXITS = [
+  "serverUnreachable",
+  "refused",
+  "noWorker",
+  "workerLost",
+  "protocol",
+  "terminated",
+] as const;
+
+/** Reads the ledger, and warns if it may be out of date. @throws {Failure} If there is none to read. */
+export async function ledgerFor(given: RecordFlags, io: Io): Promise<LedgerReading> {
+  const { readLedger } = await import("../../client/record/room_ledger.ts");
+  const { installationFolder } = await import("../../runtime/config/config.ts");
+  const [room, home] = [await roomAccess(given, io), installationFolder(io.env)];
+  const reading = await withRoomLinks(room, given, io, (options) => readLedger(home, options));
+  if (reading.staleBecause !== undefined) {
+    io.err(
+      `Showing this machine's copy, which may be out of date. ${cleanText(reading.staleBecause)}`,
+    );
+  }
+  return reading;
+}

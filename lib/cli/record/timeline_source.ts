@@ -1,0 +1,63 @@
+/** Where `timeline` gets its entries: from files, from this machine, or from the room. */
+
+import { z } from "zod";
+import { Failure } from "../../base/failure.ts";
+import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
+import { installationFolder } from "../../runtime/config/config.ts";
+import { parseTimeline, readTimelines } from "../../runtime/record/timeline_file.ts";
+import { giveUpRights } from "../../runtime/system/rights.ts";
+import { roomAccess } from "../room/owned_room.ts";
+import { withRoomLinks } from "../room/room_links.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { cleanText } from "../terminal/terminal_text.ts";
+import type { RecordFlags } from "./ledger_access.ts";
+
+/** More than any bundle has. */
+const FILE_BYTES_MAX = 256 * 1024 * 1024;
+
+const bundleSchema = z.object({ timeline: z.array(timelineEntrySchema) });
+
+/**
+ * The entries that `given` asks for. Warns of workers that could not be asked.
+ *
+ * @throws {Mistake} If a file holds no timeline.
+ * @throws {Failure} If the room cannot be asked and this machine has recorded nothing.
+ */
+export async function gatherTimelines(
+  given: RecordFlags & { readonly files: readonly string[]; readonly merge: boolean },
+  io: Io,
+): Promise<TimelineEntry[]> {
+  if (given.files.length > 0 || !given.merge) await giveUpRights();
+  if (given.files.length > 0) return (await Array.fromAsync(given.files, entriesIn)).flat();
+  const home = installationFolder(io.env);
+  if (!given.merge) return await readTimelines(home);
+  const room = await roomAccess(given, io);
+  const local = await readTimelines(home, room.roomId);
+  try {
+    const { entries, missing } = await withRoomLinks(room, given, io, fetchTimelines);
+    for (const sentence of missing) io.err(cleanText(sentence));
+    return [...entries, ...local];
+  } catch (error) {
+    if (!(error instanceof Failure) || local.length === 0) throw error;
+    io.err(`Showing only what this machine recorded. ${cleanText(error.message)}`);
+    return local;
+  }
+}
+
+async function entriesIn(path: string): Promise<TimelineEntry[]> {
+  const wanted = `Expected a support bundle or a timeline at ${path}`;
+  const unreadable = (cause: unknown): never => {
+    throw new Mistake(`${wanted}, got no file that can be read`, { cause });
+  };
+  const { size } = await Deno.stat(path).catch(unreadable);
+  if (size > FILE_BYTES_MAX) throw new Mistake(`${wanted}, got a file too large for either`);
+  const text = await Deno.readTextFile(path).catch(unreadable);
+  const bundle = decodeJson(text, bundleSchema);
+  if (bundle.ok) return bundle.value.timeline;
+  const entries = parseTimeline(text);
+  if (entries.length > 0) return entries;
+  throw new Mistake(`${wanted}, got something else; \`sleap-rtc support-bundle\` makes one`);
+}

@@ -1,0 +1,54 @@
+/** The command `support-bundle`: one file to attach to a bug report. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
+import { path } from "@optique/run/valueparser";
+import { defineCommand } from "./command/command.ts";
+import { recordOptions } from "./record/ledger_access.ts";
+import { localTime } from "./record/local_time.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+
+const parser = merge(
+  object("Bundle", {
+    output: optional(option("--output", path({ metavar: "FILE", allowCreate: true }), {
+      description: message`The new file (by default sleap-rtc-support-TIME.json here)`,
+    })),
+    offline: withDefault(
+      flag("--offline", { description: message`Collect only what is on this machine` }),
+      false,
+    ),
+  }),
+  recordOptions,
+);
+
+/** `sleap-rtc support-bundle`. */
+export const supportBundleCommand = defineCommand({
+  name: "support-bundle",
+  purpose: "Collect what a bug report needs in one file, without secrets",
+  examples: ["sleap-rtc support-bundle", "sleap-rtc support-bundle --offline --output gpu-1.json"],
+  exits: ["terminated"],
+  parser,
+  async run(given, io) {
+    const { collectBundle } = await import("./record/bundle_collection.ts");
+    const { versionFacts } = await import("./version.ts");
+    const time = localTime(Date.now(), "millisecond").replace(/[-:]|\.\d+/g, "").replace(" ", "-");
+    const file = given.output ?? `sleap-rtc-support-${time}.json`;
+    const bundle = await collectBundle(given, io, versionFacts);
+    await Deno.writeTextFile(file, bundle.text, { createNew: true, mode: 0o600 }).catch((cause) => {
+      const why = cause instanceof Deno.errors.AlreadyExists ? "it exists" : String(cause);
+      throw new Mistake(`Cannot write ${file}: ${why}; give another --output`, { cause });
+    });
+    if (given.json) io.out(jsonText({ file, missing: bundle.missing }));
+    else {
+      for (const sentence of bundle.missing) io.err(cleanText(sentence));
+      io.out(`Wrote ${file}; nothing was uploaded`);
+      io.out("It has no invites, keys, passwords, labels or videos. It does name people,");
+      io.out("machines, addresses and files, so read it before you post it in public.");
+    }
+    return EXIT.ok;
+  },
+});

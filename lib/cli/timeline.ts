@@ -1,0 +1,61 @@
+/** The command `timeline`: what workers recorded, in one order. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { argument, flag, option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { path } from "@optique/run/valueparser";
+import { mergeTimelines } from "../mesh/timeline/merge.ts";
+import { defineCommand } from "./command/command.ts";
+import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { parseSpan } from "./record/local_time.ts";
+import { clockNotes, timelineLines } from "./record/timeline_view.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import { jsonText } from "./terminal/terminal_text.ts";
+
+const parser = merge(
+  object("Timeline", {
+    files: multiple(argument(path({ metavar: "FILE", type: "file" }), {
+      description: message`Support bundles or timeline files to merge; the room is not asked then`,
+    })),
+    merge: withDefault(
+      flag("--merge", {
+        description:
+          message`Merge the timelines of all the room's workers, not only this machine's`,
+      }),
+      false,
+    ),
+    since: optional(option("--since", string({ metavar: "DURATION" }), {
+      description: message`Only what happened in this much time before now, such as 2h`,
+    })),
+  }),
+  recordOptions,
+);
+
+/** `sleap-rtc timeline`. */
+export const timelineCommand = defineCommand({
+  name: "timeline",
+  purpose: "Show what workers recorded, in one order",
+  examples: [
+    "sleap-rtc timeline",
+    "sleap-rtc timeline --merge --since 2h",
+    "sleap-rtc timeline --merge gpu-1.json gpu-2.json",
+  ],
+  exits: RECORD_EXITS,
+  parser,
+  async run(given, io) {
+    const spanMs = given.since === undefined ? Infinity : parseSpan("--since", given.since);
+    const { gatherTimelines } = await import("./record/timeline_source.ts");
+    const all = mergeTimelines(await gatherTimelines(given, io));
+    const entries = all.filter(({ at_ms }) => at_ms >= Date.now() - spanMs);
+    if (given.json) io.out(jsonText({ entries }));
+    else if (all.length === 0 && !given.merge) {
+      io.out("No worker has recorded anything on this machine; --merge asks the room's workers");
+    } else {
+      for (const line of timelineLines(entries, io.isColored)) io.out(line);
+      for (const note of clockNotes(entries)) io.err(note);
+    }
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,85 @@
+/** The command `usage`: GPU hours by person and week. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { withDefault } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
+import { integer } from "@optique/core/valueparser";
+import { HOUR_MS } from "../base/time.ts";
+import { weekStarts } from "../client/record/week.ts";
+import { WEEKS_KEPT } from "../mesh/ledger/ledger.ts";
+import { type PersonUsage, sumOver, usageByPerson } from "../mesh/ledger/usage.ts";
+import { defineCommand } from "./command/command.ts";
+import { ledgerFor, RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { localTime } from "./record/local_time.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { jsonText } from "./terminal/terminal_text.ts";
+import { count } from "./view/amount.ts";
+import { type Column, tableLines } from "./view/table.ts";
+
+const parser = merge(
+  object("Period", {
+    weeks: withDefault(
+      option("--weeks", integer({ min: 1, max: WEEKS_KEPT, metavar: "N" }), {
+        description: message`How many weeks to show, this one included`,
+      }),
+      4,
+    ),
+  }),
+  recordOptions,
+);
+
+/** `sleap-rtc usage`. */
+export const usageCommand = defineCommand({
+  name: "usage",
+  purpose: "Show GPU hours by person and week",
+  examples: ["sleap-rtc usage", "sleap-rtc usage --weeks 52 --json"],
+  exits: RECORD_EXITS,
+  parser,
+  async run(given, io) {
+    const { records, staleBecause } = await ledgerFor(given, io);
+    const starts = weekStarts(Date.now(), given.weeks);
+    const usage = usageByPerson(records, starts, Date.now());
+    const weeks = starts.map((atMs) => localTime(atMs, "day"));
+    if (given.json) {
+      const people = usage.map(({ person, gpuMs, heldMs, jobs }) => ({
+        person,
+        gpu_hours: gpuMs.map((ms) => ms / HOUR_MS),
+        held_hours: heldMs / HOUR_MS,
+        jobs,
+      }));
+      io.out(jsonText({ weeks, people, stale: staleBecause !== undefined }));
+    } else for (const line of usageLines(usage, weeks, io)) io.out(line);
+    return EXIT.ok;
+  },
+});
+
+/** The table. On a narrow screen the oldest weeks are dropped; the total still counts them. */
+export function usageLines(
+  usage: readonly PersonUsage[],
+  weeks: readonly string[],
+  screen: Pick<Io, "columns" | "isColored">,
+): string[] {
+  if (usage.length === 0) return [`No GPU time was used since ${weeks[0]}`];
+  const totalOf = ({ gpuMs }: PersonUsage) => sumOver(gpuMs, (ms) => ms);
+  const columns: Column<PersonUsage>[] = [
+    { head: "PERSON", droppedAt: 0, cell: ({ person }) => person },
+    ...weeks.map((head, week): Column<PersonUsage> => ({
+      head,
+      droppedAt: 2 * (weeks.length - week) - 1,
+      align: "right",
+      cell: ({ gpuMs }) => hoursText(gpuMs[week] ?? 0),
+    })),
+    { head: "TOTAL", droppedAt: 0, align: "right", cell: (row) => hoursText(totalOf(row)) },
+    { head: "JOBS", droppedAt: 2, align: "right", cell: ({ jobs }) => String(jobs) },
+    { head: "HELD", droppedAt: 2, align: "right", cell: ({ heldMs }) => hoursText(heldMs) },
+  ];
+  const total = `${hoursText(sumOver(usage, totalOf))} GPU hours in ${count(weeks.length, "week")}`;
+  return [...tableLines(usage, columns, screen), "", total];
+}
+
+function hoursText(durationMs: number): string {
+  const hours = durationMs / HOUR_MS;
+  return hours === 0 ? "0" : hours < 0.1 ? "<0.1" : hours.toFixed(1);
+}

@@ -1,0 +1,118 @@
+/** Reads a room's ledger, and changes what is in it: holds and limits. */
+
+import { Failure } from "../../base/failure.ts";
+import { limitsIn } from "../../mesh/ledger/allowance.ts";
+import { roomKeyOf } from "../../protocol/member/room_key.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+import {
+  type LedgerRecord,
+  type LimitsRecord,
+  signRecord,
+} from "../../protocol/record/ledger_record.ts";
+import type { HoldRequest } from "../../protocol/record/record_message.ts";
+import { isPool } from "../../protocol/worker/pool.ts";
+import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { LedgerFiles } from "../../runtime/record/ledger_files.ts";
+import { recordFolder } from "../../runtime/record/record_folder.ts";
+import { newRequestId } from "../../runtime/system/chance.ts";
+import { systemClock as clock } from "../../runtime/system/clock.ts";
+import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
+import { findNamedWorker } from "../room/named_worker.ts";
+import type { WorkerLink } from "../room/worker_link.ts";
+import { withAnyWorker, withWorker } from "../room/worker_question.ts";
+import { LedgerCopy } from "./ledger_copy.ts";
+
+/** A ledger as it was read. */
+export interface LedgerReading {
+  readonly records: readonly LedgerRecord[];
+  /** Why this is only the copy on this machine; absent if a worker brought it up to date. */
+  readonly staleBecause?: string;
+}
+
+/**
+ * Brings the copy in the installation folder `home` up to date, and returns it.
+ *
+ * @throws {Failure} If the room refuses us, or no worker answers and this machine has no copy.
+ */
+export async function readLedger(home: string, options: LinkedOptions): Promise<LedgerReading> {
+  const copy = new LedgerCopy(options);
+  const folder = recordFolder(home, options.room.roomId, "ledger");
+  await using files = new LedgerFiles(copy.ledger, { folder, clock, log: options.log });
+  await files.load();
+  try {
+    for (const day of await atSomeWorker(options, (link) => copy.pull(link))) files.save(day);
+    return { records: copy.records };
+  } catch (error) {
+    const isOutOfReach = error instanceof Failure && error.kind !== "room_refused";
+    if (!isOutOfReach || copy.records.length === 0) throw error;
+    return { records: copy.records, staleBecause: error.message };
+  }
+}
+
+/**
+ * Replaces the room's limits with what `change` makes of them. `options` must have the room's own invite.
+ *
+ * @throws {Failure} If no worker takes them.
+ */
+export async function changeLimits(
+  change: (limits: LimitsRecord) => LimitsRecord,
+  options: LinkedOptions,
+): Promise<LedgerReading> {
+  const { roomId, token } = options.room;
+  return await atSomeWorker(options, async (link) => {
+    const copy = new LedgerCopy(options);
+    await copy.pull(link);
+    const before = limitsIn(copy.records);
+    const written_at_ms = Math.max(before.written_at_ms + 1, clock.wallMs());
+    const record = signRecord(roomId, { ...change(before), written_at_ms }, roomKeyOf(token));
+    link.say({ type: "ledger_news", record });
+    await copy.pull(link);
+    if (limitsIn(copy.records).written_at_ms === written_at_ms) return { records: copy.records };
+    throw new Failure(
+      "room_refused",
+      `${workerName(link.worker)} did not take the limits; only the room's owner can set them`,
+    );
+  });
+}
+
+/**
+ * Holds the worker called `name` until `untilMs` by this machine's clock; a time that has passed
+ * ends the hold. Returns for whom, and what the worker is doing.
+ *
+ * @throws {Failure} If there is no such worker, or it refuses.
+ */
+export async function holdWorker(
+  name: string,
+  { untilMs, is_forced }: { readonly untilMs: number } & Pick<HoldRequest, "is_forced">,
+  options: LinkedOptions,
+): Promise<{ readonly person: string; readonly worker: WorkerView }> {
+  await using linked = await LinkedSession.open(options);
+  const peerId = await findNamedWorker(name, linked.session, options.signal);
+  return await withWorker(peerId, linked, options, async (link) => {
+    const worker = (await link.discover({})).workers.find(({ peer_id }) => peer_id === peerId);
+    if (worker === undefined) throw new Failure("no_worker", `${name} is leaving the room`);
+    if (isPool(worker)) {
+      throw new Failure("no_worker", `${name} is a pool and runs no jobs; hold one of its workers`);
+    }
+    const duration_ms = Math.max(0, untilMs - clock.wallMs());
+    const { person, refusal } = await link.requests.ask(
+      { type: "hold_request", request_id: newRequestId(), duration_ms, is_forced },
+      "hold_answer",
+    );
+    if (refusal !== undefined) throw new Failure("no_worker", `${name} refused: ${refusal}`);
+    return { person, worker };
+  });
+}
+
+async function atSomeWorker<T extends object>(
+  options: LinkedOptions,
+  use: (link: WorkerLink) => Promise<T>,
+): Promise<T> {
+  await using linked = await LinkedSession.open(options);
+  const result = await withAnyWorker(linked, options, use);
+  if (result !== undefined) return result;
+  throw new Failure(
+    "no_worker",
+    "Workers keep the room's ledger, and the room has none now; start one",
+  );
+}
