@@ -11,7 +11,7 @@ import { Detachment } from "../job/detachment.ts";
 import type { JobSessionOptions } from "../job/job_session.ts";
 import { tellMissing } from "../job/shown_job.ts";
 import { EXIT } from "../terminal/exit_code.ts";
-import type { Io } from "../terminal/io.ts";
+import type { Io, Writers } from "../terminal/io.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 import { plainLines } from "../view/job_display.ts";
 import { advance, BLANK_VIEW, type JobView } from "../view/job_view.ts";
@@ -22,15 +22,15 @@ import type { TrainerCall } from "./trainer_call.ts";
 export class RemoteTrainer {
   /** For our own lines, which are marked so that they can be told from the trainer's. */
   readonly io: Io;
-  readonly #streams: Io;
+  readonly #streams: Writers;
   readonly #leaving = new AbortController();
   #view: JobView = BLANK_VIEW;
   /** Until the trainer has started, to leave is to end the job. */
   #end: () => void = () => this.leave();
 
   constructor(io: Io) {
-    this.#streams = io;
-    const err = (line: string) => io.err(`sleap-rtc: ${line}`);
+    this.#streams = { out: evenUnread(io.out), err: evenUnread(io.err) };
+    const err = (line: string) => this.#streams.err(`sleap-rtc: ${line}`);
     this.io = { ...io, err, interruption: () => this.#leaving.signal };
   }
 
@@ -92,6 +92,17 @@ export class RemoteTrainer {
       for (const line of plainLines(before, event, this.#view, style)) this.io.err(line);
     }
   }
+}
+
+/** In `sleap-nn train … | tee log`, Ctrl-C ends the reader first. The job must be stopped all the same. */
+function evenUnread(write: Writers["out"]): Writers["out"] {
+  return (line) => {
+    try {
+      write(line);
+    } catch (error) {
+      if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
+    }
+  };
 }
 
 /** A result whose name was taken has the job's id in it. sleap-nn would have replaced the older file. */

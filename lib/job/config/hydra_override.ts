@@ -52,7 +52,9 @@ function pairOf(token: string): string {
 }
 
 function scalarOf(token: string): string {
-  if (NUMBER.test(token) || /^(null|true|false)$/i.test(token)) return token.toLowerCase();
+  const digits = token.replace(/(?<=\d)_(?=\d)/g, "");
+  if (NUMBER.test(digits)) return digits;
+  if (/^(null|true|false)$/i.test(token)) return token.toLowerCase();
   if (!/^['"]/.test(token)) return JSON.stringify(token.replace(/\\([\\()[\]{}:=, \t])/g, "$1"));
   // Between quotes, backslashes escape only before a quote, so that Windows paths stay as they are.
   const escapes = new RegExp(`\\\\+(?=${token[0]})`, "g");

@@ -130,9 +130,9 @@ class Job(_ResultFuture):
         self.status = _status_after(event) or self.status
         if self._on_event is not None:
             self._on_event(event)
+        self._draw(is_last=kind == "done")
         if kind == "done":
             self.set_result(_result_of(event["job"]))
-        self._draw()
 
     def _repr_html_(self) -> str:
         training = [epoch.train_loss for epoch in self.epochs]

@@ -11,7 +11,7 @@ import { writeWhole } from "../../disk/whole_file.ts";
 import type { UserFolders } from "./user_folders.ts";
 
 const FILES = ["identity.json", "sign_ins.json"];
-const FOLDERS = ["rooms", "jobs", "workers", "signal", "gpus"];
+const FOLDERS = ["rooms", "jobs", "workers", "signal", "gpus", "records", "logs"];
 const SETTINGS = "config.toml";
 
 /**

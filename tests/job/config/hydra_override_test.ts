@@ -13,7 +13,7 @@ function after(text: string, word: string): unknown {
 
 /** As the parser of Hydra 1.3 reads them. */
 const VALUES: readonly (readonly [string, unknown])[] = [
-  ["5", 5],
+  ["5_000", 5000],
   ["-1e-4", -0.0001],
   ["True", true],
   ["null", null],
