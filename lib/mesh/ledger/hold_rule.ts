@@ -8,6 +8,7 @@ import type { HoldRecord, LedgerRecord } from "../../protocol/record/ledger_reco
 import type { HoldRequest } from "../../protocol/record/record_message.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import { allowanceOf, limitsIn, spentBy } from "./allowance.ts";
+import { overlapMs } from "./usage.ts";
 
 /** The longest hold, whatever the limits. Higher: a forgotten one idles a worker for longer. */
 export const LONGEST_HOLD_MS = 7 * DAY_MS;
@@ -32,7 +33,7 @@ export function currentHold(
   nowMs: number,
 ): HoldRecord | undefined {
   return records.find((record): record is HoldRecord =>
-    record.kind === "hold" && record.worker === worker && nowMs < endOfHold(record)
+    record.kind === "hold" && record.worker === worker && overlapMs(record, nowMs, Infinity) > 0
   );
 }
 

@@ -1,5 +1,6 @@
 /** Puts what several workers recorded into one order, although their clocks disagree. */
 
+import { millisecondsSchema } from "../../protocol/record/ledger_record.ts";
 import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import { CommonTime } from "./common_time.ts";
 
@@ -24,7 +25,9 @@ export function mergeTimelines(entries: readonly TimelineEntry[]): MergedEntry[]
   return [...Map.groupBy(events, ({ worker }) => worker).values()].flatMap((own) =>
     inOwnOrder(own.map(({ clock, compared: _, ...entry }) => {
       const time = common.of(clock, entry.at_ms);
-      const at_ms = Math.round(time?.atMs ?? entry.at_ms);
+      // Invented comparisons could lead to a time that is no date.
+      const at_ms = millisecondsSchema.safeParse(Math.round(time?.atMs ?? entry.at_ms)).data ??
+        entry.at_ms;
       const error_ms = time === undefined ? null : Math.ceil(time.errorMs);
       return { ...entry, at_ms, skew_ms: entry.at_ms - at_ms, error_ms };
     }))

@@ -65,6 +65,13 @@ Deno.test("a hold is its holder's to change, within the allowance, and unused ho
   deepEqual(hours(), [3, 21]);
 });
 
+Deno.test("a hold can be ended after the clock was set back", () => {
+  const { hold } = life();
+  hold(askedHold("ann", 2), 5);
+  hold(askedHold("ann", 0), 4);
+  equal(hold(askedHold("ben", 1), 4), "granted");
+});
+
 Deno.test("only the owner forces a hold, and not for ever", () => {
   const { hold, hours } = life();
   const forced = (length: number, client: AskedHold["client"]) => {
