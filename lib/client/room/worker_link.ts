@@ -3,7 +3,6 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { SECOND_MS } from "../../base/time.ts";
 import type { JobFromWorker } from "../../protocol/link/job_message.ts";
 import {
   type FromClient,
@@ -17,9 +16,7 @@ import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { SubscriberMessage } from "../../protocol/link/watch_message.ts";
-import { TAKEN_BACK } from "../../protocol/member/removal.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
-import { hostAddresses } from "../../rtc/webrtc/host_address.ts";
 import type { BackendName, IceServer, LinkBackend } from "../../rtc/link/link.ts";
 import { PeerLink } from "../../rtc/peer_link.ts";
 import type { RoomAccess } from "../../runtime/config/config.ts";
@@ -29,23 +26,12 @@ import { dialPort } from "../../runtime/path/direct_dial.ts";
 import { tellPeer } from "../../runtime/network/link_speech.ts";
 import { newLinkId, newRequestId } from "../../runtime/system/chance.ts";
 import { systemTimers } from "../../runtime/system/timers.ts";
+import { Keepalive } from "./keepalive.ts";
 import { LinkRequests } from "./link_requests.ts";
 import type { Session } from "./session.ts";
 
 /** For each attempt to connect; a fresh link each time (decision 000, 10). */
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
-/** Between two looks at the worker, each of which also gives it a sign of life. */
-const LOOK_EVERY_MS = SECOND_MS;
-/**
- * Looks in a row without a word since the last one, after which the worker is lost. Looks, and not
- * time: a laptop that was asleep has not listened.
- */
-const SILENT_LOOKS_MAX = 10;
-/** The same where the server misses the worker too. */
-const MISSED_SILENT_LOOKS_MAX = 3;
-
-/** Silent looks until people are told: after two to three seconds. */
-const STALLED_LOOKS = 3;
 
 /** How to reach a worker. */
 export interface WorkerLinkOptions {
@@ -86,14 +72,8 @@ export class WorkerLink {
   readonly link: PeerLink;
   readonly requests: LinkRequests;
   readonly dialBack: DialBack;
-  readonly #stopListening: () => void;
-  readonly #timer: ReturnType<typeof setInterval>;
+  readonly #keepalive: Keepalive;
   readonly #session: Session;
-  readonly #stalled: WorkerLinkHandlers["stalled"];
-  #silentLooks = 0;
-  #missed = false;
-  /** This machine's, at the last look. */
-  #addresses = hostAddresses().join();
 
   private constructor(
     worker: PeerId,
@@ -109,9 +89,7 @@ export class WorkerLink {
       say: (port) => this.say(port),
     });
     this.#session = session;
-    this.#stalled = handlers.stalled;
-    this.#stopListening = session.onLeft((peerId) => this.#missed ||= peerId === worker);
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+    this.#keepalive = new Keepalive(link, session, handlers.stalled);
   }
 
   /** The public half of the room's own key. */
@@ -222,7 +200,7 @@ export class WorkerLink {
           if (open !== undefined) open.#receive(text, handlers);
         },
         data: (index, offset, bytes) => {
-          if (open !== undefined) open.#hear();
+          if (open !== undefined) open.#keepalive.heard();
           handlers.data(index, offset, bytes);
         },
         moved: () => handlers.moved?.(),
@@ -250,7 +228,7 @@ export class WorkerLink {
   }
 
   #receive(text: string, handlers: WorkerLinkHandlers): void {
-    this.#hear();
+    this.#keepalive.heard();
     const heard = readFromWorker(text);
     if (heard.is === "unknown") return;
     if (heard.is === "nonsense") {
@@ -278,34 +256,9 @@ export class WorkerLink {
     this.close(`Expected a message for a client that does not watch, got ${message.type}`);
   }
 
-  #hear(): void {
-    if (this.#silentLooks >= STALLED_LOOKS) this.#stalled?.(false);
-    this.#silentLooks = 0;
-    this.#missed = false;
-  }
-
-  #look(): void {
-    const { hello } = this.link;
-    if (hello !== undefined && this.#session.membership.isOut(hello)) return this.close(TAKEN_BACK);
-    const addresses = hostAddresses().join();
-    if (addresses !== this.#addresses) {
-      // Another network: what stood on the old one may be gone, and nothing says so.
-      this.#addresses = addresses;
-      this.#missed = true;
-      this.#session.doubt();
-    }
-    if (++this.#silentLooks === STALLED_LOOKS) this.#stalled?.(true);
-    if (this.#silentLooks > (this.#missed ? MISSED_SILENT_LOOKS_MAX : SILENT_LOOKS_MAX)) {
-      const silentMs = this.#silentLooks * LOOK_EVERY_MS;
-      return this.close(`The worker was silent for ${silentMs} ms`);
-    }
-    this.say({ type: "job_alive" });
-  }
-
   #end(failure: Failure): void {
     this.requests.end(failure);
-    clearInterval(this.#timer);
     this.dialBack[Symbol.dispose]();
-    this.#stopListening();
+    this.#keepalive[Symbol.dispose]();
   }
 }

@@ -81,11 +81,8 @@ export class FileReceiver {
       state: this.#state,
       beat: () => this.#beat(),
     });
-    this.#reuse = new ChunkReuse(
-      options.manifest,
-      this.#state,
-      options.chunkSource ?? options.cache,
-    );
+    const source = options.chunkSource ?? options.cache;
+    this.#reuse = new ChunkReuse(options.manifest, this.#state, source);
     this.#watch = new StallWatch(
       () => this.#credit(true),
       // Its owner hears of the link's end, and may come again over another one.
