@@ -69,7 +69,7 @@ export const followCommand = defineCommand({
   run: unattended(async (given, io) => {
     const jobId = await jobOf(given.job, io);
     return await withJobs(given, io, async (options) => {
-      const { followJob } = await import("../client/job/job_attachment.ts");
+      const { followMovingJob } = await import("../client/failover/moving_job.ts");
       const { jobResultAtHome } = await import("../client/job/home_results.ts");
       const known = await options.records.find(jobId);
       const outputFolder = resolve(given.output ?? known?.output_folder ?? jobId);
@@ -91,7 +91,7 @@ export const followCommand = defineCommand({
       return await showJob(
         {
           detachment: new Detachment(jobId),
-          run: (watch) => followJob(request, { ...options, watch }),
+          run: (watch) => followMovingJob(request, { ...options, watch }),
           report,
         },
         given,

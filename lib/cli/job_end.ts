@@ -60,8 +60,8 @@ function endingCommand(how: JobEnding, purpose: string): Command {
     async run(given, io) {
       const jobId = await jobOf(given.job, io);
       return await withJobs(given, io, async (options) => {
-        const { endJob } = await import("../client/job/job_attachment.ts");
-        const { worker, ending } = await endJob(jobId, how, { ...options, watch: () => {} });
+        const { endMovingJob } = await import("../client/failover/moving_job.ts");
+        const { worker, ending } = await endMovingJob(jobId, how, { ...options, watch: () => {} });
         const report = endingReport({ jobId, worker, ending }, given.json);
         io.out(given.json ? report : withRoomFlags(report, given));
         return EXIT.ok;

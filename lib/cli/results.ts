@@ -55,7 +55,7 @@ export const resultsCommand = defineCommand({
     if (given.open) return await (await import("./job/opened_results.ts")).fetchAndOpen(given, io);
     const jobId = await jobOf(given.job, io);
     return await withJobs(given, io, async (options) => {
-      const { fetchResults } = await import("../client/job/job_attachment.ts");
+      const { fetchNewestResults } = await import("../client/failover/moving_job.ts");
       const { resultsAtHome } = await import("../client/job/home_results.ts");
       const known = await options.records.find(jobId);
       const outputFolder = resolve(given.output ?? known?.output_folder ?? jobId);
@@ -70,7 +70,7 @@ export const resultsCommand = defineCommand({
       if (layout === undefined) await requireNewFolder(outputFolder);
       return await showJob(
         {
-          run: (watch) => fetchResults(jobId, outputFolder, { ...options, layout, watch }),
+          run: (watch) => fetchNewestResults(jobId, outputFolder, { ...options, layout, watch }),
           report: (fetched, found) => fetchedReport(fetched, given.json, { found }),
         },
         given,

@@ -9,6 +9,7 @@ import type { JobId, PeerId } from "../base/id.ts";
 import type { JobRecord } from "../client/job/job_records.ts";
 import {
   holderOf,
+  newestRunIn,
   type QueueStatus,
   queueStatusOf,
   waitingJob,
@@ -45,11 +46,12 @@ export const whyCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "noWorker", "protocol", "terminated"],
   parser,
   async run(given, io) {
-    const jobId = await jobOf(given.job, io);
+    const asked = await jobOf(given.job, io);
     return await withJobs({ ...given, rtc: undefined }, io, async (options) => {
       const { discoverWorkers } = await import("../client/room/discovery.ts");
       const { room, records } = options;
       const { list } = await discoverWorkers(room, {}, options);
+      const jobId = newestRunIn(list, asked);
       const answer = whyAnswer(list, jobId, await records.find(jobId));
       if (given.json) io.out(jsonText(whyFacts(jobId, answer)));
       else for (const line of whyLines(jobId, answer)) io.out(line);

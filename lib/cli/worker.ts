@@ -146,6 +146,7 @@ export const workerCommand = defineCommand({
     const { selfPlaces } = await import("../runtime/system/self_command.ts");
     const { gpuSetup } = await import("./option/gpu_setup.ts");
     const { LifetimeWatch } = await import("../runtime/pool/lifetime_watch.ts");
+    const { copyClient } = await import("../client/failover/copy_client.ts");
     const { runWorker } = await import("../runtime/worker.ts");
     const { log, stop } = await openLog(given, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
@@ -162,6 +163,7 @@ export const workerCommand = defineCommand({
         secrets,
       });
       await runWorker({
+        copyClient,
         room,
         identity,
         rtc: config.get("rtc")?.value ?? "auto",

@@ -32,11 +32,14 @@ import { TrainerWatch } from "./trainer/trainer_watch.ts";
 import { describeWorker, type WorkerFacts, type WorkerNews } from "./worker_description.ts";
 import { holdWorkerFolder } from "./worker_folder.ts";
 import { WorkerSlots } from "./worker_slots.ts";
+import type { CopyClient } from "./failover/copy_client.ts";
+import { FailoverService } from "./failover/failover_service.ts";
 
 /** What a worker is told at its start. */
 export interface WorkerOptions extends WorkerFacts {
   readonly identity: PeerIdentity;
   readonly rtc: RtcChoice;
+  readonly copyClient: CopyClient;
   /** What it keeps across its lives: one worker at a time. */
   readonly folder: string;
   /** The installation's folder, for the room's ledger and the worker's timeline. */
@@ -99,7 +102,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const executables = { ...options.executables, self: selfCommand() };
   const tried = trialOf(options.runners);
   const management = new Management(options.manager, over);
-  const jobService = new JobService({
+  const jobService: JobService = new JobService({
     folder: options.folder,
     sandbox: options.sandbox,
     ...(options.cacheBytesMax === undefined ? {} : { cacheBytesMax: options.cacheBytesMax }),
@@ -117,7 +120,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       const fault = runner === tried?.runner.name ? machineFaultOf(reason) : undefined;
       if (fault !== undefined) trainerWatch?.doubt(fault);
     },
-    observe: (effect) => books.observe(effect),
+    observe: (effect) => {
+      books.observe(effect);
+      failover.observe(effect);
+    },
     queueObjection: (client, jobId, slot) =>
       books.objectionTo(client) ?? peer.objectionTo(client, jobId, slot),
     status: (work) => {
@@ -133,6 +139,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     mounts,
     spareableBytes: () => jobService.spareableBytes,
   });
+  const host = { ...options, self: peerId, backend, log, cache: jobService.cache };
+  const failover = await FailoverService.open({ ...host, jobService, changed: () => describe() });
   // Before the room sees us: nobody may be given a slot that a job of an earlier life holds.
   await jobService.takeUp();
   jobService.maintain(options.manager?.refusal, "pool");
@@ -173,6 +181,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   let hold: WorkerNews["hold"];
   const news = (): WorkerNews => ({
     hold,
+    claims: failover.claims,
     gpus: slots.properties,
     trainer: trainerWatch?.properties ?? {},
   });
@@ -201,9 +210,15 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       // A running job and its client need no server: they come to their end first.
       failed: (failure) => jobService.drain(REFUSED_NOTICE).then(() => over.reject(failure)),
       clientCame: (client, link) => jobService.welcome(client, link),
-      clientSaid: (client, message) => jobService.hear(client, message),
+      clientSaid: (client, message, link) => {
+        if (failover.lets(client, link, message)) jobService.hear(client, message);
+      },
+      copyAsked: (client, link, request) => failover.hear(client, link, request),
       clientSent: (client, index, offset, bytes) => jobService.data(client, index, offset, bytes),
-      clientLeft: (client, link) => jobService.leave(client, link),
+      clientLeft: (client, link) => {
+        failover.leave(link);
+        jobService.leave(client, link);
+      },
       disksAsked: (link) => {
         disks.report().then((report) => tellPeer(link, report), (error: unknown) => {
           log.write("warning", "The disks cannot be looked at", { error: String(error) });
@@ -218,6 +233,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     hold = held;
     describe();
   });
+  failover.watch(peer);
   const left = new AbortController();
   const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason) => {
     log.write("info", reason ?? "The worker takes jobs again", { event: "maintenance" });
@@ -242,6 +258,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     // First the job, so that its client hears how it ended.
     const stays = leaving.job === "stays" && !insistence.aborted;
     await jobService.stop(stays ? "leave_job" : "end_job");
+    await failover.stop();
     await peer.leave();
     await management.end();
   }

@@ -13,6 +13,7 @@ import type { WorkerManager } from "./pool/worker_manager.ts";
 import type { Sandbox } from "./trainer/sandbox.ts";
 import { MACHINE, machineMark } from "./network/machine_mark.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
+import { CLAIMS } from "../protocol/job/run_claim.ts";
 
 /** What stays as it is for as long as a worker lives. */
 export interface WorkerFacts {
@@ -35,6 +36,8 @@ export interface WorkerFacts {
 
 /** What changes. */
 export interface WorkerNews {
+  /** What it says of its runs, and of the copies that it keeps. */
+  readonly claims: readonly string[];
   readonly hold?: WorkerHold | undefined;
   /** The properties of each slot. */
   readonly gpus: readonly Properties[];
@@ -46,7 +49,7 @@ export interface WorkerNews {
 export function describeWorker(
   facts: WorkerFacts,
   rtc: BackendName,
-  { gpus, trainer, hold }: WorkerNews,
+  { gpus, trainer, hold, claims }: WorkerNews,
 ): Metadata {
   const { name, tags, runners, mounts, executables, sandbox } = facts;
   const commands = Object.keys(executables.commands ?? {});
@@ -58,6 +61,7 @@ export function describeWorker(
       [MACHINE]: machineMark(facts.room.roomId),
       ...summaryOf(gpus),
       ...trainer,
+      ...(claims.length > 0 && { [CLAIMS]: [...claims] }),
       ...holdProperties(hold),
       ...facts.manager?.properties,
       sleap_rtc_version: SOFTWARE_VERSION,

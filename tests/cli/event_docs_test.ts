@@ -19,6 +19,8 @@ const SUBMISSION: Readonly<Record<SubmissionEvent["type"], true>> = {
   epoch: true,
   output: true,
   worker_lost: true,
+  moving: true,
+  gathered: true,
   trained: true,
   downloaded: true,
   saved: true,

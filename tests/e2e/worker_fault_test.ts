@@ -46,7 +46,8 @@ Deno.test("e2e: a worker stopped in the middle of a job says so, and leaves in o
     const { worker, client } = await inTraining(stage);
     worker.program.signal("SIGTERM");
     const { error, message } = failed(await endsWith(client, 1, PATIENCE_MS));
-    assert.deepEqual([error, message], ["job_failed", "The worker was stopped"]);
+    assert.equal(error, "job_failed");
+    assert.match(message, /is lost: The worker was stopped/);
     await endsWith(worker.program, 0);
     assertNoResults(stage);
   }));
@@ -149,7 +150,7 @@ Deno.test("e2e: a job that outlasts the time to drain is ended, and its client h
     await client.line(({ event }) => event === "epoch", "its first epoch", FIRST_EPOCH_MS);
     worker.program.signal("SIGTERM");
     const { message } = failed(await endsWith(client, 1, PATIENCE_MS));
-    assert.equal(message, "The worker was stopped");
+    assert.match(message, /is lost: The worker was stopped/);
     await endsWith(worker.program, 0);
   }));
 
@@ -167,7 +168,7 @@ Deno.test("e2e: a worker that drains and is told again ends its job properly, an
     );
     worker.program.signal("SIGTERM");
     const { message } = failed(await endsWith(client, 1, PATIENCE_MS));
-    assert.equal(message, "The worker was stopped");
+    assert.match(message, /is lost: The worker was stopped/);
     await endsWith(worker.program, 0);
     assert.deepEqual(await supervisedRuns(stage), []);
   }));

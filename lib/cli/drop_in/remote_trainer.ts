@@ -3,9 +3,8 @@
 import { join } from "node:path";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { JobResult } from "../../client/job/following.ts";
-import { endJob } from "../../client/job/job_attachment.ts";
+import { endMovingJob, submitMovingJob } from "../../client/failover/moving_job.ts";
 import type { JobRequest } from "../../client/job/job_request.ts";
-import { submitJob } from "../../client/job/submission.ts";
 import { printable } from "../../job/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";
 import type { JobSessionOptions } from "../job/job_session.ts";
@@ -63,7 +62,7 @@ export class RemoteTrainer {
       this.#show(event);
     };
     try {
-      await overwrite(await submitJob(request, { ...options, watch }), call);
+      await overwrite(await submitMovingJob(request, { ...options, watch }), call);
       return EXIT.ok;
     } catch (error) {
       await tellMissing(error, false, this.io);
@@ -77,7 +76,7 @@ export class RemoteTrainer {
     const { jobId } = this.#view;
     if (jobId === undefined) return this.leave();
     this.io.err(`Asking the worker to ${ending} ${jobId}; Ctrl-C again leaves without waiting`);
-    endJob(jobId, ending, { ...options, watch: () => {} }).catch((error: unknown) => {
+    endMovingJob(jobId, ending, { ...options, watch: () => {} }).catch((error: unknown) => {
       if (!options.signal.aborted) this.io.err(cleanText(`Could not ${ending} ${jobId}: ${error}`));
     });
   }

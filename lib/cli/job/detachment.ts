@@ -15,6 +15,8 @@ export class Detachment {
   #standing: "before" | "waiting" | "running" | "trained" = "before";
   /** Whether a part of the inputs has arrived, and nothing has begun with it. */
   #hasSent = false;
+  /** Whether the job has lost its worker, and only this command can restart it. */
+  #isStranded = false;
 
   /** @param jobId The job, where it has started before: it is gone to as soon as its worker is. */
   constructor(jobId?: JobId) {
@@ -29,6 +31,8 @@ export class Detachment {
 
   /** Takes the next event. */
   watch(event: SubmissionEvent): void {
+    if (event.type === "moving") this.#isStranded = event.keeper === undefined;
+    if (event.type === "started") this.#isStranded = false;
     if (event.type === "uploaded") this.#hasSent = event.bytes > 0;
     if (event.type === "started") this.#hasSent = false;
     if (event.type === "waiting" && this.#standing === "before") {
@@ -49,6 +53,9 @@ export class Detachment {
   /** Tells what can be done with a job that is not over, though its command is, by `error`. */
   tell(error: unknown, isJson: boolean, io: Writers): void {
     const jobId = this.#jobId;
+    if (this.#isStranded && !isEnd(error) && !hasFailed(error)) {
+      return io.err(`The job has no worker now. To restart it: sleap-rtc follow ${jobId}`);
+    }
     if (this.#hasSent && !isEnd(error)) return tellKept(io);
     if (jobId === undefined || this.#standing === "before") return;
     if (hasFailed(error)) return tellFailed(jobId, isJson, io);

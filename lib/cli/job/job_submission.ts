@@ -27,6 +27,7 @@ import { rtcOption } from "../option/rtc_option.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 import { doneReporter } from "./told_end.ts";
 import { nameValue } from "../option/name_value.ts";
+import { type FailoverFlags, failoverMsOf, failoverOptions } from "../option/failover_option.ts";
 
 /** The options of every command that sends a job. */
 export const submissionOptions = {
@@ -73,6 +74,7 @@ export const submissionOptions = {
     false,
   ),
   reattach: reattachOption,
+  ...failoverOptions,
   rtc: rtcOption,
   json: withDefault(
     flag("--json", { description: message`Print one JSON object a line` }),
@@ -81,7 +83,7 @@ export const submissionOptions = {
 };
 
 /** What {@linkcode submissionOptions} gives, with the way to the room. */
-export interface SubmissionFlags extends JobSessionFlags {
+export interface SubmissionFlags extends JobSessionFlags, FailoverFlags {
   /** The labels or the video; absent where files of any kind are sent. */
   readonly file?: string;
   readonly runName: string | undefined;
@@ -197,6 +199,7 @@ export function requestOf(
     madeOf,
     ...place,
     reattachMs: reattachMsOf(given),
+    failoverMs: failoverMsOf(given, spec.kind),
     durationMs: given.durationMs,
     isFresh: given.noCache,
     mayWait: !given.noWait,
@@ -253,11 +256,11 @@ async function submitAndShow(
   given: SubmissionFlags,
   io: Io,
 ): Promise<number> {
-  const { submitJob } = await import("../../client/job/submission.ts");
+  const { submitMovingJob } = await import("../../client/failover/moving_job.ts");
   return await showJob(
     {
       detachment: new Detachment(),
-      run: (watch) => submitJob(request, { ...options, watch }),
+      run: (watch) => submitMovingJob(request, { ...options, watch }),
       report: doneReporter(given.json, io),
     },
     given,

@@ -26,6 +26,7 @@ import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { cleanText, jsonText } from "../terminal/terminal_text.ts";
 import { handedOn, type PoolFlags } from "./pool_option.ts";
+import { copyClient } from "../../client/failover/copy_client.ts";
 
 /** Of the walltime, for a worker to end its jobs in order; a fifth at most. Higher: GPU time goes unused. */
 const WALLTIME_MARGIN_MS = 2 * MINUTE_MS;
@@ -62,6 +63,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
     log.write("warning", "The sbatch options ask for no GPU; most clusters need `-- --gres gpu:1`");
   }
   await runWorker({
+    copyClient,
     room,
     identity,
     name,

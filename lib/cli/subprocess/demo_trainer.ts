@@ -8,6 +8,7 @@ import { float, integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { DEMO_DEFAULTS } from "../../job/runner/demo.ts";
 import { defineCommand } from "../command/command.ts";
+import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 
 const parser = object({
   package: option("--package", path({ metavar: "FILE" }), {
@@ -57,6 +58,7 @@ export const demoTrainerCommand = defineCommand({
   parser,
   async run(given, io) {
     const { runDemoTrainer } = await import("../../runtime/demo_trainer/trainer.ts");
-    return await runDemoTrainer(given, io);
+    const folders = { checkpoints: io.env(CHECKPOINTS_VARIABLE), resume: io.env(RESUME_VARIABLE) };
+    return await runDemoTrainer({ ...given, ...folders }, io);
   },
 });

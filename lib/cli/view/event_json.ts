@@ -30,7 +30,12 @@ export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unkno
         bytes_had: event.bytesHad ?? 0,
       };
     case "started":
-      return { event: event.type, job_id: event.jobId, epochs_max: event.epochsMax ?? null };
+      return {
+        event: event.type,
+        job_id: event.jobId,
+        epochs_max: event.epochsMax ?? null,
+        ...(event.resumed && { resumed: event.resumed }),
+      };
     case "epoch":
       return {
         event: event.type,
@@ -52,6 +57,10 @@ export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unkno
         reason: event.reason,
         left_ms: event.leftMs,
       };
+    case "moving":
+      return { event: event.type, from: event.from, keeper: event.keeper ?? null };
+    case "gathered":
+      return { event: event.type, from: event.from, bytes: event.bytes, bytes_max: event.bytesMax };
     case "trained":
       return { event: event.type, duration_ms: event.durationMs };
     case "saved":

@@ -25,6 +25,7 @@ import {
   transferText,
 } from "./progress_text.ts";
 import { waitingText } from "./queue_text.ts";
+import { failoverLines } from "./failover_text.ts";
 
 /** The screen that lines are made for. */
 export interface LiveScreen {
@@ -74,6 +75,10 @@ export function liveLines(view: JobView, screen: LiveScreen, now: Instant): stri
   else if (view.link !== undefined) lines.push(label("link", linkText(view.link)));
   if (view.lostForMs !== undefined) {
     lines.push(label("lost", `the link to the worker; ${lostText(view, view.lostForMs)}`));
+  }
+  if (view.gathering !== undefined) {
+    const text = transferText(view.gathering, barColumns, "");
+    lines.push(label("copy", joined([text, "from another worker"])));
   }
   if (view.upload !== undefined) {
     const text = transferText(view.upload, barColumns, NOTHING_SENT);
@@ -142,7 +147,13 @@ export function plainLines(
     case "uploaded":
       return stepLines("Uploaded", before.upload, after.upload, NOTHING_SENT)
         .map((line) => event.bytes < event.bytesMax ? line : joined([line, hadText(after)]));
+    case "gathered":
+      return stepLines("Copied", before.gathering, after.gathering, "")
+        .map((line) => joined([line, `from ${workerName(event.from)}`]));
+    case "moving":
+      return failoverLines(event);
     case "started":
+      if (event.resumed !== undefined) return failoverLines(event);
       return [
         event.epochsMax === undefined
           ? "Started"
@@ -189,7 +200,7 @@ export function lastingLines(
   isVerbose: boolean,
 ): string[] {
   if (event.type === "epoch") return divergenceLines(before, after);
-  return event.type === "output" ? outputLines(event, isVerbose) : [];
+  return event.type === "output" ? outputLines(event, isVerbose) : failoverLines(event);
 }
 
 function outputLines(

@@ -27,6 +27,8 @@ export interface Progress {
 
 /** What is known of a submission. */
 export interface JobView {
+  /** Inputs that come from another worker. */
+  readonly gathering?: Progress | undefined;
   /** How it waits, until it has a worker's slot. */
   readonly waiting?: QueueStatus | undefined;
   /** Bytes of the inputs that are read, until somebody is asked to run the job. */
@@ -121,12 +123,18 @@ export function advance(view: JobView, event: SubmissionEvent, now: Instant): Jo
         upload: grown(view.upload, event.bytes, event.bytesMax, now),
         bytesHad: event.bytesHad ?? 0,
       };
+    case "moving":
+      return withoutLost(view, 0);
+    case "gathered": {
+      const before = view.gathering?.max === event.bytesMax ? view.gathering : undefined;
+      return { ...view, gathering: grown(before, event.bytes, event.bytesMax, now) };
+    }
     case "started":
       return {
-        ...view,
+        ...(event.resumed === undefined ? view : withoutLost(view, event.resumed.epochs_lost)),
         jobId: event.jobId,
         waiting: undefined,
-        training: grown(undefined, 0, event.epochsMax ?? 0, now),
+        training: grown(undefined, resumedAt(event), event.epochsMax ?? 0, now),
       };
     case "epoch":
       return withEpoch(view, event.epoch, now);
@@ -146,6 +154,19 @@ export function advance(view: JobView, event: SubmissionEvent, now: Instant): Jo
 /** Whether it is a training, as far as it has told. */
 export function hasLosses({ trainLosses, valLosses, isDiverged }: JobView): boolean {
   return trainLosses.length + valLosses.length > 0 || isDiverged === true;
+}
+
+/** Another run begins: the curves lose the epochs that it repeats, and the old worker is history. */
+function withoutLost({ jobId, trainLosses, valLosses }: JobView, epochs: number): JobView {
+  const kept = (losses: readonly number[]) => losses.slice(0, Math.max(0, losses.length - epochs));
+  return { ...(jobId && { jobId }), trainLosses: kept(trainLosses), valLosses: kept(valLosses) };
+}
+
+/** The epochs of several models add up to more than one has: then the next epoch tells. */
+function resumedAt(
+  { resumed, epochsMax = Infinity }: Extract<SubmissionEvent, { type: "started" }>,
+) {
+  return resumed !== undefined && resumed.epochs <= epochsMax ? resumed.epochs : 0;
 }
 
 function grown(

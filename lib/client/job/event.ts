@@ -31,6 +31,15 @@ export type SubmissionEvent =
   | { readonly type: "stalled" | "answering"; readonly worker: PeerId }
   /** What becomes of the job at its worker. */
   | JobNews
+  /** The job's worker is gone. `keeper` restarts it; this command does where there is none. */
+  | { readonly type: "moving"; readonly from: PeerId; readonly keeper: PeerId | undefined }
+  /** Bytes of the inputs that the worker has got from another one, of all that come from there. */
+  | {
+    readonly type: "gathered";
+    readonly from: PeerId;
+    readonly bytes: number;
+    readonly bytesMax: number;
+  }
   /** Bytes of the inputs that the worker has written, of all it lacked; and how many it had. */
   | {
     readonly type: "uploaded";

@@ -12,6 +12,7 @@ import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { JobRecord } from "./job_records.ts";
 import type { JobStanding } from "../../job/client/job_state.ts";
 import { type QueueStatus, queueStatusOf } from "./queue_status.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 
 /**
  * How a job stands. `waiting`: no worker is free for it yet; `away`: it keeps its place, but its client
@@ -60,7 +61,7 @@ export function listJobs(
   const held = workers.filter(({ alive }) => alive)
     .flatMap((view) => jobsOf(view).map((job) => ({ job, worker: view.peer_id })))
     .map(({ job, worker }): ListedJob => {
-      const record = ofRoom.find(({ job_id }) => job_id === job.job_id);
+      const record = ofRoom.find(({ job_id }) => jobOfRunId(job_id) === jobOfRunId(job.job_id));
       return {
         jobId: job.job_id,
         standing: job.isStarted ? "running" : "reserved",
@@ -88,7 +89,8 @@ export function listJobs(
       queueStatus: queueStatusOf(list, jobId, request.needs),
     }];
   });
-  const isHeld = ({ job_id }: JobRecord) => held.some(({ jobId }) => jobId === job_id);
+  const isHeld = ({ job_id }: JobRecord) =>
+    [...held, ...queued].some(({ jobId }) => jobOfRunId(jobId) === jobOfRunId(job_id));
   const remembered = ofRoom.filter((record) => !isHeld(record)).map((record): ListedJob => ({
     jobId: record.job_id,
     standing: record.standing === "running" ? "ended" : record.standing,

@@ -12,6 +12,7 @@ import { jobIdSchema, peerIdSchema, roomIdSchema, sha256Schema } from "../../pro
 import { readJsonFile } from "../../runtime/system/json_file.ts";
 import { heardSchema, jobStandingSchema } from "../../job/client/job_state.ts";
 import { resultLayoutSchema } from "./result_layout.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 
 /** Jobs that are remembered. Higher: `jobs` is slower; lower: old jobs must be looked for in the room. */
 const RECORDS_MAX = 200;
@@ -21,6 +22,7 @@ const jobRecordSchema = z.object({
     error: ({ input }) =>
       Number(input) > 1 ? "a later version of sleap-rtc wrote it; update this one" : undefined,
   }),
+  /** Of the newest known run: all runs of a job share one record. */
   job_id: jobIdSchema,
   room_id: roomIdSchema,
   worker: peerIdSchema,
@@ -50,6 +52,11 @@ export class JobRecords {
   /** @param folder Where they are kept; made with the first of them. */
   constructor(folder: string) {
     this.#folder = folder;
+  }
+
+  /** Where the copies of jobs are that may have to be restarted from here. */
+  get copiesFolder(): string {
+    return join(this.#folder, "copies");
   }
 
   /**
@@ -117,6 +124,6 @@ export class JobRecords {
   }
 
   #pathOf(jobId: JobId): string {
-    return join(this.#folder, `${jobId}.json`);
+    return join(this.#folder, `${jobOfRunId(jobId)}.json`);
   }
 }

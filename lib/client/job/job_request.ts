@@ -46,6 +46,8 @@ export interface JobRequest {
   readonly layout?: ResultLayout | undefined;
   /** For how long a worker that is lost is looked for; 0 gives up at once. */
   readonly reattachMs: number;
+  /** For how long its worker may be missing before it goes on elsewhere; it never does where left out. */
+  readonly failoverMs?: number | undefined;
   /** Whether the inputs are sent even if the worker has them already. */
   readonly isFresh?: boolean;
   /** Whether the job waits for its turn where workers fit and none is free; else that is an error. */
@@ -56,6 +58,9 @@ export interface JobRequest {
 export interface AddressedRequest extends Omit<JobRequest, "worker"> {
   readonly worker?: PeerId;
 }
+
+/** As much of a request as decides where it runs. */
+export type PlacedRequest = Omit<AddressedRequest, "packagePath" | "outputFolder" | "reattachMs">;
 
 /**
  * The request, with the worker of the room that it names.
@@ -130,7 +135,7 @@ export function requestDigest({ spec }: Pick<JobRequest, "spec">, inputs: Manife
 
 /** Which worker the request is for. */
 export function wishOf(
-  { durationMs, worker, minGpuMemoryMb, priority, spec: { runner, gpus } }: AddressedRequest,
+  { durationMs, worker, minGpuMemoryMb, priority, spec: { runner, gpus } }: PlacedRequest,
 ): WorkerWish {
   return {
     runner,

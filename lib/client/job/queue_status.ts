@@ -13,6 +13,7 @@ import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { Needs, Waiting } from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerStatus, WorkerView } from "../../protocol/worker/worker.ts";
+import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
 
 /** What a worker is doing that takes jobs, or will again. */
 const SERVING: readonly WorkerStatus[] = ["available", "reserved", "busy", "maintenance"];
@@ -75,6 +76,13 @@ export function holderOf({ workers }: WorkerList, jobId: JobId): WorkerView | un
   return workers.flatMap(slotsOf).find(({ alive, current_job, status }) =>
     alive && status !== "left" && current_job?.job_id === jobId
   );
+}
+
+/** The id of the newest run of a job that waits or runs in the room; `jobId` where there is none. */
+export function newestRunIn({ workers, waiting = [] }: WorkerList, jobId: JobId): JobId {
+  const listed = [...waiting, ...workers.filter(({ alive }) => alive).flatMap(jobsOf)];
+  return listed.map(({ job_id }) => job_id).filter((id) => jobOfRunId(id) === jobOfRunId(jobId))
+    .toSorted((one, other) => runNumberOf(other) - runNumberOf(one))[0] ?? jobId;
 }
 
 /** The request of `jobId`, where it waits. */

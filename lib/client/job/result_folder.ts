@@ -230,7 +230,7 @@ function homeOf(places: ReadonlyMap<Part, string>): HomeResults {
 }
 
 /** Whether `file` is locked by us now. Some network shares have no locks: there nobody else is known of. */
-async function isLocked(file: Deno.FsFile): Promise<boolean> {
+export async function isLocked(file: Deno.FsFile): Promise<boolean> {
   try {
     return await file.tryLock(true);
   } catch {

@@ -20,6 +20,9 @@ import type { Session } from "../room/session.ts";
 import { WorkerLink, type WorkerLinkOptions } from "../room/worker_link.ts";
 import type { SubmissionEvent } from "./event.ts";
 import type { HomeResults, ResultFolder } from "./result_folder.ts";
+import { asShownTo } from "../../job/failover/shown_mandate.ts";
+import { Answers } from "../room/answers.ts";
+import { grantNearbyFiles } from "./nearby_files.ts";
 
 /** Without a link until somebody who waits is told so. */
 const SLOW_LINK_MS = 3 * SECOND_MS;
@@ -48,6 +51,8 @@ export interface SentInputs {
   readonly pathOf: (index: number) => string;
   /** Whether the worker is to take none of them from its cache. */
   readonly isFresh: boolean;
+  /** Another worker that may have them. */
+  readonly hint?: PeerId | undefined;
 }
 
 /** A session of one client with one worker, about one job. */
@@ -56,6 +61,7 @@ export class WorkerSession {
   readonly #options: WorkerSessionParts["options"];
   readonly #earlier: ChunkSource | undefined;
   readonly #closed = Promise.withResolvers<void>();
+  readonly #answers = new Answers();
   /** Why the link is over. */
   #failure: Failure | undefined;
   /** Whether every result is here: a worker that leaves then is not lost. */
@@ -102,6 +108,11 @@ export class WorkerSession {
           workerSession.#carry(message);
           handlers.message(message);
         },
+        copied: (message) => {
+          if (message.type !== "files_progress") return workerSession.#answers.hear(message);
+          const { from, bytes, bytes_max: bytesMax } = message;
+          options.watch({ type: "gathered", from, bytes, bytesMax });
+        },
         unknown: (request) => handlers.message(request),
         data: (index, offset, bytes) => workerSession.#receiver?.data(index, offset, bytes),
         moved: tellLink,
@@ -122,7 +133,8 @@ export class WorkerSession {
 
   /** Says something to the worker. Where that cannot be, `lost` follows. */
   say(message: JobFromClient): void {
-    this.#open().say(message);
+    const worker = this.#open().link.hello?.metadata;
+    this.#open().say(worker === undefined ? message : asShownTo(worker, message));
   }
 
   /**
@@ -130,8 +142,14 @@ export class WorkerSession {
    *
    * @throws {Failure} Where the worker is lost, or cannot take them.
    */
-  async send({ isFresh, manifest, pathOf }: SentInputs): Promise<void> {
+  async send({ isFresh, manifest, pathOf, hint }: SentInputs): Promise<void> {
     const { watch } = this.#options;
+    if (!isFresh) {
+      const files = { jobId: this.#jobId, manifest, pathOf, hint };
+      const granted = grantNearbyFiles(this.#open(), this.#answers, files);
+      await asFailure(granted, "job_refused", "The worker did not get the inputs");
+    }
+    if (this.#failure !== undefined) throw this.#failure;
     this.#sender = new FileSender(this.#open().link, {
       jobId: this.#jobId,
       purpose: "inputs",
@@ -218,6 +236,8 @@ export class WorkerSession {
 
   #carry(message: WorkerWord): void {
     switch (message.type) {
+      case "job_alive":
+        return this.#answers.hear(message);
       case "transfer_chunks_want":
       case "transfer_want":
       case "transfer_credit":
@@ -234,6 +254,7 @@ export class WorkerSession {
 
   #end(failure: Failure): void {
     this.#failure ??= failure;
+    this.#answers.end(failure);
     this.#sender?.end(failure);
     this.#receiver?.end(failure);
   }

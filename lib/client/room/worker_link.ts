@@ -7,6 +7,7 @@ import type { JobFromWorker } from "../../protocol/link/job_message.ts";
 import {
   type FromClient,
   isClientMessage,
+  isCopyMessage,
   isRecordMessage,
   isSubscriberMessage,
   readFromWorker,
@@ -29,6 +30,7 @@ import { systemTimers } from "../../runtime/system/timers.ts";
 import { Keepalive } from "./keepalive.ts";
 import { LinkRequests } from "./link_requests.ts";
 import type { Session } from "./session.ts";
+import type { CopyFromWorker } from "../../protocol/link/copy_message.ts";
 
 /** For each attempt to connect; a fresh link each time (decision 000, 10). */
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
@@ -60,6 +62,8 @@ export interface WorkerLinkHandlers {
   stalled?(isStalled: boolean): void;
   /** The worker has a port for direct paths. It is dialled where this is left out. */
   invited?(port: DirectPortMessage): void;
+  /** The worker says something about copies. */
+  copied?(message: CopyFromWorker): void;
   /** The worker says how its disks are. */
   disksTold?(report: DiskReport): void;
   /** The worker is lost, or the link was closed. Called exactly once. */
@@ -241,6 +245,7 @@ export class WorkerLink {
         ? void this.link.invited(() => dialPort(message))
         : handlers.invited(message);
     }
+    if (isCopyMessage(message)) return handlers.copied?.(message);
     if (message.type === "disk_report") return handlers.disksTold?.(message);
     if (message.type === "members_removed") {
       return void this.#session.membership.learn(message.removals);

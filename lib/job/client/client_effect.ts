@@ -6,13 +6,20 @@ import type { Instant } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Epoch, JobFromClient } from "../../protocol/link/job_message.ts";
 import type { JobRefusedAnswer, JobSuitableAnswer } from "./job_question.ts";
+import type { Resumption } from "../../protocol/job/run.ts";
 
 /** What becomes of a job, for whoever watches it. */
 export type JobNews =
   /** The worker has reserved its slot. */
   | { readonly type: "leased"; readonly jobId: JobId }
   /** The trainer runs. */
-  | { readonly type: "started"; readonly jobId: JobId; readonly epochsMax: number | undefined }
+  | {
+    readonly type: "started";
+    readonly jobId: JobId;
+    readonly epochsMax: number | undefined;
+    /** Which run it is, and where it begins, unless it is the first. */
+    readonly resumed?: Resumption & { readonly run: number };
+  }
   /** An epoch ended. */
   | { readonly type: "epoch"; readonly epoch: Epoch }
   /** A line of the trainer's output, or what the worker says among them. */

@@ -12,7 +12,12 @@ import type { JobRefusedAnswer } from "./job_question.ts";
 export function newsOf(event: JobEvent): JobNews | Failure {
   switch (event.type) {
     case "job_accepted":
-      return { type: "started", jobId: event.job_id, epochsMax: event.epochs_max ?? undefined };
+      return {
+        type: "started",
+        jobId: event.job_id,
+        epochsMax: event.epochs_max ?? undefined,
+        ...(event.resumed && { resumed: { run: event.attempt, ...event.resumed } }),
+      };
     case "job_metric":
       return { type: "epoch", epoch: event.epoch };
     case "job_log": {

@@ -3,6 +3,9 @@
  * stops by itself: it ends its epoch, judges the model and leaves the metrics. Knows no processes.
  */
 
+import { CHECKPOINTS_VARIABLE } from "../../protocol/job/checkpoint.ts";
+import { RESUMABLE_FIT } from "./python_checkpoints.ts";
+
 /** The variable that names the file whose appearance asks a trainer to stop. */
 export const STOP_REQUEST_VARIABLE = "SLEAP_RTC_STOP_REQUEST";
 
@@ -15,6 +18,7 @@ export const STOP_REQUEST_VARIABLE = "SLEAP_RTC_STOP_REQUEST";
 export const SLEAP_NN_ENTRY = `import sys
 sys.path = [folder for folder in sys.path if folder]
 import os, signal
+${RESUMABLE_FIT}
 request = os.environ.get("${STOP_REQUEST_VARIABLE}")
 if request and sys.argv[1:2] == ["train"]:
     try:
@@ -27,6 +31,8 @@ if request and sys.argv[1:2] == ["train"]:
             lambda self: vars(self).get("should_stop", False) or os.path.exists(request),
             lambda self, value: vars(self).update(should_stop=value),
         )
+        if "${CHECKPOINTS_VARIABLE}" in os.environ:
+            make_resumable(Trainer)
 from sleap_nn.cli import cli
 sys.argv[0] = "sleap-nn"
 sys.exit(cli())

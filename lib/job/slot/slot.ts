@@ -12,7 +12,7 @@
  *  6. Once closed, the slot is given to nobody; a running job goes on to its end. While something is
  *     in its way it is given to nobody either; what it was given for goes on.
  *  7. A job that is adopted from an earlier life of the worker goes on with the number it had.
- *  8. A lease belongs to one client; a running job to the key of the one that started it.
+ *  8. A lease belongs to one client; a running job to the key of the one that started it, or of its mandate.
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
@@ -31,9 +31,6 @@ import { hint, soleEpochsMax, verdictWords } from "./slot_words.ts";
 
 /** Milliseconds without a sign of life after which a lease ends. Higher: ghosts hold the slot longer. */
 export const LEASE_MS = 15_000;
-
-/** Which run of a job it is. Running one again is for those who can resume it. */
-const ATTEMPT = 1;
 
 /** One slot of a worker. */
 export class JobSlot {
@@ -176,7 +173,10 @@ export class JobSlot {
 
   #learn(epochs: number, now: Instant): void {
     if (this.#state.name !== "running") return;
-    this.#state = { ...this.#state, pace: paceAfter(this.#state.pace, epochs, now) };
+    // A later run tells the epochs of its checkpoint all at once.
+    const isRepeated = epochs <= (this.#state.spec.run?.resumed?.epochs ?? 0);
+    const pace = paceAfter(isRepeated ? undefined : this.#state.pace, epochs, now);
+    this.#state = { ...this.#state, pace };
   }
 
   #start(request: Request, now: Instant): void {
@@ -195,11 +195,13 @@ export class JobSlot {
     }
     const { client, jobId, spec } = lease;
     const epochsMax = runnerJobOf(spec).epochsMax();
-    this.#state = { name: "running", client, jobId, spec, startedAt: now, epochsMax, sequence: 0 };
+    const held = { client: spec.run?.mandate.client_id ?? client, jobId, spec };
+    this.#state = { name: "running", ...held, startedAt: now, epochsMax, sequence: 0 };
+    const resumed = spec.run?.resumed && { resumed: spec.run.resumed };
     const epochs_max = epochsMax ?? null;
     this.#tellRunning(this.#state);
     this.#effects.push({ type: "subscribe", client, jobId });
-    this.#report((stamp) => ({ type: "job_accepted", ...stamp, epochs_max }));
+    this.#report((stamp) => ({ type: "job_accepted", ...stamp, epochs_max, ...resumed }));
     this.#effects.push({ type: "run", jobId, spec });
   }
 
@@ -232,7 +234,11 @@ export class JobSlot {
   #end(verdict: Verdict, now: Instant): void {
     if (this.#state.name !== "running") return;
     const duration_ms = Math.max(0, now - this.#state.startedAt);
-    this.#report((stamp) => ({ ...verdictWords(verdict), ...stamp, duration_ms }));
+    // Whoever takes a worker away may end its trainer first, in any way. That is no fault of the job.
+    const isEvicted = verdict.type === "failed" && this.#closed &&
+      this.#state.spec.run !== undefined && this.#state.ending === undefined;
+    const words = verdictWords(isEvicted ? { type: "lost", reason: verdict.reason } : verdict);
+    this.#report((stamp) => ({ ...words, ...stamp, duration_ms }));
     this.#free();
   }
 
@@ -313,8 +319,9 @@ export class JobSlot {
     if (this.#state.name !== "running") return;
     const sequence = this.#state.sequence + 1;
     this.#state = { ...this.#state, sequence };
-    const { jobId: job_id } = this.#state;
-    this.#effects.push({ type: "report", event: say({ job_id, attempt: ATTEMPT, sequence }) });
+    const { jobId: job_id, spec } = this.#state;
+    const attempt = spec.run?.number ?? 1;
+    this.#effects.push({ type: "report", event: say({ job_id, attempt, sequence }) });
   }
 
   #log(stream: "stdout" | "stderr", text: string): void {

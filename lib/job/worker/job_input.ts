@@ -77,6 +77,8 @@ export type JobInput =
   | Extract<SlotInput, { type: "cleared" }>
   /** The room's owner has put somebody out: from now on, whoever is out has no job here. */
   | { readonly type: "members_removed"; readonly isOut: (owner: JobOwner) => boolean }
+  /** The job is not wanted here any more: it goes on elsewhere, or is over. */
+  | { readonly type: "superseded"; readonly jobId: JobId; readonly reason: string }
   /** The worker takes no more jobs, and is to leave in order. */
   | {
     readonly type: "draining";

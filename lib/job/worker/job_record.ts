@@ -5,9 +5,17 @@ import type { Instant } from "../../base/time.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { JobEvent } from "../../protocol/link/job_message.ts";
 import type { CurrentJob } from "../../protocol/worker/worker.ts";
+import { shownPass } from "../../protocol/member/pass.ts";
 
 /** Who asked for a job, as in a worker's `current_job`. */
 export type JobOwner = Omit<CurrentJob, "job_id">;
+
+/** The owner that a job's mandate names, whoever has brought it; `undefined` where it has none. */
+export function mandatedOwner({ run }: JobSpec): JobOwner | undefined {
+  if (run === undefined) return undefined;
+  const { client_id, pass } = run.mandate;
+  return { client_id, ...(pass && { pass: shownPass(pass) }) };
+}
 
 /** The last word of a job. */
 export type JobVerdict = Extract<JobEvent, { duration_ms: number }>;

@@ -16,7 +16,7 @@ import type { SlotInput, Verdict } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import type { JobConditions, JobPresence } from "./job_question.ts";
-import type { JobOwner, Told } from "./job_record.ts";
+import { type JobOwner, mandatedOwner, type Told } from "./job_record.ts";
 import type { Survivor } from "./recovery.ts";
 import { chooseSlots, type Reservation } from "./slot_choice.ts";
 
@@ -112,7 +112,7 @@ export class JobSlots {
     );
     const slots = chooseSlots(question, refusals, conditions);
     if ("code" in slots) return this.#clients.tell(client, refusalMessage(question, slots));
-    this.#held.set(jobId, { owner: this.#clients.asOwner(client), slots });
+    this.#held.set(jobId, { owner: mandatedOwner(spec) ?? this.#clients.asOwner(client), slots });
     this.step(jobId, request, now);
   }
 

@@ -110,6 +110,8 @@ export class WorkerJobs {
       case "members_removed":
         this.#isOut = input.isOut;
         return this.#slots.putOut(input.isOut, now);
+      case "superseded":
+        return this.#slots.step(input.jobId, { type: "put_out", reason: input.reason }, now);
       case "draining":
         this.#drain.begin(now + input.limitMs);
         return this.#slots.stepAll({ type: "closed", notice: input.notice }, now);

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import { relativePathSchema } from "./manifest.ts";
 import { foreignPathSchema, pathMapSchema } from "./mount.ts";
+import { runOrderSchema } from "./run.ts";
 
 /** A name for people and folders. */
 export const runNameSchema = z.string().regex(
@@ -35,6 +36,8 @@ export const jobFields = {
   videos: z.array(foreignPathSchema).max(VIDEOS_MAX).optional(),
   /** Prefixes of those paths, and what stands there on the worker. */
   maps: z.array(pathMapSchema).max(32).optional(),
+  /** Which run this is, of a job that may move to another worker. */
+  run: runOrderSchema.optional(),
 };
 
 /** How many GPUs of one worker a job takes at once; 1 where left out. Not every runner accepts it. */

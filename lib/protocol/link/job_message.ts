@@ -8,6 +8,7 @@ import { jobSpecSchema } from "../job/job_spec.ts";
 import { manifestSchema } from "../job/manifest.ts";
 import { missingFileSchema } from "../job/mount.ts";
 import { jobIdSchema, requestIdSchema } from "../name/name.ts";
+import { resumptionSchema } from "../job/run.ts";
 
 /** Missing files that one refusal lists. */
 export const MISSING_MAX = 50;
@@ -66,7 +67,13 @@ const stamp = {
 /** What a worker says of a running job: numbered, and kept for those who come back. */
 export const jobEventSchema = z.discriminatedUnion("type", [
   /** Worker: it runs. */
-  z.object({ type: z.literal("job_accepted"), ...stamp, epochs_max: z.int().min(1).nullable() }),
+  z.object({
+    type: z.literal("job_accepted"),
+    ...stamp,
+    epochs_max: z.int().min(1).nullable(),
+    /** Where a later run of a job begins. */
+    resumed: resumptionSchema.exactOptional(),
+  }),
   /** Worker: an epoch ended. */
   z.object({ type: z.literal("job_metric"), ...stamp, epoch: epochSchema }),
   /** Worker: a line of the trainer's output. */

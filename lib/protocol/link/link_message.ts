@@ -39,6 +39,12 @@ import {
   watchFromClientSchema,
   watchFromWorkerSchema,
 } from "./watch_message.ts";
+import {
+  type CopyFromClient,
+  copyFromClientSchema,
+  type CopyFromWorker,
+  copyFromWorkerSchema,
+} from "./copy_message.ts";
 
 /** From a client to a worker. */
 export const fromClientSchema = z.discriminatedUnion("type", [
@@ -48,6 +54,7 @@ export const fromClientSchema = z.discriminatedUnion("type", [
   queueFromClientSchema,
   jobFromClientSchema,
   jobAliveSchema,
+  copyFromClientSchema,
   transferMessageSchema,
   forgetWorkersSchema,
   memberMessageSchema,
@@ -66,6 +73,7 @@ export const fromWorkerSchema = z.discriminatedUnion("type", [
   stateBroadcastSchema,
   liarProofSchema,
   jobFromWorkerSchema,
+  copyFromWorkerSchema,
   jobAliveSchema,
   transferMessageSchema,
   memberMessageSchema,
@@ -102,6 +110,8 @@ export const linkMessageSchema: z.ZodType<LinkMessage> = z.discriminatedUnion("t
   jobFromClientSchema,
   jobFromWorkerSchema,
   jobAliveSchema,
+  copyFromClientSchema,
+  copyFromWorkerSchema,
   transferMessageSchema,
   memberMessageSchema,
   pathMessageSchema,
@@ -168,6 +178,7 @@ function read<Message>(
 const MESH_TYPES = typesOf(meshMessageSchema);
 const RECORD_TYPES = typesOf(recordMessageSchema);
 const PATH_TYPES = typesOf(pathMessageSchema);
+const COPY_TYPES = typesOf(copyFromClientSchema).union(typesOf(copyFromWorkerSchema));
 const JOB_TYPES = new Set(
   [jobFromClientSchema, jobFromWorkerSchema, jobAliveSchema, transferMessageSchema]
     .flatMap((schema) => [...typesOf(schema)]),
@@ -185,6 +196,11 @@ export function isMeshMessage(message: LinkMessage): message is MeshMessage {
 /** Whether it is about the ledger, a hold or a timeline. */
 export function isRecordMessage(message: LinkMessage): message is RecordMessage {
   return RECORD_TYPES.has(message.type);
+}
+
+/** Whether it is about copies of a job's files. */
+export function isCopyMessage(message: LinkMessage): message is CopyFromClient | CopyFromWorker {
+  return COPY_TYPES.has(message.type);
 }
 
 /** Whether it is about the paths of links. */

@@ -11,7 +11,7 @@ import { jobIdSchema, sha256Schema } from "../name/name.ts";
 export const WANTED_RUNS_MAX = FILES_MAX;
 
 /** Which files of a job a transfer carries. */
-export const transferPurposeSchema = z.enum(["inputs", "results"]);
+export const transferPurposeSchema = z.enum(["inputs", "results", "copy"]);
 /** Which files of a job a transfer carries. */
 export type TransferPurpose = z.infer<typeof transferPurposeSchema>;
 

@@ -70,6 +70,20 @@ export class LinearPose {
     this.#squares = new Float32Array(this.weights.length);
   }
 
+  /** All that it has learnt, with the optimizer's state. */
+  get state(): { weights: number[]; means: number[]; squares: number[]; steps: number } {
+    const [weights, means, squares] = [[...this.weights], [...this.#means], [...this.#squares]];
+    return { weights, means, squares, steps: this.#steps };
+  }
+
+  /** Goes on from the state of a model of the same size. */
+  restore({ weights, means, squares, steps }: LinearPose["state"]): void {
+    this.weights.set(weights);
+    this.#means.set(means);
+    this.#squares.set(squares);
+    this.#steps = steps;
+  }
+
   /** Where the keypoints of `pixels` are believed to be: x, y pairs from 0 to 1 of the frame. */
   predict(pixels: Float32Array): Float32Array {
     return this.#apply(featuresOf(pixels));

@@ -4,11 +4,12 @@
  */
 
 import { basename } from "node:path";
-import { SeededRandom } from "../../base/random.ts";
+import { SeededRandom, shuffle } from "../../base/random.ts";
 import { PackageRefused } from "../inputs/training_package.ts";
 import { readSamples, type Samples } from "../inputs/package_samples.ts";
 import { LinearPose, type Split, splitByFrame } from "./linear_pose.ts";
 import { MODEL_NAME, TrainingLog, writeModel } from "./output_folder.ts";
+import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 
 /** What to train on and how. */
 export interface DemoTrainerOptions {
@@ -26,6 +27,10 @@ export interface DemoTrainerOptions {
   readonly seed: number;
   /** How long to rest after each epoch, so that people can watch. 0 where left out. */
   readonly epochDelayMs?: number;
+  /** The folder for checkpoints; none are written where left out. */
+  readonly checkpoints?: string | undefined;
+  /** A folder that may have a checkpoint of the same training to go on from. */
+  readonly resume?: string | undefined;
 }
 
 /** Where lines go. */
@@ -44,6 +49,8 @@ export interface TrainerStops {
 
 /** Pixels of a side of the pictures that are learnt from. Higher: finer and slower. */
 const INPUT_SIZE = 24;
+/** Between two checkpoints at least: an epoch may take a millisecond. */
+const CHECKPOINT_EVERY_MS = 500;
 /** What a shell reports for a process that SIGTERM ended. */
 const ABANDONED = 143;
 
@@ -111,8 +118,17 @@ async function train(
   using log = await TrainingLog.create(options.output);
   const untrained = model.loss(split.validation);
   await log.add({ epoch: 0, valLoss: untrained, learningRate });
-  let best = { epoch: -1, valLoss: untrained, weights: model.weights.slice() };
-  let done = 0;
+  const resumed = options.resume === undefined ? undefined : await readCheckpoint(options.resume);
+  let best = resumed?.best ?? { epoch: -1, valLoss: untrained, weights: [...model.weights] };
+  const rows = resumed?.rows ?? [];
+  if (resumed !== undefined) model.restore(resumed.model);
+  for (const row of rows) {
+    await log.add(row);
+    // Draws what that epoch drew, so that the model is the one of an undisturbed training.
+    shuffle(split.training, random);
+  }
+  let done = rows.length;
+  let savedAtMs = -Infinity;
   while (done < epochs && !stops.finish.aborted) {
     const startMs = performance.now();
     const trainLoss = model.learnEpoch(split.training, { learningRate, batchSize, random });
@@ -120,11 +136,18 @@ async function train(
     const valLoss = model.loss(split.validation);
     const trainTimeS = (learntMs - startMs) / 1_000;
     const valTimeS = (performance.now() - learntMs) / 1_000;
-    await log.add({ epoch: done, trainLoss, valLoss, learningRate, trainTimeS, valTimeS });
+    const row = { epoch: done, trainLoss, valLoss, learningRate, trainTimeS, valTimeS };
+    rows.push(row);
+    await log.add(row);
     if (valLoss < best.valLoss) {
-      best = { epoch: done, valLoss, weights: model.weights.slice() };
+      best = { epoch: done, valLoss, weights: [...model.weights] };
     }
     done++;
+    const isDue = done === epochs || performance.now() - savedAtMs >= CHECKPOINT_EVERY_MS;
+    if (options.checkpoints !== undefined && isDue) {
+      await writeCheckpoint(options.checkpoints, { model: model.state, best, rows });
+      savedAtMs = performance.now();
+    }
     out(
       `Epoch ${done}/${epochs} train_loss=${trainLoss.toPrecision(4)} ` +
         `val_loss=${valLoss.toPrecision(4)}`,
@@ -136,7 +159,7 @@ async function train(
   await writeModel(options.output, {
     nodes: data.nodes,
     inputSize: INPUT_SIZE,
-    weights: best.weights,
+    weights: Float32Array.from(best.weights),
     facts: {
       package: basename(options.package),
       training_examples: split.training.length,

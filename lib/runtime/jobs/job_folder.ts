@@ -19,6 +19,7 @@ import { readJsonFile } from "../system/json_file.ts";
 import { RESOLVED_NAME } from "../inputs/resolved_labels.ts";
 import { RunFolder } from "../trainer/run_folder.ts";
 import type { JobFiles } from "../trainer/sandbox.ts";
+import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
 
 /** The stages of a job that has several. */
 const PLAN_NAME = "stages.json";
@@ -56,6 +57,16 @@ export class JobFolder {
     return join(this.path, "output");
   }
 
+  /** Where the trainer leaves checkpoints. */
+  get checkpoints(): string {
+    return join(this.path, "checkpoints");
+  }
+
+  /** Where those of an earlier run are, if there are any. */
+  get resumedCheckpoints(): string {
+    return join(this.inputs, CHECKPOINT_FOLDER);
+  }
+
   /** What the worker and the trainer's supervisor leave each other. */
   get run(): RunFolder {
     return new RunFolder(join(this.path, "run"));
@@ -83,7 +94,7 @@ export class JobFolder {
   }
 
   async #fill(spec: JobSpec, owner: JobOwner, inputs: Manifest): Promise<void> {
-    for (const folder of [this.inputs, this.output, this.#texts]) {
+    for (const folder of [this.inputs, this.output, this.checkpoints, this.#texts]) {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     }
     await Deno.writeTextFile(join(this.path, MANIFEST_NAME), `${JSON.stringify(inputs)}\n`);
@@ -111,7 +122,10 @@ export class JobFolder {
   /** What the processes of the job see of it: the rest is the worker's record of them. */
   get seen(): Pick<JobFiles, "inputs" | "outputs"> {
     const names = [RESOLVED_NAME, PLAN_NAME, NAMES_NAME].map((name) => join(this.path, name));
-    return { inputs: [this.inputs, this.#texts, this.run.asked, ...names], outputs: [this.output] };
+    return {
+      inputs: [this.inputs, this.#texts, this.run.asked, ...names],
+      outputs: [this.output, this.checkpoints],
+    };
   }
 
   /** Where the stages of `spec` may write their logs: of each that writes one, all places. */

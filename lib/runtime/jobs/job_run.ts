@@ -16,6 +16,7 @@ import type { Sandbox } from "../trainer/sandbox.ts";
 import { describeFolder } from "../transfer/file_digest.ts";
 import type { JobFolder } from "./job_folder.ts";
 import { nameAsOwner } from "./result_paths.ts";
+import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 
 /** Files that are named where they are left out of the results, and characters of each name. */
 const LEFT_OUT_MAX = 10;
@@ -151,8 +152,14 @@ export class JobRun {
       const stages = stagesOf(runnerJobOf(spec), paths, executables);
       const stagesPath = stages.length > 1 ? folder.writePlan(stages) : "";
       const command = stagesCommand(stages, stagesPath, executables);
+      const planned = runPlanOf(command, folder.path, clock.wallMs());
+      const checkpoints = spec.run && {
+        [CHECKPOINTS_VARIABLE]: folder.checkpoints,
+        [RESUME_VARIABLE]: folder.resumedCheckpoints,
+      };
       const plan = {
-        ...runPlanOf(command, folder.path, clock.wallMs()),
+        ...planned,
+        environment: { ...planned.environment, ...checkpoints },
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
       };
       const programs = stages.map(({ command }) => command.executable);

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import type { PeerId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import type { Clock, Instant } from "../../base/time.ts";
 import type { Executables } from "../../job/runner/runner_command.ts";
@@ -141,6 +141,16 @@ export class JobService {
   /** Bytes of earlier jobs' inputs that would be given up for those of the next. */
   get spareableBytes(): number {
     return this.#cache.bytes;
+  }
+
+  /** The inputs of earlier jobs. */
+  get cache(): FileCache {
+    return this.#cache;
+  }
+
+  /** Ends a job that goes on elsewhere, and tells its followers why. */
+  supersede(jobId: JobId, reason: string): void {
+    this.#push({ type: "superseded", jobId, reason });
   }
 
   /** A client's link is open. */

@@ -14,6 +14,7 @@ import type { MeshView } from "../../mesh/view/view.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import {
   isClientMessage,
+  isCopyMessage,
   isPathMessage,
   isRecordMessage,
   readBetweenWorkers,
@@ -180,6 +181,11 @@ export class MeshPeer {
     return this.#membership.roomKey;
   }
 
+  /** Who is a member of the room. */
+  get membership(): RoomMembership {
+    return this.#membership;
+  }
+
   /** What this worker knows of its room. */
   get view(): MeshView {
     return this.#node.view(systemClock.now());
@@ -255,9 +261,9 @@ export class MeshPeer {
     if (message === undefined) return;
     if (message.type === "members_removed") return this.#learn(message.removals);
     if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
-    if (isClientMessage(message)) {
-      return this.#options.handlers.clientSaid(hello.peer_id, message);
-    }
+    const { handlers } = this.#options;
+    if (isClientMessage(message)) return handlers.clientSaid(hello.peer_id, message, link);
+    if (isCopyMessage(message)) return handlers.copyAsked?.(hello.peer_id, link, message);
     if (message.type === "direct_port") return this.#hub.hearOfPath(link, message);
     if (message.type === "disk_query") return this.#options.handlers.disksAsked?.(link);
     if (message.type !== "link_query") {

@@ -8,6 +8,7 @@ import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
 import type { RecordToWorker } from "../../protocol/record/record_message.ts";
 import type { PeerLink } from "../../rtc/peer_link.ts";
+import type { CopyFromClient } from "../../protocol/link/copy_message.ts";
 
 /** Keeps the ledger and the timeline, over links to workers and clients alike. */
 export interface RecordListener {
@@ -24,7 +25,9 @@ export interface MeshPeerHandlers {
   /** We are not in the room and shall not be. Nothing follows. */
   failed(failure: Failure): void;
   clientCame(client: PeerId, link: PeerLink): void;
-  clientSaid(client: PeerId, message: JobFromClient | TransferMessage): void;
+  clientSaid(client: PeerId, message: JobFromClient | TransferMessage, link: PeerLink): void;
+  /** A client asks about copies. It hears nothing where this is left out. */
+  copyAsked?(client: PeerId, link: PeerLink, request: CopyFromClient): void;
   clientSent(client: PeerId, index: number, offset: number, bytes: Uint8Array): void;
   clientLeft(client: PeerId, link: PeerLink): void;
   /** A client asks how this worker's disks are. It hears nothing where this is left out. */

@@ -52,6 +52,11 @@ export class FileCache {
     await this.#loaded();
   }
 
+  /** Where a file that it has can be read. It may go at any time, and its reader has to check it. */
+  pathOf(sha256: Sha256): string {
+    return join(this.#folder, sha256);
+  }
+
   /** Whether there is such a file. */
   async has({ sha256, bytes }: FileEntry): Promise<boolean> {
     return (await this.#loaded()).get(sha256) === bytes;

@@ -1,7 +1,7 @@
 /**
  * A stand-in for sleap-nn, as a program on disk: it writes the log that sleap-nn writes, ten rows a
  * second, and uses no CPU. A run called `fail` fails; none ends while it is held. Knows nothing of
- * who starts it.
+ * who starts it. Every fifth epoch it leaves its log as a checkpoint, from which it can resume.
  */
 
 import { join } from "node:path";
@@ -18,11 +18,22 @@ for argument in "$@"; do
 done
 echo "epoch,train_loss,val_loss,learning_rate" >"$output/training_log.csv"
 epoch=0
+for checkpoint in "\${SLEAP_RTC_RESUME:-/none}"/*.ckpt; do
+  [ -e "$checkpoint" ] || continue
+  tail -n +2 "$checkpoint" >>"$output/training_log.csv"
+  echo weights >"$output/best.ckpt"
+  epoch=$(($(wc -l <"$checkpoint") - 1))
+done
 while [ "$epoch" -lt "$epochs" ]; do
   echo "$epoch,0.$((900 - epoch)),0.$((950 - epoch)),0.0001" >>"$output/training_log.csv"
   echo weights >"$output/best.ckpt"
   echo "Epoch $epoch"
   epoch=$((epoch + 1))
+  if [ -n "$SLEAP_RTC_CHECKPOINTS" ] && [ $((epoch % 5)) = 0 ]; then
+    cp "$output/training_log.csv" "$SLEAP_RTC_CHECKPOINTS/part"
+    mv "$SLEAP_RTC_CHECKPOINTS/part" "$SLEAP_RTC_CHECKPOINTS/slow.$epoch.ckpt"
+    rm -f "$SLEAP_RTC_CHECKPOINTS/slow.$((epoch - 5)).ckpt"
+  fi
   sleep 0.1
 done
 while [ -e "\${0%/*}/held" ]; do sleep 0.1; done

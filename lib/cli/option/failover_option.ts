@@ -1,0 +1,50 @@
+/** The options that say whether, and when, a job moves to another worker. */
+
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
+import { integer } from "@optique/core/valueparser";
+import { SECOND_MS } from "../../base/time.ts";
+import { Mistake } from "../terminal/mistake.ts";
+
+/** Higher: a dead machine costs more time; lower: restarting a worker moves its jobs. */
+const FAILOVER_AFTER_S = 30;
+
+/** `--failover-after SECONDS` and `--no-failover`. */
+export const failoverOptions = {
+  failoverAfter: optional(
+    option("--failover-after", integer({ min: 2, max: 86_400, metavar: "SECONDS" }), {
+      description:
+        message`How long the worker may be missing before the job goes on elsewhere (30 if left out)`,
+    }),
+  ),
+  noFailover: withDefault(
+    flag("--no-failover", {
+      description: message`Never move the job, and copy it to no other worker`,
+    }),
+    false,
+  ),
+};
+
+/** What {@linkcode failoverOptions} gives. */
+export interface FailoverFlags {
+  readonly failoverAfter?: number | undefined;
+  readonly noFailover?: boolean;
+  readonly worker: string | undefined;
+}
+
+/**
+ * How long the worker of a job of that kind may be missing; `undefined` where the job never moves. One that names
+ * its worker stays there, and a lab's own command may not be safe to repeat: they move only when asked to.
+ *
+ * @throws {Mistake} Where the options contradict each other.
+ */
+export function failoverMsOf(given: FailoverFlags, kind: string): number | undefined {
+  const { failoverAfter, noFailover = false, worker } = given;
+  if (failoverAfter === undefined) {
+    const stays = noFailover || worker !== undefined || kind === "run";
+    return stays ? undefined : FAILOVER_AFTER_S * SECOND_MS;
+  }
+  if (!noFailover) return failoverAfter * SECOND_MS;
+  throw new Mistake("Expected --failover-after or --no-failover, got both; leave one out");
+}

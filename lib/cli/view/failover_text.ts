@@ -1,0 +1,17 @@
+/** What people read when a job moves to another worker. */
+
+import type { SubmissionEvent } from "../../client/job/event.ts";
+import { resumptionText } from "../../job/failover/resumption_text.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+
+/** The lines for `event`; none where it is not about that. */
+export function failoverLines(event: SubmissionEvent): string[] {
+  if (event.type === "started" && event.resumed !== undefined) {
+    return [resumptionText(event.resumed.run, event.resumed)];
+  }
+  if (event.type !== "moving") return [];
+  const next = event.keeper === undefined
+    ? "this command restarts the job on the next free worker, so keep it running"
+    : `${workerName(event.keeper)} has a copy, and restarts the job on the next free worker`;
+  return [`Lost the run on ${workerName(event.from)}; ${next}`];
+}

@@ -1,0 +1,119 @@
+/** One job of which this worker keeps a copy: does what its `Standby` decides. */
+
+import type { JobId, PeerId } from "../../base/id.ts";
+import { DAY_MS } from "../../base/time.ts";
+import type { SeenWorker } from "../../job/failover/job_survey.ts";
+import { resumptionText } from "../../job/failover/resumption_text.ts";
+import { Standby, type StandbyAction, type StandbyMemory } from "../../job/failover/standby.ts";
+import { runIdOf } from "../../protocol/job/run.ts";
+import { claimLine, tagOf } from "../../protocol/job/run_claim.ts";
+import { haveOneKey } from "../../protocol/name/identity.ts";
+import type { CopyHost } from "../../runtime/failover/copy_client.ts";
+import { systemClock } from "../../runtime/system/clock.ts";
+import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
+import { CopyLink } from "./copy_link.ts";
+import { CurrentTask } from "./current_task.ts";
+import { openHostSession } from "./host_session.ts";
+import type { JobCopy } from "./job_copy.ts";
+import { restartJob } from "./restart.ts";
+
+/** How long a copy is kept after its last change: as long as workers keep results. */
+const COPY_KEPT_MS = 7 * DAY_MS;
+
+/** A job that this worker can restart. */
+export class KeptJob {
+  readonly #host: CopyHost;
+  readonly #copy: JobCopy;
+  readonly #standby: Standby;
+  readonly #task: CurrentTask;
+  #standing: "kept" | "cancelled" | "dropping" | "gone";
+
+  constructor(host: CopyHost, copy: JobCopy, memory: StandbyMemory) {
+    const { mandate } = copy;
+    this.#host = host;
+    this.#copy = copy;
+    this.#standby = new Standby({ self: host.self, mandate, memory });
+    this.#standing = copy.facts.is_cancelled === true ? "cancelled" : "kept";
+    this.#task = new CurrentTask((reason) =>
+      host.log.write("warning", `The keeper will try again: ${reason}`, { job_id: mandate.job_id })
+    );
+  }
+
+  /** Whether nothing is left of it here. */
+  get isGone(): boolean {
+    return this.#standing === "gone";
+  }
+
+  /** What the room is told. That it was cancelled is for a worker that comes back with it. */
+  get claims(): string[] {
+    if (this.#standing !== "kept" && this.#standing !== "cancelled") return [];
+    const { mandate } = this.#copy;
+    const state = this.#standing === "kept" ? "kept" : "closed";
+    const { run } = this.#standby.memory;
+    return [claimLine(this.#host.self, { jobId: mandate.job_id, state, run, keeper: "" }, mandate)];
+  }
+
+  /** Does as `client` wishes, if it is the owner. Gives whether it is. */
+  wish(client: PeerId, wish: "cancel" | "restart"): boolean {
+    if (!haveOneKey(client, this.#copy.mandate.client_id)) return false;
+    if (wish === "restart") this.#standby.want();
+    else if (this.#standing === "kept") {
+      this.#standing = "cancelled";
+      this.#task.set("cancel", async () => {
+        await this.#copy.save({ is_cancelled: true });
+        await this.#copy.empty();
+      });
+    }
+    return true;
+  }
+
+  /** `client` has got the results of that run. */
+  delivered(client: PeerId, runId: JobId): void {
+    const { job_id, client_id } = this.#copy.mandate;
+    const { run, is_done } = this.#standby.memory;
+    const isFinal = is_done && runId === runIdOf(job_id, run.number);
+    if (isFinal && haveOneKey(client, client_id)) this.#drop();
+  }
+
+  /** Acts on the room as it looks now; `undefined` where this worker is cut off from it. */
+  step(workers: readonly SeenWorker[] | undefined): void {
+    const ageMs = systemClock.wallMs() - this.#copy.facts.saved_at_ms;
+    if (ageMs > (this.#standing === "cancelled" ? DAY_MS : COPY_KEPT_MS)) return this.#drop();
+    if (this.#standing !== "kept") return;
+    const action = this.#standby.step(workers, systemClock.now());
+    if (action.type === "drop") return this.#drop();
+    const { memory } = this.#standby;
+    this.#task.set(JSON.stringify([action.type, memory]), async (signal) => {
+      if (memory !== this.#copy.facts.memory) await this.#copy.save({ memory });
+      await this.#perform(action, signal);
+    });
+  }
+
+  /** Ends what is underway. */
+  stop(): Promise<void> {
+    return this.#task.stop();
+  }
+
+  async #perform(action: StandbyAction, signal: AbortSignal): Promise<void> {
+    if (action.type !== "copy" && action.type !== "restart") return;
+    const { number } = action;
+    const runId = runIdOf(this.#copy.mandate.job_id, number);
+    await using parts = await openHostSession(this.#host, signal);
+    if (action.type === "copy") {
+      await using link = await CopyLink.open(action.from, parts);
+      return await mirrorCheckpoints(link, this.#copy, { runId });
+    }
+    const fields = { event: "job_restarting", job_id: runId };
+    this.#host.log.write("info", resumptionText(number, this.#copy.resumption), fields);
+    this.#standby.learn({ number, tag: tagOf(await restartJob(this.#copy, action, parts)) });
+  }
+
+  #drop(): void {
+    if (this.#standing === "gone") return;
+    this.#standing = "dropping";
+    this.#task.set("drop", async () => {
+      await this.#copy.remove();
+      this.#standing = "gone";
+    });
+  }
+}

@@ -1,0 +1,167 @@
+/** The copies that a worker keeps of other workers' jobs: gets one when it is asked to, and holds them all. */
+
+import { join } from "node:path";
+import type { JobId, PeerId } from "../../base/id.ts";
+import { DAY_MS } from "../../base/time.ts";
+import type { SeenWorker } from "../../job/failover/job_survey.ts";
+import { COPIES_MAX } from "../../job/failover/keeper_choice.ts";
+import { withoutCheckpoints } from "../../protocol/job/checkpoint.ts";
+import { isMandated } from "../../protocol/job/mandate.ts";
+import { jobOfRunId, runIdOf } from "../../protocol/job/run.ts";
+import { tagOf, uncheckedClaims } from "../../protocol/job/run_claim.ts";
+import type { CopyHost, CopyKeeper } from "../../runtime/failover/copy_client.ts";
+import { systemClock } from "../../runtime/system/clock.ts";
+import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
+import { fetchCheckpoints } from "./checkpoint_mirror.ts";
+import { CopyLink } from "./copy_link.ts";
+import { CurrentTask } from "./current_task.ts";
+import { openHostSession } from "./host_session.ts";
+import { JobCopy } from "./job_copy.ts";
+import { KeptJob } from "./kept_job.ts";
+import { freeBytes } from "../../runtime/system/disk_room.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
+
+/** A worker that was away longer may have missed the end of a job, and must not bring it back to life. */
+const AWAY_MS_MAX = DAY_MS;
+
+interface Appointment {
+  readonly jobId: JobId;
+  readonly number: number;
+  readonly by: PeerId;
+}
+
+/** The keeper in one worker. */
+export class WorkerKeeper implements CopyKeeper {
+  readonly #host: CopyHost;
+  readonly #folder: string;
+  readonly #kept = new Map<JobId, KeptJob>();
+  /** Copies that are not whole yet. */
+  readonly #coming = new Map<JobId, CurrentTask>();
+
+  private constructor(host: CopyHost) {
+    this.#host = host;
+    this.#folder = join(host.folder, "copies");
+  }
+
+  /**
+   * Takes up the copies of the worker's earlier lives, and removes those that are stale or not whole.
+   *
+   * @throws {Error} Where their folder cannot be read.
+   */
+  static async open(host: CopyHost): Promise<WorkerKeeper> {
+    const keeper = new WorkerKeeper(host);
+    for (const name of await namesIn(keeper.#folder)) {
+      const folder = join(keeper.#folder, name);
+      const copy = await JobCopy.load(folder).catch((error: unknown) => {
+        host.log.write("warning", `A job's copy is removed: ${String(error)}`);
+        return undefined;
+      });
+      const isFresh = copy && systemClock.wallMs() - copy.facts.saved_at_ms < AWAY_MS_MAX;
+      if (!isFresh || copy.facts.memory === undefined) await removeTree(folder);
+      else keeper.#kept.set(copy.mandate.job_id, new KeptJob(host, copy, copy.facts.memory));
+    }
+    return keeper;
+  }
+
+  get claims(): string[] {
+    return [...this.#kept.values()].flatMap(({ claims }) => claims);
+  }
+
+  get isIdle(): boolean {
+    return this.#kept.size + this.#coming.size === 0;
+  }
+
+  step(workers: readonly SeenWorker[] | undefined): void {
+    for (const [jobId, kept] of this.#kept) {
+      if (kept.isGone) this.#kept.delete(jobId);
+      else kept.step(workers);
+    }
+    if (workers === undefined) return;
+    const appointments = this.#appointmentsIn(workers);
+    for (const [jobId, task] of this.#coming) {
+      if (appointments.has(jobId)) continue;
+      task.set("forget", async (signal) => {
+        if (!this.#kept.has(jobId)) await removeTree(join(this.#folder, jobId));
+        if (!signal.aborted) this.#coming.delete(jobId);
+      });
+    }
+    for (const appointment of appointments.values()) this.#accept(appointment);
+  }
+
+  wish(client: PeerId, jobId: JobId, wish: "cancel" | "restart"): boolean {
+    return this.#kept.get(jobId)?.wish(client, wish) ?? false;
+  }
+
+  delivered(client: PeerId, runId: JobId): void {
+    this.#kept.get(jobOfRunId(runId))?.delivered(client, runId);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#coming.values(), ...this.#kept.values()].map((one) => one.stop()));
+  }
+
+  /** Jobs that this worker is asked to keep and has no copy of. Their mandates are checked later. */
+  #appointmentsIn(workers: readonly SeenWorker[]): Map<JobId, Appointment> {
+    const own = tagOf(this.#host.self);
+    return new Map(
+      workers.filter(({ alive }) => alive).flatMap((worker) =>
+        uncheckedClaims(worker)
+          .filter(({ state, keeper }) => state === "running" && keeper === own)
+          .filter(({ jobId }) => !this.#kept.has(jobId))
+          .map(({ jobId, run: { number } }) => [jobId, { jobId, number, by: worker.peer_id }])
+      ),
+    );
+  }
+
+  #accept(appointment: Appointment): void {
+    const { jobId: job_id } = appointment;
+    const known = this.#coming.get(job_id);
+    if (known === undefined && this.#kept.size + this.#coming.size >= COPIES_MAX) return;
+    const task = known ??
+      new CurrentTask((reason) =>
+        this.#host.log.write("warning", `A job cannot be copied: ${reason}`, { job_id })
+      );
+    this.#coming.set(job_id, task);
+    task.set(JSON.stringify(appointment), (signal) => this.#fetch(appointment, signal));
+  }
+
+  async #fetch({ jobId, number, by }: Appointment, signal: AbortSignal): Promise<void> {
+    if (this.#kept.has(jobId)) return;
+    const { cache, mounts, log } = this.#host;
+    const job_id = runIdOf(jobId, number);
+    await using parts = await openHostSession(this.#host, signal);
+    await using link = await CopyLink.open(by, parts);
+    const order = await link.ask({ type: "copy_watch", job_id }, "copy_order");
+    const { run } = order.spec;
+    if (run?.mandate.job_id !== jobId || !isMandated(job_id, order, parts.session.membership)) {
+      throw new Error("Expected a job that a member of the room has signed, got another");
+    }
+    const inputs = withoutCheckpoints(order.inputs);
+    await requireRoomFor(inputs, this.#host);
+    const copy = new JobCopy(join(this.#folder, jobId), { spec: { ...order.spec, run }, inputs });
+    await Deno.mkdir(copy.folder, { recursive: true, mode: 0o700 });
+    await link.fetch({ type: "copy_fetch", job_id, files: "inputs" }, {
+      ...copy.placeOf("inputs"),
+      cache,
+      locate: async ({ shared }) => shared && await mounts.locate(shared),
+      accepts: ({ files }) => JSON.stringify(files) === JSON.stringify(inputs.files),
+    });
+    await fetchCheckpoints(link, copy, job_id);
+    const memory = { run: { number, tag: tagOf(by) }, is_done: false };
+    copy.saw(link.progress?.epochs ?? 0);
+    await copy.save({ memory });
+    this.#kept.set(jobId, new KeptJob(this.#host, copy, memory));
+    log.write("info", "Keeping a copy of another worker's job", { event: "job_kept", job_id });
+  }
+}
+
+/** Others' jobs must leave the worker room for its own. */
+async function requireRoomFor({ files }: Manifest, host: CopyHost): Promise<void> {
+  const { mounts, folder, inputsBytesMax = Infinity } = host;
+  const bytes = files.filter(({ shared }) => !mounts.labels.includes(shared?.mount ?? ""))
+    .reduce((sum, file) => sum + file.bytes, 0);
+  const bytesMax = Math.min(inputsBytesMax, Math.floor(await freeBytes(folder) / 4));
+  if (bytes <= bytesMax) return;
+  const limit = "--inputs-max, or a quarter of the free disk";
+  throw new Error(`Expected inputs of at most ${bytesMax} bytes (${limit}), got ${bytes}`);
+}

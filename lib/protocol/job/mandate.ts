@@ -1,0 +1,54 @@
+/** Signs and checks mandates. Knows public keys only. */
+
+import type { JobId } from "../../base/id.ts";
+import type { Pass } from "../member/pass.ts";
+import { isSignedBy, ownsPeerId, type PublicKey } from "../name/identity.ts";
+import { withoutCheckpoints } from "./checkpoint.ts";
+import type { JobSpec } from "./job_spec.ts";
+import type { Manifest } from "./manifest.ts";
+import { type Mandate, runIdOf } from "./run.ts";
+
+type Terms = Omit<Mandate, "signature" | "member_signature">;
+type Job = { readonly spec: JobSpec; readonly inputs: Manifest };
+type Key = { sign(bytes: Uint8Array): string };
+
+/** Tells whether a machine is a member of the room, by what its invite has signed. */
+export interface MemberCheck {
+  admits(machine: PublicKey, pass: Pass | undefined, bytes: Uint8Array, signature: string): boolean;
+}
+
+/** A mandate for `job`, signed by the owner's machine and invite. */
+export function signMandate(terms: Terms, job: Job, keys: { machine: Key; invite: Key }): Mandate {
+  const bytes = signedBytes(terms, job);
+  return {
+    ...terms,
+    signature: keys.machine.sign(bytes),
+    member_signature: keys.invite.sign(bytes),
+  };
+}
+
+/** Whether a present member of the room has signed for `job` to run under the id `runId`. */
+export function isMandated(runId: JobId, job: Job, members: MemberCheck): boolean {
+  if (job.spec.run === undefined) return false;
+  const { mandate, number } = job.spec.run;
+  const bytes = signedBytes(mandate, job);
+  return runId === runIdOf(mandate.job_id, number) &&
+    ownsPeerId(mandate.public_key, mandate.client_id) &&
+    isSignedBy(mandate.public_key, bytes, mandate.signature) &&
+    members.admits(mandate.public_key, mandate.pass, bytes, mandate.member_signature);
+}
+
+function signedBytes(terms: Terms, { spec: { run: _run, ...spec }, inputs }: Job): Uint8Array {
+  const files = withoutCheckpoints(inputs).files.map((file) => [file.path, file.sha256]);
+  const { job_id, client_id, pass, grace_ms } = terms;
+  const facts = ["sleap-rtc/mandate/1", job_id, client_id, pass?.key, grace_ms, spec, files];
+  return new TextEncoder().encode(JSON.stringify(facts, withSortedKeys));
+}
+
+/** Decoding reorders the keys of an object. */
+function withSortedKeys(_key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).toSorted(([one], [other]) => one < other ? -1 : 1),
+  );
+}

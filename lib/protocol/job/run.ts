@@ -1,0 +1,78 @@
+/**
+ * The numbered runs of a job that may move to another worker, and the mandate by which its owner lets
+ * others start them. Knows nothing of when that happens.
+ */
+
+import { z } from "zod";
+import { isJobId, type JobId } from "../../base/id.ts";
+import { DAY_MS } from "../../base/time.ts";
+import { passSchema, publicKeySchema, signatureSchema } from "../member/pass.ts";
+import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+
+/** Runs of one job. Higher: a job that kills its machines kills more; lower: short walltimes end long jobs. */
+export const RUNS_MAX = 30;
+
+/** A count of epochs, over all models of a job. */
+export const epochCountSchema = z.int().min(0).max(10_000_000);
+
+/** The owner's permission to run exactly this job in their name. Secret: whoever has it can use it. */
+export const mandateSchema = z.object({
+  job_id: jobIdSchema.refine((id) => id.length <= 28, "Expected a job id with room for a run"),
+  client_id: peerIdSchema,
+  public_key: publicKeySchema,
+  pass: passSchema.exactOptional(),
+  /** How long a worker may be missing before the job moves. */
+  grace_ms: z.int().min(0).max(DAY_MS),
+  /** By the owner's machine. */
+  signature: signatureSchema,
+  /** By the owner's invite. */
+  member_signature: signatureSchema,
+});
+/** The owner's permission to run exactly this job in their name. */
+export type Mandate = z.infer<typeof mandateSchema>;
+
+/** Where a later run begins. */
+export const resumptionSchema = z.object({
+  /** Epochs in its checkpoint. */
+  epochs: epochCountSchema,
+  /** Finished epochs that were in no copied checkpoint, and are trained again. */
+  epochs_lost: epochCountSchema,
+  /** False where nobody watched the last run to its end: then more may be lost. */
+  is_exact: z.boolean(),
+});
+/** Where a later run begins. */
+export type Resumption = z.infer<typeof resumptionSchema>;
+
+/** Which run of a job a specification is for. */
+export const runOrderSchema = z.object({
+  number: z.int().min(1).max(RUNS_MAX),
+  mandate: mandateSchema,
+  /** GPU memory in MB that the worker of any run must have. */
+  min_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1),
+  resumed: resumptionSchema.exactOptional(),
+});
+/** Which run of a job a specification is for. */
+export type RunOrder = z.infer<typeof runOrderSchema>;
+
+/**
+ * The id under which a run is queued, run and stored. The first run has the job's own.
+ *
+ * @throws {Error} Where the job's id is too long to take a number.
+ */
+export function runIdOf(jobId: JobId, number: number): JobId {
+  const id = number === 1 ? jobId : `${jobId}run${number}`;
+  if (isJobId(id)) return id;
+  throw new Error(`Expected a job id with room for a run, got ${jobId}`);
+}
+
+/** The job that a run's id belongs to. */
+export function jobOfRunId(runId: JobId): JobId {
+  // Ids are drawn with twelve characters, which may end in "run2" by chance.
+  const id = runId.replace(/(?<=^job-.{12,})run\d+$/, "");
+  return isJobId(id) ? id : runId;
+}
+
+/** The number of the run with that id. */
+export function runNumberOf(runId: JobId): number {
+  return Number(runId.slice(`${jobOfRunId(runId)}run`.length) || 1);
+}

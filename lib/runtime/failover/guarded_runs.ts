@@ -1,0 +1,86 @@
+/** The runs on this worker whose jobs may move, those of its earlier lives among them. */
+
+import { join } from "node:path";
+import type { JobId, PeerId } from "../../base/id.ts";
+import { type Clock, DAY_MS } from "../../base/time.ts";
+import type { JobEffect } from "../../job/worker/job_effect.ts";
+import { claimLine } from "../../protocol/job/run_claim.ts";
+import { JobArchive } from "../jobs/job_archive.ts";
+import type { BackgroundTasks } from "../system/background_tasks.ts";
+import { GuardedRun } from "./guarded_run.ts";
+
+/** Ended runs that are remembered, and for how long: about as the archive keeps their folders. */
+const ENDED_MAX = 50;
+const ENDED_MS = 14 * DAY_MS;
+/** Ended runs that the room is told of. Higher: longer lists of workers; lower: `follow` misses moved jobs. */
+const AWAITED_CLAIMS_MAX = 16;
+/** The same of those that only a worker needs that comes back late. */
+const SETTLED_CLAIMS_MAX = 6;
+
+/** The runs of one worker. */
+export class GuardedRuns {
+  readonly #self: PeerId;
+  readonly #clock: Clock;
+  readonly #archive: JobArchive;
+  readonly #runs = new Map<JobId, GuardedRun>();
+
+  constructor({ self, folder, clock }: { self: PeerId; folder: string; clock: Clock }) {
+    this.#self = self;
+    this.#clock = clock;
+    this.#archive = new JobArchive(join(folder, "jobs"), join(folder, "parts"));
+  }
+
+  /** All of them, the newest first. */
+  get all(): GuardedRun[] {
+    return [...this.#runs.values()].toSorted((one, other) => other.startedAtMs - one.startedAtMs);
+  }
+
+  /** What the room is told of them. */
+  get claims(): string[] {
+    const lines = (...states: string[]) =>
+      this.all.flatMap(({ guard: { claim }, spec }) =>
+        claim && states.includes(claim.state) ? claimLine(this.#self, claim, spec.run.mandate) : []
+      );
+    return [
+      ...lines("running"),
+      ...lines("done", "lost", "ended").slice(0, AWAITED_CLAIMS_MAX),
+      ...lines("closed", "moved").slice(0, SETTLED_CLAIMS_MAX),
+    ];
+  }
+
+  /** The run of that id. */
+  get(runId: JobId): GuardedRun | undefined {
+    return this.#runs.get(runId);
+  }
+
+  /** Reads those of earlier lives. One that cannot be read is logged and left out. */
+  async load(tasks: BackgroundTasks): Promise<void> {
+    for (const folder of await this.#archive.all()) {
+      try {
+        const run = await GuardedRun.load(this.#self, folder);
+        if (run !== undefined) this.#runs.set(folder.jobId, run);
+      } catch (error) {
+        tasks.warn("The state of a run cannot be read", error, folder.jobId);
+      }
+    }
+  }
+
+  /** Takes in what the worker does about its jobs. Gives whether a run has started or ended by it. */
+  observe(effect: JobEffect): boolean {
+    if (effect.type === "note") {
+      this.#runs.get(effect.event.job_id)?.hear(effect.event);
+      return "duration_ms" in effect.event;
+    }
+    if (effect.type !== "run" || effect.spec.run === undefined) return false;
+    if (effect.told !== undefined && this.#runs.has(effect.jobId)) return false;
+    const { jobId, spec, spec: { run } } = effect;
+    const nowMs = this.#clock.wallMs();
+    const ended = this.all.filter(({ guard }) => guard.memory.state !== "running");
+    for (const [place, { folder, startedAtMs }] of ended.entries()) {
+      if (place >= ENDED_MAX || nowMs - startedAtMs > ENDED_MS) this.#runs.delete(folder.jobId);
+    }
+    const folder = this.#archive.folderOf(jobId);
+    this.#runs.set(jobId, GuardedRun.begin(this.#self, folder, { ...spec, run }, nowMs));
+    return true;
+  }
+}
