@@ -10,7 +10,7 @@ import { isAskedFor, pauseOf, shortcomingOf } from "../../protocol/worker/fitnes
 import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { Priority } from "../../protocol/worker/shares.ts";
-import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { freeText } from "../room/free_text.ts";
 import { type Said, sentencesOf } from "./said_alike.ts";
 
@@ -38,7 +38,7 @@ export interface WorkerChoice {
   readonly objections: readonly string[];
 }
 
-/** The workers that fit `wish`, in the order of the list; those whose GPU others use come last. */
+/** The workers that fit `wish`, those with the largest free GPU first; those whose GPU others use come last. */
 export function chooseWorkers(
   workers: readonly WorkerView[],
   wish: WorkerWish,
@@ -56,6 +56,7 @@ export function chooseWorkers(
   else if (wish.worker !== undefined && !workers.some(({ peer_id }) => peer_id === wish.worker)) {
     objections.unshift(`${wish.worker} is not in the room`);
   }
+  candidates.sort((one, other) => gpuMemoryMb(other.metadata) - gpuMemoryMb(one.metadata));
   const isShared = ({ metadata }: WorkerView) => isUsedByOthers(metadata.properties);
   const alone = candidates.filter((worker) => !isShared(worker));
   return { candidates: [...alone, ...candidates.filter(isShared)], objections };

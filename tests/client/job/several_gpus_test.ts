@@ -3,7 +3,11 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { workerLines } from "../../../lib/cli/view/worker_table.ts";
 import { queueStatusOf } from "../../../lib/client/job/queue_status.ts";
-import { mismatchOf, requireQueueFor } from "../../../lib/client/job/worker_choice.ts";
+import {
+  chooseWorkers,
+  mismatchOf,
+  requireQueueFor,
+} from "../../../lib/client/job/worker_choice.ts";
 import { matches } from "../../../lib/protocol/worker/match.ts";
 import { ANY, jobOf, machine, row, serving } from "../../mesh/queued.ts";
 
@@ -59,4 +63,9 @@ Deno.test("several GPUs: each has a row in the table", () => {
     .join("\n");
   match(text, /0 +busy +24 GB.*job-0000000z.*\n.*1 +available +8 GB.*\n.*2 +available/);
   match(text, /1 worker, 2 of 3 GPUs available/);
+});
+
+Deno.test("several GPUs: a worker ranks by its free GPU, not by its largest", () => {
+  const other = { ...BOX, ...machine("other", [{ properties: { gpu_memory_mb: 16_000 } }]) };
+  equal(chooseWorkers([BOX, other], { runner: "demo" }).candidates[0]?.peer_id, other.peer_id);
 });

@@ -223,3 +223,19 @@ Deno.test("several models and their predictions are stages of one process", () =
   equal(command.environment.set["CUDA_VISIBLE_DEVICES"], gpuUuid);
   equal(command.environment.set["PYTHONUNBUFFERED"], "1");
 });
+
+Deno.test("a training on two GPUs starts from a file that the second process can import", () => {
+  const spec = { ...SLEAP_NN, gpus: 2 };
+  const having = (version: string) => ({
+    ...EXECUTABLES,
+    programs: { "sleap-nn": { path: "/env/sleap-nn", python: "/env/python", version } },
+  });
+  const { args } = commandOf(spec, PATHS, having("0.3.5"));
+  const job = runnerJobOf({ ...spec, config_content: SAMPLE_CONFIG });
+  equal(args[0], `${PATHS.texts}/${job.texts.at(-1)?.name}`);
+  equal(args.includes("++trainer_config.trainer_devices=2"), true);
+  equal(
+    job.objection(having("0.0.5"))?.split(";")[0],
+    "Expected sleap-nn 0.1.0 or newer for --gpus, got 0.0.5",
+  );
+});
