@@ -10,4 +10,6 @@ export const BUNDLED = {
   digestThread: "digest_thread.js",
   /** The thread that reads labels of others. */
   labelThread: "label_thread.js",
+  /** The folder with the files of the page of `top --web`. */
+  page: "page",
 } as const;

@@ -1,17 +1,26 @@
-/** The command `top`: a room over the whole terminal while it changes, or once. */
+/** The command `top`: a room in the terminal or in a browser while it changes, or once. */
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
+import { integer } from "@optique/core/valueparser";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
+import { Mistake } from "./terminal/mistake.ts";
 
 const parser = merge(
   object({
+    web: withDefault(
+      flag("--web", { description: message`Show the room in a browser, with loss curves` }),
+      false,
+    ),
+    port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
+      description: message`The port of --web on 127.0.0.1 (by default any free one)`,
+    })),
     once: withDefault(
       flag("--once", {
         description: message`Show the room once and end, as where the output is no terminal`,
@@ -21,7 +30,8 @@ const parser = merge(
     rtc: rtcOption,
     json: withDefault(
       flag("--json", {
-        description: message`Print the room as one JSON object at each change; with --once one`,
+        description:
+          message`Print the room as one JSON object at each change; with --once one; with --web its address`,
       }),
       false,
     ),
@@ -34,11 +44,19 @@ const parser = merge(
 export const topCommand = defineCommand({
   name: "top",
   purpose: "Show a room live: workers, queue and links",
-  examples: ["sleap-rtc top", "sleap-rtc top --once", "sleap-rtc top --json"],
+  examples: [
+    "sleap-rtc top",
+    "sleap-rtc top --web",
+    "sleap-rtc top --once",
+    "sleap-rtc top --json",
+  ],
   exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
   parser,
   async run(given, io) {
-    const { once, json, logLevel } = given;
+    const { once, json, logLevel, web, port } = given;
+    if (web && once) throw new Mistake("Expected either --web or --once, got both");
+    if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
+    if (port !== undefined) throw new Mistake("Expected --web with --port, got --port alone");
     const way = json
       ? once ? "json_once" : "json"
       : once || !io.isTerminal

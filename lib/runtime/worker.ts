@@ -17,6 +17,7 @@ import type { RtcChoice } from "./config/config.ts";
 import type { PeerIdentity } from "./config/credentials.ts";
 import { JobService } from "./jobs/job_service.ts";
 import { type Leaving, leavingText, noticeOf } from "./jobs/leaving.ts";
+import { ProgressReports } from "./jobs/progress_reports.ts";
 import { MaintenanceNote } from "./maintenance_note.ts";
 import { DiskLook } from "./inputs/disk_look.ts";
 import { tellPeer } from "./network/link_speech.ts";
@@ -134,6 +135,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     expect: (freeAt) => slots.expect(freeAt),
   });
   const { mounts } = options;
+  const progress = new ProgressReports(join(options.folder, "jobs"), log);
   const disks = new DiskLook({
     folder: options.folder,
     mounts,
@@ -219,6 +221,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         failover.leave(link);
         jobService.leave(client, link);
       },
+      progress: (link, query) => progress.answer(query).then((report) => tellPeer(link, report)),
       disksAsked: (link) => {
         disks.report().then((report) => tellPeer(link, report), (error: unknown) => {
           log.write("warning", "The disks cannot be looked at", { error: String(error) });

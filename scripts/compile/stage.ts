@@ -5,16 +5,17 @@
  */
 
 import { isBuiltin } from "node:module";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin, stop } from "esbuild";
 import { BUNDLED } from "../../lib/base/bundled.ts";
+import { loadPageFiles } from "../../lib/cli/web/page_files.ts";
 import { addonOf } from "./addon.ts";
 import { denoOutput } from "./deno_command.ts";
 import type { Target } from "./target.ts";
 
-/** Packages that are not bundled: one that is an addon, and one that draws, which we never do. */
-const EXTERNAL = ["node-datachannel", "skia-canvas"];
+/** Packages that are not bundled: an addon, one that draws, and one that only the sources need. */
+const EXTERNAL = ["node-datachannel", "skia-canvas", "esbuild"];
 
 /**
  * Packages of the older kind ask for their parts by `require`, which a module has none of. This one has
@@ -54,6 +55,10 @@ export async function stage(target: Target, folder: string, root: string): Promi
   const automerge = fileURLToPath(import.meta.resolve("@automerge/automerge/automerge.wasm"));
   await Deno.copyFile(automerge, join(folder, BUNDLED.automerge));
   await Deno.copyFile(await addonOf(target, root), join(folder, BUNDLED.webrtc));
+  await Deno.mkdir(join(folder, BUNDLED.page));
+  for (const [name, bytes] of await loadPageFiles()) {
+    await Deno.writeFile(join(folder, BUNDLED.page, name), bytes);
+  }
   // What is bundled needs no settings of ours, and none may be found in a folder above.
   await Deno.writeTextFile(join(folder, "deno.json"), "{}\n");
 }
@@ -63,7 +68,8 @@ async function bundle(folder: string, root: string): Promise<void> {
   // It looks for packages in folders, where this tree has none.
   const packages = await Deno.makeTempDir({ prefix: "sleap-rtc-packages-" });
   try {
-    for (const name of ["deno.json", "deno.lock"]) {
+    for (const name of ["deno.json", "deno.lock", "lib/cli/page/deno.json"]) {
+      await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
       await Deno.copyFile(join(root, name), join(packages, name));
     }
     await denoOutput(["install", "--node-modules-dir=auto"], packages);

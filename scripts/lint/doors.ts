@@ -16,6 +16,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["@talmolab/sleap-io.js", "lib/runtime/inputs/training_package/label_writer.ts"],
   ["asciichart", "lib/cli/view/plot.ts"],
   ["cli-table3", "lib/cli/view/table.ts"],
+  ["esbuild", "lib/cli/web/page_files.ts"],
   ["https-proxy-agent", "lib/runtime/path/server_proxy.ts"],
   ["jose", "signaling/identity/id_token.ts"],
   ["node-datachannel", "lib/rtc/webrtc/native_library.ts"],

@@ -15,6 +15,8 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     subprocess: ["unattended", "command", "terminal"],
     unattended: ["job", "command", "terminal"],
     demo: ["job", "view", "terminal"],
+    web: ["page", "job", "view", "terminal"],
+    page: ["view", "terminal"],
     watch: ["job", "view", "terminal"],
     batch: ["job", "command", "option", "view", "terminal"],
     job: ["command", "option", "view", "terminal"],
@@ -25,6 +27,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     terminal: [],
   },
   "lib/client": {
+    survey: ["record", "room"],
     doctor: ["room"],
     record: ["room"],
     batch: ["job", "room"],

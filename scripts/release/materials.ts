@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { PAGE_PACKAGES } from "../../lib/cli/web/page_files.ts";
 import { denoOutput } from "../compile/deno_command.ts";
 import { TARGETS } from "../compile/target.ts";
 import type { Material } from "./bill.ts";
@@ -10,8 +11,8 @@ import type { Material } from "./bill.ts";
 /** Where the packages with the native addon are: one for each system, of which we make some. */
 const ADDONS = "@node-datachannel/";
 
-/** Packages that are asked for and stay out of the binary: types, and a canvas to draw on. */
-const LEFT_OUT = /^(@types\/|skia-canvas$)/;
+/** Packages that are asked for and stay out of the binary: types, a canvas, and the bundler. */
+const LEFT_OUT = /^(@types\/|skia-canvas$|esbuild$)/;
 
 const infoSchema = z.object({
   modules: z.array(z.object({ npmPackage: z.string().optional() })),
@@ -40,13 +41,15 @@ function isShipped(name: string): boolean {
   return !name.startsWith(ADDONS) || TARGETS.some(({ addon }) => addon === name);
 }
 
-/** The ids of the packages that the program imports, and of all that these need in turn. */
+/** The ids of the packages that the program or its page imports, and of all that these need in turn. */
 export function reachedPackages(
   { modules, npmPackages }: PackageInfo,
 ): { roots: string[]; all: string[] } {
   const shipped = (ids: readonly string[]): string[] =>
     ids.filter((id) => isShipped(npmPackages[id]?.name ?? id));
-  const roots = shipped(modules.flatMap(({ npmPackage }) => npmPackage ?? []));
+  const ofPage = Object.entries(npmPackages)
+    .flatMap(([id, { name }]) => PAGE_PACKAGES.includes(name) ? id : []);
+  const roots = shipped([...modules.flatMap(({ npmPackage }) => npmPackage ?? []), ...ofPage]);
   const all = new Set(roots);
   // What is added to a set while it is walked is walked, too.
   for (const id of all) {

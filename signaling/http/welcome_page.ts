@@ -1,4 +1,7 @@
-/** What people see who open the server's address in a browser: what it is, and how they join. Tells of no room. */
+/**
+ * What people see who open the server's address in a browser: what it is, and how they join. It names
+ * no room and has no script or form, because whoever runs the server could make those steal an invite.
+ */
 
 import { escaped, pageOf } from "./page.ts";
 
@@ -30,6 +33,11 @@ its GPU machines. It is running; what it does is used by a program, not in the b
 <pre><code>sleap-rtc discover --invite-file lab.invite
 sleap-rtc train labels.pkg.slp --config centroid.yaml --invite-file lab.invite</code></pre></li>
 </ol>
+<h2>See your lab</h2>
+<p>GPUs, jobs and loss curves are on a live page that your own computer serves:</p>
+<pre><code>sleap-rtc top --web --invite-file lab.invite</code></pre>
+<p><strong>Never enter an invite on a web page.</strong> This server has no need for it and never
+asks for it.</p>
 <h2>Or make a room</h2>
 <p>It comes with an invite for your GPU machines and your colleagues.${where}</p>
 <pre><code>sleap-rtc create-room --server ${address} --name my-lab --ttl never</code></pre>

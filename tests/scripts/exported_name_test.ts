@@ -11,7 +11,7 @@ const EXPORTED = /^export (?:async )?(?:abstract )?(?:class|function|const|inter
 Deno.test("each exported name stands for one thing", async () => {
   const files = ["lib", "signaling"].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(".ts"))
+      .filter((name) => /\.tsx?$/.test(name))
       .map((name) => join(folder, name))
   );
   const homes = new Map<string, Set<string>>();

@@ -41,7 +41,7 @@ Deno.test("no file has more than 300 lines without a reason", async () => {
     const entries = readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" });
     names.push(...entries.map((name) => `${folder}/${name.replaceAll("\\", "/")}`));
   }
-  const sources = names.filter((name) => name.endsWith(".ts"));
+  const sources = names.filter((name) => /\.tsx?$/.test(name));
   ok(sources.length > 500, `Only ${sources.length} files were looked at`);
   const lengths = await Promise.all(sources.map(async (name) => {
     const text = await Deno.readTextFile(join(ROOT, name));

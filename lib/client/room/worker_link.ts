@@ -250,9 +250,12 @@ export class WorkerLink {
     if (message.type === "members_removed") {
       return void this.#session.membership.learn(message.removals);
     }
+    if (message.type === "link_ping") return this.say({ type: "link_pong" });
     if (this.requests.take(message)) return;
     // An answer that came too late.
-    if (message.type === "worker_list" || isRecordMessage(message)) return;
+    if (["worker_list", "progress_report"].includes(message.type) || isRecordMessage(message)) {
+      return;
+    }
     if (handlers.published !== undefined && isSubscriberMessage(message)) {
       return handlers.published(message);
     }

@@ -32,6 +32,8 @@ import {
   stateBroadcastSchema,
 } from "./mesh_message.ts";
 import { directPortSchema, type PathMessage, pathMessageSchema } from "./path_message.ts";
+import { pingSchema, pongSchema } from "./ping_message.ts";
+import { progressQuerySchema, progressReportSchema } from "./progress_message.ts";
 import { type TransferMessage, transferMessageSchema } from "./transfer_message.ts";
 import { messageTypeSchema, unknownRequestSchema } from "./unknown_request.ts";
 import {
@@ -51,6 +53,8 @@ export const fromClientSchema = z.discriminatedUnion("type", [
   workerQuerySchema,
   recordFromClientSchema,
   watchFromClientSchema,
+  progressQuerySchema,
+  pongSchema,
   queueFromClientSchema,
   jobFromClientSchema,
   jobAliveSchema,
@@ -69,6 +73,8 @@ export const fromWorkerSchema = z.discriminatedUnion("type", [
   workerListMessageSchema,
   recordFromWorkerSchema,
   watchFromWorkerSchema,
+  progressReportSchema,
+  pingSchema,
   queueFromWorkerSchema,
   stateBroadcastSchema,
   liarProofSchema,
@@ -88,6 +94,8 @@ export type FromWorker = z.infer<typeof fromWorkerSchema>;
 export const betweenWorkersSchema = z.discriminatedUnion("type", [
   meshMessageSchema,
   recordBetweenWorkersSchema,
+  pingSchema,
+  pongSchema,
   memberMessageSchema,
   pathMessageSchema,
 ]);
@@ -105,6 +113,10 @@ export const linkMessageSchema: z.ZodType<LinkMessage> = z.discriminatedUnion("t
   workerListMessageSchema,
   watchFromClientSchema,
   watchFromWorkerSchema,
+  progressQuerySchema,
+  progressReportSchema,
+  pingSchema,
+  pongSchema,
   queueFromClientSchema,
   queueFromWorkerSchema,
   jobFromClientSchema,

@@ -11,17 +11,26 @@ const CAPABILITIES = "capabilities";
 /**
  * - `queue`: reads in the room state who waits for a worker, and goes by it.
  * - `gpus`: knows that a waiting job may need several GPUs.
+ * - `progress`: tells any member how far its jobs are.
  * - `records`: keeps the ledger and a timeline.
  * - `copies`: runs jobs that may move, keeps copies of others' jobs, and gets files from other workers.
  * - `dial_back`: connects to a port that a client tells of.
  * - `snapshots`: drops a worker's history when that worker compacts it.
  */
-export type Capability = "queue" | "gpus" | "records" | "dial_back" | "copies" | "snapshots";
+export type Capability =
+  | "queue"
+  | "gpus"
+  | "progress"
+  | "records"
+  | "dial_back"
+  | "copies"
+  | "snapshots";
 
 /** What workers of this version know. */
 const KNOWN: readonly Capability[] = [
   "queue",
   "gpus",
+  "progress",
   "records",
   "dial_back",
   "copies",

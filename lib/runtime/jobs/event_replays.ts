@@ -86,7 +86,7 @@ async function tell(
 }
 
 /** Cuts an event log into its events. */
-class EventLines {
+export class EventLines {
   readonly #decoder = new TextDecoder();
   #rest = "";
 

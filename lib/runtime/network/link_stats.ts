@@ -5,9 +5,16 @@ import {
   LINK_QUERY_MS,
   type LinkRow,
   LINKS_REPORTED_MAX,
-  type WatchFromWorker,
 } from "../../protocol/link/watch_message.ts";
 import type { PeerLink } from "../../rtc/peer_link.ts";
+import { tellPeer } from "./link_speech.ts";
+
+/** The pings on one link. One is under way at a time, so a peer that knows none gets only one. */
+interface Pings {
+  readonly sentAt: Instant;
+  readonly isAnswered: boolean;
+  readonly rttMs: number | null;
+}
 
 /** The links of one worker, as clients may ask for them. */
 export class LinkStats {
@@ -15,6 +22,7 @@ export class LinkStats {
   readonly #clock: Pick<Clock, "now">;
   /** When the client on that link was last answered; gone with the link. */
   readonly #answeredAt = new WeakMap<PeerLink, Instant>();
+  readonly #pings = new WeakMap<PeerLink, Pings>();
 
   /** @param links All links of this process, open or not. */
   constructor(links: () => Iterable<PeerLink>, clock: Pick<Clock, "now">) {
@@ -22,13 +30,32 @@ export class LinkStats {
     this.#clock = clock;
   }
 
-  /** The answer to whoever asks on `asker`; `undefined` where it asks sooner than `LINK_QUERY_MS` allows. */
-  answer(asker: PeerLink): Extract<WatchFromWorker, { type: "link_report" }> | undefined {
+  /** Answers whoever asks on `asker`, unless it asks sooner than `LINK_QUERY_MS` allows. */
+  answer(asker: PeerLink): void {
     const now = this.#clock.now();
-    if (now - (this.#answeredAt.get(asker) ?? -Infinity) < LINK_QUERY_MS) return undefined;
+    if (now - (this.#answeredAt.get(asker) ?? -Infinity) < LINK_QUERY_MS) return;
     this.#answeredAt.set(asker, now);
-    const links = [...this.#links()].flatMap(rowOf).slice(0, LINKS_REPORTED_MAX);
-    return { type: "link_report", links };
+    const links = [...this.#links()].flatMap((link) =>
+      rowOf(link).map((row) => ({ ...row, rtt_ms: this.#ping(link, now) ?? row.rtt_ms }))
+    );
+    tellPeer(asker, { type: "link_report", links: links.slice(0, LINKS_REPORTED_MAX) });
+  }
+
+  /** The other end of `link` has answered a ping. */
+  ponged(link: PeerLink): void {
+    const pings = this.#pings.get(link);
+    if (pings === undefined || pings.isAnswered) return;
+    this.#pings.set(link, { ...pings, isAnswered: true, rttMs: this.#clock.now() - pings.sentAt });
+  }
+
+  /** Returns the last round trip, and starts to measure the next. */
+  #ping(link: PeerLink, now: Instant): number | null {
+    const { sentAt = -Infinity, isAnswered = true, rttMs = null } = this.#pings.get(link) ?? {};
+    if (isAnswered && now - sentAt >= LINK_QUERY_MS) {
+      this.#pings.set(link, { sentAt: now, isAnswered: false, rttMs });
+      tellPeer(link, { type: "link_ping" });
+    }
+    return rttMs;
   }
 }
 

@@ -252,6 +252,8 @@ export class MeshPeer {
     if (message === undefined) return;
     if (message.type === "members_removed") return this.#learn(message.removals);
     if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
+    if (message.type === "link_ping") return void tellPeer(link, { type: "link_pong" });
+    if (message.type === "link_pong") return this.#linkStats.ponged(link);
     if (isPathMessage(message)) return this.#hub.hearOfPath(link, message);
     this.#runner.push({ type: "peer_said", linkId: link.id, peerId: hello.peer_id, message });
   }
@@ -266,12 +268,10 @@ export class MeshPeer {
     if (isCopyMessage(message)) return handlers.copyAsked?.(hello.peer_id, link, message);
     if (message.type === "direct_port") return this.#hub.hearOfPath(link, message);
     if (message.type === "disk_query") return this.#options.handlers.disksAsked?.(link);
-    if (message.type !== "link_query") {
-      const speaker = { linkId: link.id, hello };
-      return this.#runner.push(inputOf(message, speaker, systemClock.wallMs()));
-    }
-    const answer = this.#linkStats.answer(link);
-    if (answer !== undefined) tellPeer(link, answer);
+    if (message.type === "progress_query") return this.#options.handlers.progress?.(link, message);
+    if (message.type === "link_query") return this.#linkStats.answer(link);
+    if (message.type === "link_pong") return this.#linkStats.ponged(link);
+    this.#runner.push(inputOf(message, { linkId: link.id, hello }, systemClock.wallMs()));
   }
 
   /** Whom the room's owner has put out is no peer of ours any more, whoever tells us; we tell the others. */

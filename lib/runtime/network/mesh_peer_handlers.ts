@@ -4,6 +4,7 @@ import type { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobFromClient } from "../../protocol/link/job_message.ts";
+import type { ProgressQuery } from "../../protocol/link/progress_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
 import type { RecordToWorker } from "../../protocol/record/record_message.ts";
@@ -32,6 +33,8 @@ export interface MeshPeerHandlers {
   clientLeft(client: PeerId, link: PeerLink): void;
   /** A client asks how this worker's disks are. It hears nothing where this is left out. */
   disksAsked?(link: PeerLink): void;
+  /** A client asks how far a job is. It hears nothing where this is left out. */
+  progress?(link: PeerLink, query: ProgressQuery): void;
   /** The room's owner has put somebody out: `isOut` tells of whoever has a job. */
   removed?(isOut: (holder: PassHolder) => boolean): void;
   /** What is known of the room may have changed. */

@@ -1,0 +1,78 @@
+/** The links of the room, or of one worker, as a picture or a table. */
+
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { linkFigures, PATH_NAMES } from "./link_words.ts";
+import { MeshPicture } from "./mesh_picture.tsx";
+import type { PageModel } from "./model.ts";
+import { Panel, usePaging } from "./panel.tsx";
+
+type MeshProps = Pick<PageModel, "workers" | "links">;
+
+/** The mesh and its controls. */
+export function MeshPanel({ workers, links }: MeshProps): VNode {
+  const [isTable, setTable] = useState(false);
+  const [wanted, choose] = useState("");
+  const chosen = workers.some(({ id }) => id === wanted) ? wanted : "";
+  const shown = links.filter(({ from, to }) => chosen === "" || from === chosen || to === chosen);
+  const paths = [...new Set(shown.map(({ path }) => path))].sort();
+  const tools = (
+    <>
+      <select
+        aria-label="Show the links of"
+        value={chosen}
+        onChange={(event) => choose(event.currentTarget.value)}
+      >
+        <option value="">All workers</option>
+        {workers.map(({ id, name }) => <option key={id} value={id}>{name}</option>)}
+      </select>
+      <button type="button" aria-pressed={isTable} onClick={() => setTable(!isTable)}>Table</button>
+    </>
+  );
+  return (
+    <Panel id="mesh" title="Mesh" tools={tools}>
+      {isTable ? <LinkTable workers={workers} links={shown} /> : (
+        <>
+          <MeshPicture workers={workers} links={shown} chosen={chosen} choose={choose} />
+          <ul class="legend muted">
+            {paths.map((path) => (
+              <li key={path}>
+                <svg viewBox="0 0 20 8" aria-hidden="true">
+                  <path class={`link by-${path}`} d="M0 4H20" />
+                </svg>
+                {PATH_NAMES[path]}
+              </li>
+            ))}
+            <li class="dot busy">GPU busy</li>
+            <li class="dot free">GPU free</li>
+          </ul>
+        </>
+      )}
+    </Panel>
+  );
+}
+
+function LinkTable({ workers, links }: MeshProps): VNode {
+  const [shown, more] = usePaging(links, 50);
+  const names = new Map(workers.map(({ id, name }) => [id, name]));
+  return (
+    <>
+      <table>
+        <thead>
+          <tr>{["From", "To", "Path", "RTT", "Rate"].map((head) => <th key={head}>{head}</th>)}</tr>
+        </thead>
+        <tbody>
+          {shown.map((link) => (
+            <tr key={`${link.from} ${link.to}`}>
+              <td>{names.get(link.from)}</td>
+              <td>{link.client ?? names.get(link.to)}</td>
+              <td class={`dot by-${link.path}`}>{PATH_NAMES[link.path]}</td>
+              {linkFigures(link).map((figure, index) => <td key={index}>{figure}</td>)}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {more}
+    </>
+  );
+}

@@ -1,0 +1,116 @@
+/** What the page shows, as `top --web` sends it. Times are in ms since 1970. Shared by both ends. */
+
+/** What a GPU is doing. `paused` takes no jobs for now; `down` has failed or does not respond. */
+export type PageGpuState = "free" | "reserved" | "busy" | "paused" | "down";
+
+/** One GPU of a worker. */
+export interface PageGpu {
+  readonly model: string;
+  readonly state: PageGpuState;
+  /** The state in a few words, or the job that has the GPU. */
+  readonly note: string;
+  readonly totalMb: number;
+  readonly usedMb: number | null;
+}
+
+/** One worker. */
+export interface PageWorker {
+  readonly id: string;
+  readonly name: string;
+  readonly isAdmin: boolean;
+  readonly isAlive: boolean;
+  /** What is unusual about it; empty if nothing is. */
+  readonly note: string;
+  readonly gpus: readonly PageGpu[];
+}
+
+/** The path that a link takes. */
+export type PagePath = "local" | "internet" | "worker" | "relay" | "unknown";
+
+/** A link from a worker to another worker or to a client. */
+export interface PageLink {
+  /** The ids of its ends. */
+  readonly from: string;
+  readonly to: string;
+  /** The name of the far end, if that is a client. */
+  readonly client: string | null;
+  readonly path: PagePath;
+  readonly rttMs: number | null;
+  /** Both directions together. */
+  readonly bytesPerS: number | null;
+  /** Whether most of that goes towards `from`. */
+  readonly isInbound: boolean;
+}
+
+/** The losses after an epoch. Epochs count from 1. */
+export type PagePoint = readonly [epoch: number, train: number | null, validation: number | null];
+
+/** A job that runs or has ended. */
+export interface PageJob {
+  readonly id: string;
+  readonly name: string;
+  readonly owner: string;
+  readonly worker: string;
+  /** `starting`, `running`, `no contact`, or how it ended. */
+  readonly state: string;
+  readonly endedAtMs: number | null;
+  /** How far it is in words, such as `Epoch 12 of 50`. */
+  readonly progress: string;
+  /** From 0 to 1, if the total is known. */
+  readonly share: number | null;
+  /** How long it has left, or how long it took. */
+  readonly time: string;
+  readonly curve: readonly PagePoint[];
+}
+
+/** A job in the queue. */
+export interface PageRequest {
+  readonly id: string;
+  readonly owner: string;
+  readonly sinceMs: number;
+  /** From 1; null while its client is away. */
+  readonly place: number | null;
+  readonly reasons: readonly string[];
+}
+
+/** One line of the timeline. */
+export interface PageEvent {
+  readonly id: string;
+  readonly atMs: number;
+  readonly kind: "worker" | "election" | "job" | "trouble";
+  readonly text: string;
+}
+
+/** One person's GPU time this week. */
+export interface PageUsage {
+  readonly person: string;
+  readonly gpuMs: number;
+}
+
+/** Everything on the page. */
+export interface PageModel {
+  readonly room: string;
+  /** Why the rest may be out of date; empty if it is current. */
+  readonly warning: string;
+  readonly workers: readonly PageWorker[];
+  readonly links: readonly PageLink[];
+  /** Those that run, then those that have ended, newest first. */
+  readonly jobs: readonly PageJob[];
+  readonly queue: readonly PageRequest[];
+  /** Newest first. */
+  readonly events: readonly PageEvent[];
+  /** Most first. */
+  readonly usage: readonly PageUsage[];
+}
+
+/** The page before anything is known. */
+export const BLANK_PAGE: PageModel = {
+  room: "",
+  warning: "",
+  workers: [],
+  links: [],
+  jobs: [],
+  queue: [],
+  events: [],
+  usage: [],
+};

@@ -1,0 +1,62 @@
+/** What the panels have in common: a frame, a bar, a time, and long lists shown in parts. */
+
+import type { ComponentChildren, VNode } from "preact";
+import { useState } from "preact/hooks";
+
+interface PanelProps {
+  readonly id: string;
+  readonly title: string;
+  /** Goes beside the title. */
+  readonly tools?: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** A titled region. Its body takes the focus, so that the keyboard can scroll it. */
+export function Panel({ id, title, tools, children }: PanelProps): VNode {
+  return (
+    <section id={id} aria-label={title}>
+      <div class="head">
+        <h2>{title}</h2>
+        {tools}
+      </div>
+      <div class="body" tabIndex={0} role="group" aria-label={title}>{children}</div>
+    </section>
+  );
+}
+
+/** A bar filled to `share`, from 0 to 1. Decoration: the figure must be beside it as text. */
+export function Bar({ share }: { readonly share: number }): VNode {
+  return (
+    <span class="bar">
+      <span style={{ width: `${100 * share}%` }} />
+    </span>
+  );
+}
+
+const TODAY = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const EARLIER = new Intl.DateTimeFormat(undefined, {
+  month: "short",
+  day: "numeric",
+  hour: "2-digit",
+  minute: "2-digit",
+  hourCycle: "h23",
+});
+
+/** A time of day, with its date unless that is today. A worker's clock may say anything. */
+export function Time({ atMs }: { readonly atMs: number }): VNode {
+  const date = new Date(atMs);
+  if (Number.isNaN(date.getTime())) return <span>-</span>;
+  const format = date.toDateString() === new Date().toDateString() ? TODAY : EARLIER;
+  return <time dateTime={date.toISOString()}>{format.format(date)}</time>;
+}
+
+/** The first `size` rows, and a button for more if there are any. */
+export function usePaging<Row>(rows: readonly Row[], size: number): [readonly Row[], VNode | null] {
+  const [shown, setShown] = useState(size);
+  const button = (
+    <button type="button" class="more" onClick={() => setShown(2 * shown)}>
+      Show more ({rows.length - shown} left)
+    </button>
+  );
+  return [rows.slice(0, shown), rows.length > shown ? button : null];
+}

@@ -1,0 +1,34 @@
+/** The jobs that wait, and why. */
+
+import type { VNode } from "preact";
+import type { PageRequest } from "./model.ts";
+import { Panel, Time, usePaging } from "./panel.tsx";
+
+/** The queue in order. */
+export function QueuePanel({ queue }: { readonly queue: readonly PageRequest[] }): VNode {
+  const [shown, more] = usePaging(queue, 10);
+  return (
+    <Panel id="queue" title="Queue">
+      {queue.length === 0 && <p class="empty">Nobody is waiting</p>}
+      <ol class="rows">
+        {shown.map(({ id, owner, place, sinceMs, reasons }) => (
+          <li key={id} class="request">
+            <span class="place">{place ?? "-"}</span>
+            <div>
+              <p class="spread">
+                <b class="clip">
+                  {owner} <span class="muted">{id}</span>
+                </b>
+                <span class="muted figure">
+                  since <Time atMs={sinceMs} />
+                </span>
+              </p>
+              {reasons.map((reason) => <p key={reason} class="muted">{reason}</p>)}
+            </div>
+          </li>
+        ))}
+      </ol>
+      {more}
+    </Panel>
+  );
+}

@@ -1,0 +1,27 @@
+/** What happened in the room, as its workers recorded it. */
+
+import type { VNode } from "preact";
+import type { PageEvent } from "./model.ts";
+import { Panel, Time, usePaging } from "./panel.tsx";
+
+/** Events, newest first. A screen reader announces elections and trouble only. */
+export function TimelinePanel({ events }: { readonly events: readonly PageEvent[] }): VNode {
+  const [shown, more] = usePaging(events, 30);
+  const news = events.find(({ kind }) => kind === "election" || kind === "trouble");
+  return (
+    <Panel id="timeline" title="Timeline" tools={<p class="unseen" role="status">{news?.text}</p>}>
+      {events.length === 0 && <p class="empty">Nothing recorded yet</p>}
+      <ol>
+        {shown.map(({ id, atMs, kind, text }) => (
+          <li key={id} class={`event of-${kind}`}>
+            <span>{text}</span>
+            <span class="muted figure">
+              <Time atMs={atMs} />
+            </span>
+          </li>
+        ))}
+      </ol>
+      {more}
+    </Panel>
+  );
+}

@@ -1,0 +1,46 @@
+/** `top --web`: surveys the room and serves it as a page, until Ctrl-C. */
+
+import { LinkedSession } from "../../client/room/linked_session.ts";
+import { RoomSurvey } from "../../client/survey/room_survey.ts";
+import { giveUpRights, logRights } from "../../runtime/system/rights.ts";
+import { type JobSessionFlags, withJobs } from "../job/job_session.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { jsonText } from "../terminal/terminal_text.ts";
+import { browserCommand, openBrowser } from "./browser.ts";
+import { loadPageFiles } from "./page_files.ts";
+import { pageModelOf } from "./page_model.ts";
+import { PageServer } from "./page_server.ts";
+
+/** What `top --web` is given. */
+export interface TopWebFlags extends JobSessionFlags {
+  readonly port: number | undefined;
+  readonly json: boolean;
+}
+
+/**
+ * Serves the page and returns the exit code.
+ *
+ * @throws {Mistake} If the port cannot be used.
+ * @throws {Failure} If the server does not answer at first, or does not let us in.
+ */
+export async function serveTop(given: TopWebFlags, io: Io): Promise<number> {
+  return await withJobs({ ...given, keepsRights: true }, io, async (options) => {
+    await using server = new PageServer(await loadPageFiles(), given.port ?? 0);
+    if (given.json) io.out(jsonText({ event: "ready", url: server.url }));
+    else announce(server, io);
+    // The browser was the last program to start, and nobody in the room has been heard yet.
+    await giveUpRights();
+    await logRights(options.log);
+    await using linked = await LinkedSession.open(options);
+    await new RoomSurvey(linked, options).run((room) => server.show(pageModelOf(room, Date.now())));
+    return options.signal.reason === "SIGTERM" ? EXIT.terminated : EXIT.ok;
+  });
+}
+
+function announce(server: PageServer, io: Io): void {
+  io.err("The room is at this address until you press Ctrl-C:");
+  io.out(server.url);
+  const browser = browserCommand(io, Deno.build.os);
+  if (browser !== undefined) openBrowser(browser, server.singleUseUrl(), io);
+}

@@ -1,0 +1,33 @@
+/** Whose list of the room to go by: the admin's, and another's while the admin is silent or cut off. */
+
+import type { PeerId } from "../../base/id.ts";
+import type { Instant } from "../../base/time.ts";
+import type { WorkerList } from "../../protocol/worker/query.ts";
+
+/** Lists come once a second. After this long without one, all workers are asked. */
+export const LIST_OVERDUE_MS = 1_500;
+
+/** A list, and where it came from. */
+export interface SourcedList {
+  readonly list: WorkerList;
+  /** The worker that told it on its link; `undefined` if it came through the server. */
+  readonly from: PeerId | undefined;
+  readonly at: Instant;
+}
+
+/** Whether `worker` should be asked for its list now. */
+export function isListWanted(held: SourcedList, worker: PeerId, now: Instant): boolean {
+  const { list, from } = held;
+  return isOverdue(held, now) || list.stale || worker === from || worker === list.admin_peer_id;
+}
+
+/** Which of two lists to keep. */
+export function betterList(held: SourcedList, offered: SourcedList): SourcedList {
+  if (offered.from === held.from || isOverdue(held, offered.at)) return offered;
+  if (offered.list.stale) return held;
+  return held.list.stale || offered.from === held.list.admin_peer_id ? offered : held;
+}
+
+function isOverdue({ from, at }: SourcedList, now: Instant): boolean {
+  return from === undefined || now - at > LIST_OVERDUE_MS;
+}

@@ -1,0 +1,47 @@
+/** What any member of a room may learn of any job: its name, how far it is, and its losses. */
+
+import { z } from "zod";
+import { runNameSchema } from "../job/job_spec.ts";
+import { jobIdSchema, requestIdSchema } from "../name/name.ts";
+
+/** Points of one curve. Higher: longer answers; lower: long trainings lose detail sooner. */
+export const CURVE_POINTS_MAX = 200;
+
+const countSchema = z.int().min(0);
+
+const progressSchema = z.object({
+  run_name: runNameSchema,
+  /** The number of the last event of the job that changed this summary. */
+  sequence: countSchema,
+  /** Which of the job's models is being trained, from 1. The curve is this model's. */
+  model: countSchema,
+  epochs_max: countSchema.nullable(),
+  /** Epochs count from 1. The first and the latest are always there. */
+  curve: z.array(
+    z.object({ epoch: countSchema, train: z.number().nullable(), val: z.number().nullable() }),
+  ).max(CURVE_POINTS_MAX),
+  is_diverged: z.boolean(),
+  /** Frames predicted so far, while the job predicts. */
+  frames: z.object({ done: countSchema, max: countSchema }).nullable(),
+});
+/** How far a job is. */
+export type ProgressSummary = z.infer<typeof progressSchema>;
+
+/** From a client: how far is this job? I have the summary with this `sequence`, or 0. */
+export const progressQuerySchema = z.object({
+  type: z.literal("progress_query"),
+  request_id: requestIdSchema,
+  job_id: jobIdSchema,
+  sequence: countSchema,
+});
+/** A question about a job's progress. */
+export type ProgressQuery = z.infer<typeof progressQuerySchema>;
+
+/** From a worker. `progress` is null if nothing is new, or the job has not run there. */
+export const progressReportSchema = z.object({
+  type: z.literal("progress_report"),
+  request_id: requestIdSchema,
+  progress: progressSchema.nullable(),
+});
+/** The answer to a question about a job's progress. */
+export type ProgressReport = z.infer<typeof progressReportSchema>;

@@ -1,0 +1,69 @@
+/** Whether the page of `top --web` stays smooth in a very large room. The room is made up. */
+
+import { setTimeout as pause } from "node:timers/promises";
+import { z } from "zod";
+import { loadPageFiles } from "../../lib/cli/web/page_files.ts";
+import { pageModelOf } from "../../lib/cli/web/page_model.ts";
+import { PageServer } from "../../lib/cli/web/page_server.ts";
+import { madeUpRoom } from "../../tests/cli/web/made_up_room.ts";
+import type { Bench } from "./bench.ts";
+import { median, p95, rounded } from "./statistics.ts";
+
+/** Notes the time between frames, and scrolls the jobs as a reader would. */
+const RECORD_FRAMES = `{
+  window.gaps = [];
+  let last;
+  requestAnimationFrame(function frame(now) {
+    if (last) gaps.push(now - last);
+    last = now;
+    document.querySelector("#jobs .body").scrollTop = gaps.length % 600;
+    requestAnimationFrame(frame);
+  });
+}`;
+
+/** In each round, half a second, every running job ends an epoch and every link changes its rate. */
+export const bench: Bench = {
+  summary: "Frame times of top --web in Chromium, in a very large room",
+  rounds: 30,
+  options: {
+    workers: { value: "N", summary: "Workers, in a full mesh (100 if left out)" },
+    jobs: { value: "N", summary: "Jobs, of which each worker runs one (1000 if left out)" },
+  },
+  async *run({ rounds, options }) {
+    const { DrivenBrowser } = await import("../../tests/e2e/stage/driven_browser.ts");
+    const size = z.coerce.number().int().min(1);
+    const workers = size.parse(options.get("workers") ?? 100);
+    const jobs = size.parse(options.get("jobs") ?? 1_000);
+    await using server = new PageServer(await loadPageFiles(), 0);
+    await using browser = await DrivenBrowser.launch();
+    const { page } = browser;
+    const nowMs = Date.now();
+    const show = (epoch: number) =>
+      server.show(pageModelOf(madeUpRoom({ workers, jobs, epoch, nowMs }), nowMs));
+    show(100);
+    await page.goto(server.url);
+    await browser.sees("Jobs", "Epoch 100");
+    await browser.shoot(`workers_${workers}`);
+    const devtools = await page.context().newCDPSession(page);
+    await devtools.send("Performance.enable", { timeDomain: "threadTicks" });
+    await page.evaluate(RECORD_FRAMES);
+    for (let round = 1; round <= rounds; round++) {
+      show(100 + round);
+      await pause(500);
+    }
+    const gaps = z.array(z.number()).parse(await page.evaluate("gaps"));
+    const { metrics } = await devtools.send("Performance.getMetrics");
+    const seconds = metrics.filter(({ name }) => /^(Script|Layout|RecalcStyle)Duration$/.test(name))
+      .reduce((sum, { value }) => sum + value, 0);
+    await browser.sees("Jobs", `Epoch ${100 + rounds}`);
+    yield {
+      workers,
+      jobs,
+      frame_p50_ms: rounded(median(gaps)),
+      frame_p95_ms: rounded(p95(gaps)),
+      frame_max_ms: rounded(Math.max(...gaps)),
+      cpu_ms_per_update: rounded(1_000 * seconds / rounds),
+      flaws: (await browser.flaws()).length + browser.complaints.length,
+    };
+  },
+};

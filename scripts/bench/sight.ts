@@ -1,0 +1,45 @@
+/** How long it takes from `top --web` until a browser that is already running shows the lab. */
+
+import { join, resolve } from "node:path";
+import { MINUTE_MS } from "../../lib/base/time.ts";
+import { Lab } from "../../lib/lab/lab.ts";
+import type { Bench } from "./bench.ts";
+import { median, rounded } from "./statistics.ts";
+
+/** Each round is a newcomer, who has nothing but an invite to a room of three workers. */
+export const bench: Bench = {
+  summary: "Time from top --web to the lab on screen",
+  rounds: 5,
+  options: { bin: { value: "PATH", summary: "A compiled program (the sources if left out)" } },
+  async *run({ rounds, options }) {
+    const { DrivenBrowser } = await import("../../tests/e2e/stage/driven_browser.ts");
+    await using browser = await DrivenBrowser.launch();
+    const bin = options.get("bin");
+    const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
+    const lab = await Lab.open(folder, "auto", bin && resolve(bin));
+    try {
+      const three = ["a", "b", "c"].map((name) => ({ name, gpuMemoryMb: 8_000 }));
+      await lab.meshed(await lab.addWorkers(three), MINUTE_MS);
+      const times: number[] = [];
+      for (let round = 0; round < rounds; round++) {
+        const startedAt = performance.now();
+        const drawn = async (selector: string) => {
+          await browser.page.locator(selector).nth(2).waitFor();
+          return rounded(performance.now() - startedAt);
+        };
+        const home = { SLEAP_RTC_HOME: join(folder, `newcomer-${round}`) };
+        const top = lab.start(["top", "--web", "--json"], home);
+        const { url } = await top.line(({ event }) => event === "ready", "its address", MINUTE_MS);
+        await browser.page.goto(String(url));
+        const [workers_ms, whole_ms] = [await drawn(".worker"), await drawn(".event.of-worker")];
+        times.push(whole_ms);
+        yield { round, workers_ms, whole_ms };
+        await top.end();
+      }
+      yield { rounds, whole_p50_ms: rounded(median(times)), whole_max_ms: Math.max(...times) };
+    } finally {
+      await lab.close();
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+};

@@ -1,0 +1,30 @@
+/** Whose list the page goes by. */
+
+import { equal } from "node:assert/strict";
+import { BLANK_LIST } from "../../../lib/client/room/room_change.ts";
+import { betterList, isListWanted } from "../../../lib/client/survey/list_source.ts";
+import { peerCalled } from "../../cli/web/made_up_room.ts";
+
+function listOf(name: string | undefined, { at = 0, stale = false } = {}) {
+  const list = { ...BLANK_LIST, admin_peer_id: peerCalled("admin"), stale };
+  return { list, from: name === undefined ? undefined : peerCalled(name), at };
+}
+
+const stale = { stale: true };
+const CASES = [
+  ["only the admin is asked while it answers", listOf("admin"), listOf("b"), false, false],
+  ["a silent admin is replaced", listOf("admin"), listOf("b", { at: 2_000 }), true, true],
+  ["so is one that is cut off", listOf("admin", stale), listOf("b"), true, true],
+  ["the source may say that it is cut off", listOf("b"), listOf("b", stale), true, true],
+  ["two minorities do not take turns", listOf("a", stale), listOf("b", stale), true, false],
+  ["the admin takes over again", listOf("b"), listOf("admin"), true, true],
+  ["but not while it is cut off", listOf("b"), listOf("admin", stale), true, false],
+  ["any worker knows better than the server", listOf(undefined), listOf("b"), true, true],
+] as const;
+
+for (const [name, held, offered, isAsked, isTaken] of CASES) {
+  Deno.test(`list source: ${name}`, () => {
+    equal(offered.from && isListWanted(held, offered.from, offered.at), isAsked);
+    equal(betterList(held, offered), isTaken ? offered : held);
+  });
+}
