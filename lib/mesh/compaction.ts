@@ -37,6 +37,8 @@ export class Compaction {
   readonly #parts: CompactionParts;
   #retiredSince = new Map<PeerId, Instant>();
   #sweptAt: Instant = -Infinity;
+  /** How many authors the last sweep left. */
+  #authors = 0;
 
   constructor(parts: CompactionParts) {
     this.#parts = parts;
@@ -46,7 +48,8 @@ export class Compaction {
   reconcile(now: Instant): void {
     const { own, state, sync } = this.#parts;
     if (state.isCompactable && this.#allReadSnapshots()) sync.compact(own.entry, now);
-    if (now >= this.#sweptAt + SWEEP_EVERY_MS) this.#sweep(now);
+    const hasGrown = state.authors.size > this.#authors;
+    if (hasGrown || now >= this.#sweptAt + SWEEP_EVERY_MS) this.#sweep(now);
   }
 
   /** A worker has a link now. One that is back needs its earlier document at once, to write on from it. */
@@ -70,6 +73,7 @@ export class Compaction {
       else retiredSince.set(author, since);
     }
     this.#sweptAt = now;
+    this.#authors = state.authors.size;
     this.#retiredSince = retiredSince;
     state.retire(new Set(retiredSince.keys()));
   }

@@ -123,6 +123,8 @@ export class StateSync {
       this.#broadcast(applied, [link.peerId], unreached);
     }
     if (more === true && applied.length > 0) this.#request(link, []);
+    // A version that was asked for may have been compacted away meanwhile, and never come.
+    else if (this.#fetch?.from === link) this.#fetch = undefined;
     this.#fetchNext(now);
   }
 

@@ -4,12 +4,14 @@
  */
 
 import { Bucket } from "../../base/bucket.ts";
+import type { PeerId } from "../../base/id.ts";
 import { type Clock, type Instant, MINUTE_MS } from "../../base/time.ts";
+import type { Hello } from "../../protocol/link/hello.ts";
 import type { LinkMessage } from "../../protocol/link/link_message.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
 
 /**
- * Of one machine, for all its links. A worker of a room of ten says some 30 things a second. Higher: a flood
+ * Of one worker, or of all clients of a machine. A busy worker says some 30 things a second. Higher: a flood
  * costs more before it ends; lower: a laptop that catches up is taken for one.
  */
 const WORK = { capacity: 5_000, perSecond: 500 };
@@ -52,28 +54,29 @@ interface Account {
 /** What each machine may still ask for. */
 export class LinkBudget {
   readonly #clock: Pick<Clock, "now">;
-  readonly #accounts = new Map<PublicKey, Account>();
+  readonly #accounts = new Map<PublicKey | PeerId, Account>();
 
   constructor(clock: Pick<Clock, "now">) {
     this.#clock = clock;
   }
 
-  /** Whether `machine` may say this. Where not, it is kept away from now on. */
-  affords(machine: PublicKey, type: LinkMessage["type"] | undefined, characters: number): boolean {
+  /** Whether `peer` may say this. Where not, its machine is kept away from now on. */
+  affords(peer: Hello, type: LinkMessage["type"] | undefined, characters: number): boolean {
     const cost = (type === undefined ? 1 : COSTS[type] ?? 1) + characters / CHARACTERS_FOR_ONE;
-    return this.#take(machine, cost);
+    return this.#take(peer, cost);
   }
 
   /** The same of a piece of a file. */
-  affordsPiece(machine: PublicKey, bytes: number): boolean {
-    return bytes >= PIECE_BYTES || this.#take(machine, SMALL_PIECE_COST);
+  affordsPiece(peer: Hello, bytes: number): boolean {
+    return bytes >= PIECE_BYTES || this.#take(peer, SMALL_PIECE_COST);
   }
 
-  #take(machine: PublicKey, cost: number): boolean {
+  #take({ peer_id, public_key: machine, role }: Hello, cost: number): boolean {
     const now = this.#clock.now();
-    const account = this.#of(machine, now);
+    // The workers of a cluster share a home folder, and so a key: thirty that start at once are no flood.
+    const account = this.#of(role === "worker" ? peer_id : machine, now);
     if (account.work.take(cost, now)) return true;
-    account.awayUntil = now + KEPT_AWAY_MS;
+    this.#of(machine, now).awayUntil = now + KEPT_AWAY_MS;
     return false;
   }
 
@@ -82,12 +85,12 @@ export class LinkBudget {
     return (this.#accounts.get(machine)?.awayUntil ?? -Infinity) > this.#clock.now();
   }
 
-  #of(machine: PublicKey, now: Instant): Account {
-    const account = this.#accounts.get(machine) ??
+  #of(holder: PublicKey | PeerId, now: Instant): Account {
+    const account = this.#accounts.get(holder) ??
       { work: new Bucket(WORK, now), awayUntil: -Infinity };
     // Whoever spoke last is forgotten last.
-    this.#accounts.delete(machine);
-    this.#accounts.set(machine, account);
+    this.#accounts.delete(holder);
+    this.#accounts.set(holder, account);
     const [oldest] = this.#accounts.keys();
     if (this.#accounts.size > MACHINES_MAX && oldest !== undefined) this.#accounts.delete(oldest);
     return account;

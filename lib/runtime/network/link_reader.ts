@@ -32,7 +32,7 @@ export class LinkReader {
 
   /** Whether a piece of a file may be read; where not, the link is over because of it. */
   takesPiece(link: Pick<PeerLink, "close">, hello: Hello, bytes: number): boolean {
-    const isTaken = this.#budget.affordsPiece(hello.public_key, bytes);
+    const isTaken = this.#budget.affordsPiece(hello, bytes);
     if (!isTaken) link.close(TOO_MUCH);
     return isTaken;
   }
@@ -49,7 +49,7 @@ export class LinkReader {
   ): Message | undefined {
     const heard = decode(text);
     const type = heard.is === "message" ? heard.message.type : undefined;
-    if (!this.#budget.affords(hello.public_key, type, text.length)) link.close(TOO_MUCH);
+    if (!this.#budget.affords(hello, type, text.length)) link.close(TOO_MUCH);
     else if (heard.is === "message") return heard.message;
     else if (heard.is === "nonsense") {
       link.close(`Expected a message of the protocol: ${heard.reason}`);

@@ -5,6 +5,7 @@ import { MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { Hello } from "../../../lib/protocol/link/hello.ts";
 import { readFromClient } from "../../../lib/protocol/link/link_message.ts";
 import { LinkReader } from "../../../lib/runtime/network/link_reader.ts";
+import { peer } from "../../mesh/peers.ts";
 import { selfOf } from "../../rtc/hello_self.ts";
 
 const QUERY = '{"type":"query_workers","request_id":"a","filters":{}}';
@@ -123,4 +124,17 @@ Deno.test("nonsense ends the link and keeps nobody away", () => {
   equal(reader.read(link, helloOf("a"), '{"type":"job_start"}', readFromClient), undefined);
   match(reasons[0] ?? "", /Expected a message of the protocol/);
   equal(reader.turnsAway(link, helloOf("a")), false);
+});
+
+Deno.test("workers that share a key have a budget each, and one that floods has all kept away", () => {
+  const { reasons, reader, link } = scene();
+  const machine = helloOf("a");
+  const ask = (index: number, times: number) => {
+    const hello = { ...machine, role: "worker", peer_id: peer(`w${index}`) } as const;
+    for (let asked = 0; asked < times; asked++) reader.read(link, hello, QUERY, readFromClient);
+  };
+  for (let index = 0; index < 31; index++) ask(index, 10);
+  deepEqual(reasons, []);
+  ask(0, 100);
+  ok(reader.turnsAway(link, machine));
 });
