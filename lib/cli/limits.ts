@@ -133,9 +133,11 @@ export function changedLimits(
 
 async function change(given: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
   const { changeLimits } = await import("../client/record/room_ledger.ts");
+  const { installationFolder } = await import("../runtime/config/config.ts");
+  const home = installationFolder(io.env);
   const changed = (limits: LimitsRecord) => changedLimits(limits, given);
   const room = await ownedRoomAccess(given, io);
-  return await withRoomLinks(room, given, io, (options) => changeLimits(changed, options));
+  return await withRoomLinks(room, given, io, (options) => changeLimits(home, changed, options));
 }
 
 function limitLines(rows: readonly Row[], screen: Io): string[] {

@@ -36,9 +36,7 @@ export interface LedgerReading {
  */
 export async function readLedger(home: string, options: LinkedOptions): Promise<LedgerReading> {
   const copy = new LedgerCopy(options);
-  const folder = recordFolder(home, options.room.roomId, "ledger");
-  await using files = new LedgerFiles(copy.ledger, { folder, clock, log: options.log });
-  await files.load();
+  await using files = await loadInto(copy, home, options);
   try {
     for (const day of await atSomeWorker(options, (link) => copy.pull(link))) files.save(day);
     return { records: copy.records };
@@ -55,18 +53,20 @@ export async function readLedger(home: string, options: LinkedOptions): Promise<
  * @throws {Failure} If no worker takes them.
  */
 export async function changeLimits(
+  home: string,
   change: (limits: LimitsRecord) => LimitsRecord,
   options: LinkedOptions,
 ): Promise<LedgerReading> {
   const { roomId, token } = options.room;
+  const copy = new LedgerCopy(options);
+  await using files = await loadInto(copy, home, options);
   return await atSomeWorker(options, async (link) => {
-    const copy = new LedgerCopy(options);
-    await copy.pull(link);
+    for (const day of await copy.pull(link)) files.save(day);
     const before = limitsIn(copy.records);
     const written_at_ms = Math.max(before.written_at_ms + 1, clock.wallMs());
     const record = signRecord(roomId, { ...change(before), written_at_ms }, roomKeyOf(token));
     link.say({ type: "ledger_news", record });
-    await copy.pull(link);
+    for (const day of await copy.pull(link)) files.save(day);
     if (limitsIn(copy.records).written_at_ms === written_at_ms) return { records: copy.records };
     throw new Failure(
       "room_refused",
@@ -102,6 +102,17 @@ export async function holdWorker(
     if (refusal !== undefined) throw new Failure("no_worker", `${name} refused: ${refusal}`);
     return { person, worker };
   });
+}
+
+async function loadInto(
+  { ledger }: LedgerCopy,
+  home: string,
+  { room, log }: LinkedOptions,
+): Promise<LedgerFiles> {
+  const folder = recordFolder(home, room.roomId, "ledger");
+  const files = new LedgerFiles(ledger, { folder, clock, log });
+  await files.load();
+  return files;
 }
 
 async function atSomeWorker<T extends object>(

@@ -66,6 +66,7 @@ export function holdRefusal(
   const allowed = allowanceOf(limitsIn(records), person).hold_hours;
   const spareMs = (allowed - spentBy(records, person, nowMs).hold_hours) * HOUR_MS + leftMs;
   if (request.duration_ms <= spareMs) return undefined;
-  return `${person} may hold workers for ${allowed}h in any 7 days and has ` +
-    `${spareMs > 0 ? formatDuration(spareMs) : "nothing"} left; see \`sleap-rtc limits\``;
+  const spare = spareMs > 0 ? `only ${formatDuration(spareMs)}` : "no time";
+  return `${person} has ${spare} left for holds (${allowed}h in any 7 days); ` +
+    "see `sleap-rtc limits`";
 }

@@ -58,7 +58,7 @@ Deno.test("a hold is its holder's to change, within the allowance, and unused ho
   equal(hold(askedHold("ann", 10), 0), "granted");
   match(hold(askedHold("ben", 1), 1), /^ann holds it for another 9h/);
   match(hold(askedHold("ben", 0), 1), /^ann holds it/);
-  match(hold(askedHold("ann", 23), 2), /has 22h left/);
+  match(hold(askedHold("ann", 23), 2), /has only 22h left/);
   equal(hold(askedHold("ann", 22), 2), "granted");
   equal(hold(askedHold("ann", 0), 3), "granted");
   equal(hold(askedHold("ann", 21), 4), "granted");
