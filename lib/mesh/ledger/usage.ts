@@ -1,5 +1,6 @@
 /** GPU time by person and week, summed from the ledger. The rules are in docs/sharing/usage.md. */
 
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { HoldRecord, LedgerRecord, RunRecord } from "../../protocol/record/ledger_record.ts";
 
 /** What one person has used. */
@@ -53,7 +54,7 @@ export function usageByPerson(
         sumOver(runs, (run) => run.gpus * overlapMs(run, fromMs, weeks[week + 1] ?? Infinity))
       ),
       heldMs: sumOver(holds, (hold) => overlapMs(hold, sinceMs, nowMs)),
-      jobs: new Set(runs.map(({ job_id }) => job_id)).size,
+      jobs: new Set(runs.map(({ job_id }) => jobOfRunId(job_id))).size,
     }];
   }).sort((one, other) => totalOf(other) - totalOf(one) || (one.person < other.person ? -1 : 1));
 }

@@ -10,6 +10,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { signRecord } from "../../../lib/protocol/record/ledger_record.ts";
 import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
 import { peer, room } from "../peers.ts";
+import { jobOf } from "../queued.ts";
 import { ANY_REQUEST, emptyLedger, genuine, MONDAY, runRecord } from "./records.ts";
 
 /** Copies what `to` lacks. Returns how many records travelled. */
@@ -81,7 +82,8 @@ Deno.test("the oldest records go when there are too many or they expire, but lim
 
 Deno.test("usage splits runs between weeks, counts each GPU, and holds only up to now", () => {
   const records = [
-    runRecord(-2, 5, { gpus: 2 }),
+    runRecord(-2, 3, { gpus: 2, job_id: jobOf("abcdefghijkl") }),
+    runRecord(1, 2, { gpus: 2, job_id: jobOf("abcdefghijklrun2") }),
     runRecord(-500, 9, { person: "gone" }),
     { ...runRecord(1, 10, { person: "ben" }), kind: "hold" as const },
   ];
