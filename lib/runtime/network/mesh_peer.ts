@@ -12,14 +12,6 @@ import { MeshRunner, type MeshTraffic } from "./mesh_runner.ts";
 import { MeshNode } from "../../mesh/node.ts";
 import type { MeshView } from "../../mesh/view/view.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
-import {
-  isClientMessage,
-  isCopyMessage,
-  isPathMessage,
-  isRecordMessage,
-  readBetweenWorkers,
-  readFromClient,
-} from "../../protocol/link/link_message.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import type { Metadata, Properties, SlotWork } from "../../protocol/worker/worker.ts";
@@ -29,7 +21,7 @@ import { systemRandom } from "../system/chance.ts";
 import { systemClock } from "../system/clock.ts";
 import type { RoomAccess } from "../config/config.ts";
 import type { PeerIdentity } from "../config/credentials.ts";
-import { LinkStats } from "./link_stats.ts";
+import { LinkDispatch } from "./link_dispatch.ts";
 import { LinkHub } from "./link_hub.ts";
 import { LinkReader } from "./link_reader.ts";
 import { tellPeer } from "./link_speech.ts";
@@ -39,7 +31,6 @@ import { RoomMembership } from "./room_membership.ts";
 import type { DirectPort } from "../path/direct_port.ts";
 import { iceServersOf } from "../path/ice_servers.ts";
 import { ServerRelay } from "../path/server_relay.ts";
-import { inputOf } from "./node_input.ts";
 import { nodeSigner } from "./node_signer.ts";
 import { SignalClient } from "./signal_client.ts";
 
@@ -70,7 +61,7 @@ export class MeshPeer {
   readonly #options: MeshPeerOptions;
   readonly #node: MeshNode;
   readonly #hub: LinkHub;
-  readonly #linkStats = new LinkStats(() => this.#hub.all, systemClock);
+  readonly #dispatch: LinkDispatch;
   readonly #runner: MeshRunner;
   readonly #signaling: SignalClient;
   readonly #membership: RoomMembership;
@@ -118,7 +109,7 @@ export class MeshPeer {
       handlers: {
         signal: (linkId, signal) => this.#runner.push({ type: "link_signal", linkId, signal }),
         opened: (link, hello) => this.#opened(link, hello),
-        message: (link, hello, text) => this.#hear(link, hello, text),
+        message: (link, hello, text) => this.#dispatch.hear(link, hello, text),
         data: (link, hello, index, offset, bytes) => {
           if (!this.#reader.takesPiece(link, hello, bytes.length)) return;
           if (hello.role !== "client") return this.#hub.carried(link, index, bytes);
@@ -139,6 +130,13 @@ export class MeshPeer {
       tellServer: (message) => this.#signaling.send(message),
       superseded: (message) => this.#superseded(message),
       stepped: () => options.handlers.stepped?.(),
+    });
+    this.#dispatch = new LinkDispatch({
+      reader: this.#reader,
+      hub: this.#hub,
+      runner: this.#runner,
+      handlers: options.handlers,
+      learn: (removals) => this.#learn(removals),
     });
     this.#signaling = new SignalClient({
       server: room.server,
@@ -243,35 +241,6 @@ export class MeshPeer {
     const peer = { peerId, role, incarnation, metadata };
     this.#runner.push({ type: "link_opened", linkId: link.id, ...peer });
     if (link.hello !== undefined) this.#options.handlers.records?.opened(link, hello);
-  }
-
-  /** Workers speak of the mesh, clients of jobs; a question may come from either. */
-  #hear(link: PeerLink, hello: Hello, text: string): void {
-    if (hello.role === "client") return this.#hearClient(link, hello, text);
-    const message = this.#reader.read(link, hello, text, readBetweenWorkers);
-    if (message === undefined) return;
-    if (message.type === "members_removed") return this.#learn(message.removals);
-    if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
-    if (message.type === "link_ping") return void tellPeer(link, { type: "link_pong" });
-    if (message.type === "link_pong") return this.#linkStats.ponged(link);
-    if (isPathMessage(message)) return this.#hub.hearOfPath(link, message);
-    this.#runner.push({ type: "peer_said", linkId: link.id, peerId: hello.peer_id, message });
-  }
-
-  #hearClient(link: PeerLink, hello: Hello, text: string): void {
-    const message = this.#reader.read(link, hello, text, readFromClient);
-    if (message === undefined) return;
-    if (message.type === "members_removed") return this.#learn(message.removals);
-    if (isRecordMessage(message)) return this.#options.handlers.records?.hear(link, hello, message);
-    const { handlers } = this.#options;
-    if (isClientMessage(message)) return handlers.clientSaid(hello.peer_id, message, link);
-    if (isCopyMessage(message)) return handlers.copyAsked?.(hello.peer_id, link, message);
-    if (message.type === "direct_port") return this.#hub.hearOfPath(link, message);
-    if (message.type === "disk_query") return this.#options.handlers.disksAsked?.(link);
-    if (message.type === "progress_query") return this.#options.handlers.progress?.(link, message);
-    if (message.type === "link_query") return this.#linkStats.answer(link);
-    if (message.type === "link_pong") return this.#linkStats.ponged(link);
-    this.#runner.push(inputOf(message, { linkId: link.id, hello }, systemClock.wallMs()));
   }
 
   /** Whom the room's owner has put out is no peer of ours any more, whoever tells us; we tell the others. */
