@@ -87,7 +87,9 @@ Deno.test({
         await press("Enter Tab Tab Tab Tab Home");
         const said = await page.locator(":focus").getAttribute("aria-valuetext");
         equal(said, "Epoch 1: training 0.9000, validation 0.9500");
-        await press("Tab");
+        await page.getByRole("slider").hover();
+        await browser.sees("Jobs", "train 0.8980");
+        await page.getByRole("heading", { level: 1 }).click();
       });
 
       await test.step("with the server dead, the admin is killed and replaced on screen", async () => {

@@ -45,7 +45,7 @@ function Page(): VNode {
         </div>
         <p class="problem" role="alert">{problem}</p>
       </header>
-      <main data-feed={isPaused ? "paused" : state} hidden={room === ""}>
+      <main data-feed={isPaused ? "paused" : state} class={room === "" ? "blank" : ""}>
         {useMemo(() => <MeshPanel workers={workers} links={links} />, [workers, links])}
         {useMemo(() => <JobsPanel jobs={jobs} />, [jobs])}
         {useMemo(() => <WorkersPanel workers={workers} />, [workers])}

@@ -11,6 +11,7 @@ import { holdOn } from "../../protocol/worker/hold.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
+import { isTransferring } from "../page/mesh_layout.ts";
 import type { PageGpu, PageGpuState, PageLink, PagePath, PageWorker } from "../page/model.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 
@@ -76,31 +77,29 @@ function stateOf(slot: WorkerView, probed: ProbedWorker | undefined): [PageGpuSt
   return isUsedByOthers(properties) ? ["paused", "in use by others"] : ["free", "free"];
 }
 
-/** Each link between living workers once, and those to their clients. */
+/** Each link between living workers once, and those to clients that have a job or move files. */
 export function pageLinksOf({ list, workers }: SurveyedRoom): PageLink[] {
   const living = new Map(list.workers.filter(({ alive }) => alive).map((w) => [w.peer_id, w]));
   const links = new Map<string, PageLink>();
   for (const [from, worker] of living) {
+    const jobs = jobsOf(worker);
     for (const pace of workers.get(from)?.links ?? []) {
       const { to, rtc, path, rttMs = null, sentPerS, receivedPerS = 0 } = pace;
       const key = from < to ? `${from} ${to}` : `${to} ${from}`;
       if (links.has(key) || (pace.role === "worker" && !living.has(to))) continue;
-      links.set(key, {
+      const job = living.has(to) ? undefined : jobs.find(({ client_id }) => client_id === to);
+      const link: PageLink = {
         from,
         to,
-        client: living.has(to) ? null : clientOf(worker, to),
+        client: living.has(to) ? null : cleanText(personOf(job ?? { client_id: to })),
         path: rtc === "worker" ? "worker" : PATHS[path],
         rttMs,
         bytesPerS: sentPerS === undefined ? null : Math.round(sentPerS + receivedPerS),
         isInbound: receivedPerS > (sentPerS ?? 0),
-      });
+      };
+      // Otherwise each colleague who has this page open would appear beside every worker.
+      if (link.client === null || job !== undefined || isTransferring(link)) links.set(key, link);
     }
   }
   return [...links.values()];
-}
-
-/** The person, if the client has a job at that worker; otherwise only its machine is known. */
-function clientOf(worker: WorkerView, client: PeerId): string {
-  const job = jobsOf(worker).find(({ client_id }) => client_id === client);
-  return cleanText(personOf(job ?? { client_id: client }));
 }
