@@ -40,7 +40,7 @@ Deno.test({
       const seenBy = (name: string) => Deno.readTextFile(join(folder, name, "seen"));
       const letEnd = await holdTrainings(stage);
       const file = await stage.package();
-      const training = await slowTraining(stage, 3);
+      const training = [...await slowTraining(stage, 3), "--reattach", "90"];
       const worker = startWorker();
       await says(worker, "ready");
 

@@ -113,7 +113,10 @@ export class ClientReferee {
       case "say":
         return this.#says(effect.message, errand, contact);
       case "tell":
-        if (effect.news.type === "worker_lost") contact.lostAt ??= this.#now();
+        if (effect.news.type !== "worker_lost") return;
+        contact.lostAt ??= this.#now();
+        // Also where the answer came too late: there is no link left to wait on.
+        contact.isStarting = false;
         return;
       case "link": {
         const lostMs = this.#lostMs(contact);
