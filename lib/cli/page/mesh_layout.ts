@@ -32,6 +32,8 @@ export interface MeshLayout {
 export const LINK_LABEL = { width: 104, height: 19 } as const;
 /** Links that get a label. Higher: the labels hide the mesh. */
 const LABELS_MAX = 15;
+/** What each label needs of a small picture. */
+const AREA_PER_LABEL = 15_000;
 /** How far along its link a label may be, the best place first. */
 const LABEL_PLACES = [0.5, 0.44, 0.56, 0.36, 0.64, 0.27, 0.73];
 /** From a worker to the client drawn beside it. */
@@ -67,10 +69,14 @@ export function layOutMesh(
   const spots = new Map(nodes.map((node) => [node.worker.id, node]));
   const labels: Spot[] = [];
   const withClient = new Set<string>();
+  const nameOf = ({ x, y }: Spot) => ({ x, y: y + (y < 0 ? -1 : 1) * (radius + 15) });
+  const labelsMax = Math.min(LABELS_MAX, width * height / AREA_PER_LABEL);
   const isFree = (spot: Spot) =>
     labels.every((label) => isApart(spot, label, LINK_LABEL.width / 2, LINK_LABEL.height / 2)) &&
-    nodes.every((node) => isApart(spot, node, radius, radius));
-  const isFew = links.filter(({ client }) => client === null).length <= LABELS_MAX;
+    nodes.every((node) =>
+      isApart(spot, node, radius, radius) && isApart(spot, nameOf(node), 35, 8)
+    );
+  const isFew = links.filter(({ client }) => client === null).length <= labelsMax;
   // On a crossing, a label could belong to either link.
   const linesThrough = (spot: Spot) =>
     isFew
@@ -86,7 +92,7 @@ export function layOutMesh(
       const x = start.x + (start.x < 0 ? -CLIENT_GAP : CLIENT_GAP);
       return [{ link, start, end: { x, y: start.y + (start.y < 0 ? -14 : 14) }, label: undefined }];
     }
-    const label = labels.length < LABELS_MAX && (isFew || isTransferring(link))
+    const label = labels.length < labelsMax && (isFew || isTransferring(link))
       ? LABEL_PLACES.map((share) => along(start, end, share)).filter(isFree)
         .sort((a, b) => linesThrough(a) - linesThrough(b))[0]
       : undefined;
