@@ -22,8 +22,9 @@ import {
 } from "./stage/failover_scene.ts";
 import { slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./stage/stage.ts";
-import { discover, failed } from "./stage/training_outcome.ts";
+import { discover, failed, trained } from "./stage/training_outcome.ts";
 import { eventually } from "./stage/condition.ts";
+import { JobCopy } from "../../lib/client/failover/job_copy.ts";
 
 const SLEAP_NN = Deno.env.get("SLEAP_NN");
 
@@ -102,6 +103,56 @@ proof("twice: the keeper takes the job and dies too", async (stage) => {
   assert.deepEqual([worker, resumed.run, resumed.epochs], [third.peerId, 3, 10]);
   return resumed;
 });
+
+proof("most: two of three machines die at once, and the keeper goes on alone", async (stage) => {
+  const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+  await copied(copyFolder(stage, jobId, second), 10);
+  const third = await startWorker(stage, "c");
+  await stage.lab.meshed([first, second, third], STEP_MS);
+  for (const worker of [first, third]) killMachine(stage, worker);
+  await letEnd();
+  return (await cameHome(train)).resumed;
+});
+
+proof(
+  "finished: the worker leaves with the results, and `follow` has them made again",
+  async (stage) => {
+    const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+    await train.end();
+    const copy = copyFolder(stage, jobId, second);
+    await copied(copy, 10);
+    await letEnd();
+    const isDone = async () => (await JobCopy.load(copy))?.facts.memory?.is_done || undefined;
+    await eventually("a keeper that knows of the end", isDone, STEP_MS);
+    await first.program.end();
+    return (await cameHome(onLaptop(stage, "follow", jobId))).resumed;
+  },
+);
+
+proof(
+  "upload: a worker that is preempted before the job starts costs it nothing",
+  async (stage) => {
+    const [first, second] = await stage.workers([{ name: "a" }, { name: "b" }]);
+    const file = await stage.package();
+    await Deno.truncate(file, 200e6);
+    const train = onLaptop(
+      stage,
+      "train",
+      file,
+      "--runner",
+      "demo",
+      "--epochs",
+      "1",
+      "--reattach",
+      "1",
+    );
+    await said(train, "uploaded");
+    first?.program.signal("SIGTERM");
+    const { id, worker } = trained(await endsWith(train, 0, STEP_MS));
+    assert.equal(worker, second?.peerId);
+    return { id, worker };
+  },
+);
 
 proof("back: the old worker returns with results, which do not count", async (stage) => {
   const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);

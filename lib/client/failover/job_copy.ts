@@ -102,6 +102,11 @@ export class JobCopy {
     return saved !== undefined;
   }
 
+  /** An earlier command heard of so many epochs. */
+  recall(epochs: number): void {
+    this.#facts = { ...this.#facts, epochs: Math.max(epochs, this.#facts.epochs) };
+  }
+
   /** The job has finished so many epochs. Written down with the next `save`. */
   saw(epochs: number): void {
     this.#facts = { ...this.#facts, epochs };

@@ -2,7 +2,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
-import type { SeenWorker } from "../../job/failover/job_survey.ts";
+import { type SeenWorker, surveyJob } from "../../job/failover/job_survey.ts";
 import { resumptionText } from "../../job/failover/resumption_text.ts";
 import { Standby, type StandbyAction, type StandbyMemory } from "../../job/failover/standby.ts";
 import { runIdOf } from "../../protocol/job/run.ts";
@@ -102,6 +102,12 @@ export class KeptJob {
     if (action.type === "copy") {
       await using link = await CopyLink.open(action.from, parts);
       return await mirrorCheckpoints(link, this.#copy, { runId });
+    }
+    // A second opinion: this worker may be the only one that cannot reach the run's.
+    const { list } = await parts.session.discover({});
+    const { worker, claim } = surveyJob(list.workers, this.#copy.mandate, this.#standby.memory.run);
+    if (worker !== undefined && claim?.state === "running") {
+      throw new Error(`Others still see the job running on ${worker.peer_id}`);
     }
     const fields = { event: "job_restarting", job_id: runId };
     this.#host.log.write("info", resumptionText(number, this.#copy.resumption), fields);

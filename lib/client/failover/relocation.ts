@@ -17,8 +17,11 @@ import { CopyLink, type WorkerReach } from "./copy_link.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { type OwnedJob, runOf } from "./owned_job.ts";
 import { canRestart, restartJob } from "./restart.ts";
+import type { WorkerList } from "../../protocol/worker/query.ts";
+import type { Session } from "../room/session.ts";
 
 const LOOK_EVERY_MS = SECOND_MS;
+const SERVER_PATIENCE_MS = 60 * SECOND_MS;
 /** Looks for which the room may still list a run that its worker has told us is lost. */
 const STALE_LOOKS_MAX = 30;
 
@@ -50,10 +53,11 @@ export async function relocate(
   const memory = { run: runOf(record), is_done: false };
   const standby = new Standby({ self: undefined, mandate: { ...copy.mandate, grace_ms }, memory });
   standby.want();
+  copy.recall(record.heard.epochs);
   let told: { keeper: PeerId | undefined } | undefined;
   let staleLooks = 0;
   for (;; await delay(LOOK_EVERY_MS, options.signal)) {
-    const { list } = await linked.session.discover({});
+    const list = await patientList(linked.session, options.signal);
     const { movedTo, run, worker, isClosed } = job.survey(list.workers, record);
     if (movedTo !== undefined) return job.move(record, run.number, movedTo);
     const isReplaced = isNewerRun(run, runOf(record));
@@ -117,6 +121,19 @@ async function urge(
   } catch (error) {
     signal.throwIfAborted();
     log.write("warning", `The job's keeper does not answer: ${String(error)}`, { job_id });
+  }
+}
+
+/** The wait for a free worker may take hours, and must outlast a restart of the server. */
+async function patientList(session: Session, signal: AbortSignal): Promise<WorkerList> {
+  const until = systemClock.now() + SERVER_PATIENCE_MS;
+  for (;; await delay(LOOK_EVERY_MS, signal)) {
+    try {
+      return (await session.discover({})).list;
+    } catch (error) {
+      const isDown = error instanceof Failure && error.kind === "server_unreachable";
+      if (!isDown || systemClock.now() >= until) throw error;
+    }
   }
 }
 

@@ -16,6 +16,7 @@ import { refusalOfAll } from "./refusal.ts";
 import { isRejection, type Rejection } from "./rejection.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "./worker_choice.ts";
 import type { WorkerSessionParts } from "./worker_session.ts";
+import { isStaying } from "../../job/failover/job_survey.ts";
 
 /** A room whose admin has just died needs so long to answer again. */
 const DISCOVER_AGAIN_MS = SECOND_MS;
@@ -53,7 +54,7 @@ export async function placeJob<T extends object>(
   );
   for (const worker of inOrder) {
     placement.options.watch({ type: "worker_chosen", worker, available: candidates.length });
-    const result = await placement.runOn(worker.peer_id);
+    const result = await offerTo(worker.peer_id, placement);
     if (!isRejection(result)) return result;
     rejections.push(result);
     if (!result.mayPass) eligibility.refused(worker, result.failure);
@@ -94,12 +95,34 @@ async function placeInTurn<T extends object>(
       // Held for this job: the others are busy, or it would not have waited.
       watch({ type: "worker_chosen", worker, available: 1 });
       // Once the job runs, it waits no more; until then the place is ours.
-      const result = await placement.runOn(worker.peer_id, () => leave.disposeAsync());
+      const result = await offerTo(worker.peer_id, placement, () => leave.disposeAsync());
       if (!isRejection(result)) return result;
       if (!result.mayPass) eligibility.refused(worker, result.failure);
       await delay(TURN_AGAIN_MS, signal);
     }
     place.change(await eligibility.needs(place.workers));
+  }
+}
+
+/** Runs the job on `worker`. One that is taken away during the upload ends the lease: that is a rejection too. */
+async function offerTo<T>(
+  worker: PeerId,
+  placement: Placement<T>,
+  settled?: () => Promise<void>,
+): Promise<T | Rejection> {
+  let hasStarted = false;
+  try {
+    return await placement.runOn(worker, async () => {
+      hasStarted = true;
+      await settled?.();
+    });
+  } catch (failure) {
+    const isRefusal = failure instanceof Failure && failure.kind === "job_refused";
+    if (hasStarted || !isRefusal || placement.request.spec.run === undefined) throw failure;
+    await delay(DISCOVER_AGAIN_MS, placement.options.signal);
+    const { workers } = (await placement.session.discover({})).list;
+    if (workers.some((one) => one.peer_id === worker && isStaying(one))) throw failure;
+    return { failure, mayPass: true };
   }
 }
 

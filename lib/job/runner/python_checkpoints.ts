@@ -9,7 +9,7 @@ import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkp
  * twentieth of the time at most. A model that is trained already is only unpacked.
  */
 export const RESUMABLE_FIT = `def make_resumable(Trainer):
-    import hashlib, shutil, time, zipfile
+    import hashlib, time, zipfile
     from pathlib import Path
     from lightning.pytorch.callbacks import Checkpoint, ModelCheckpoint
     target = Path(os.environ["${CHECKPOINTS_VARIABLE}"])
@@ -18,34 +18,43 @@ export const RESUMABLE_FIT = `def make_resumable(Trainer):
 
     class Saver(Checkpoint):
         def __init__(self, folder):
-            self.folder, self.epochs, self.due = folder, 0, 0
+            self.folder, self.epochs, self.due, self.earlier = folder, 0, 0, None
             self.model = hashlib.sha256(folder.name.encode()).hexdigest()[:8]
+
+        # No sooner: a rank that finds a model in its folder at its start takes another folder.
+        def on_fit_start(self, trainer, module):
+            if self.earlier and trainer.is_global_zero:
+                with zipfile.ZipFile(self.earlier) as archive:
+                    archive.extractall(self.folder, set(archive.namelist()) - {"state"})
 
         def on_train_epoch_end(self, trainer, module):
             self.epochs += 1
-            if time.monotonic() >= self.due and not trainer.should_stop:
-                self.save(trainer)
+            began = time.monotonic()
+            if trainer.strategy.broadcast(began >= self.due and not trainer.should_stop):
+                self.save(trainer, is_done=False)
+                self.due = began + 20 * (time.monotonic() - began)
 
-        def save(self, trainer=None):
-            began, state, part = time.monotonic(), target / "state", target / "part"
-            name = f"{self.model}.{self.epochs}{'' if trainer else '.done'}.ckpt"
+        def save(self, trainer, is_done):
             try:
-                files = [*self.folder.glob("*.ckpt"), *self.folder.glob("training_log.csv")]
-                if trainer:
-                    trainer.save_checkpoint(state)
-                    files.append(state)
-                with zipfile.ZipFile(part, "w") as archive:
-                    for file in files:
-                        archive.write(file, file.name)
-                older = list(target.glob(self.model + ".*"))
-                part.replace(target / name)
-                for file in older:
-                    file.unlink(missing_ok=True)
+                if not is_done:
+                    trainer.save_checkpoint(target / "state")
+                if trainer.is_global_zero:
+                    self.pack(f"{self.model}.{self.epochs}{'.done' if is_done else ''}.ckpt")
             except OSError as error:
                 print(f"No checkpoint after epoch {self.epochs}: {error}", file=sys.stderr)
-            for file in (state, part):
+            if trainer.is_global_zero:
+                for name in ("state", "part"):
+                    (target / name).unlink(missing_ok=True)
+
+        def pack(self, name):
+            files = [*self.folder.glob("*.ckpt"), *self.folder.glob("training_log.csv")]
+            with zipfile.ZipFile(target / "part", "w") as archive:
+                for file in [*files, *target.glob("state")]:
+                    archive.write(file, file.name)
+            older = list(target.glob(self.model + ".*"))
+            (target / "part").replace(target / name)
+            for file in older:
                 file.unlink(missing_ok=True)
-            self.due = began + 20 * (time.monotonic() - began)
 
     def load_here(self, state):
         here = lambda path: path and os.path.join(self.dirpath, path.replace("\\\\", "/").split("/")[-1])
@@ -56,12 +65,14 @@ export const RESUMABLE_FIT = `def make_resumable(Trainer):
     def fit(self, *args, **options):
         saver = Saver(Path(self.checkpoint_callback.dirpath))
         for earlier in source.glob(saver.model + ".*.ckpt"):
-            saver.epochs = int(earlier.name.split(".")[1])
-            with zipfile.ZipFile(earlier) as archive:
-                archive.extractall(saver.folder)
+            saver.epochs, saver.earlier = int(earlier.name.split(".")[1]), earlier
             if ".done." in earlier.name:
-                return saver.save()
-            options["ckpt_path"] = str(shutil.move(saver.folder / "state", target / "state"))
+                saver.on_fit_start(self, None)
+                return saver.save(self, is_done=True)
+            options["ckpt_path"] = str(target / "resumed" / "state")
+            if self.is_global_zero:
+                with zipfile.ZipFile(earlier) as archive:
+                    archive.extract("state", target / "resumed")
             ModelCheckpoint.load_state_dict = load_here
             for callback in self.callbacks:
                 if type(callback).__name__ == "CSVLoggerCallback":
@@ -72,7 +83,7 @@ export const RESUMABLE_FIT = `def make_resumable(Trainer):
         except SystemExit as end:
             # Lightning answers SIGTERM with exit code 0, which would pass for a finished training.
             sys.exit(end.code or 143)
-        saver.save()
+        saver.save(self, is_done=True)
 
     Trainer.fit = fit
 `;

@@ -50,6 +50,7 @@ export const RANK_ENTRY = {
   text: `import os, signal, sys
 from importlib.machinery import ModuleSpec
 
+${RESUMABLE_FIT}
 if __name__ == "__main__":
     __spec__ = ModuleSpec("${RANK_MODULE}", None)
     folders = [os.path.dirname(__file__), os.environ.get("PYTHONPATH")]
@@ -68,6 +69,8 @@ if __name__ == "__main__":
         return _fit(trainer, *args, **options)
 
     Trainer.fit = fit
+    if "${CHECKPOINTS_VARIABLE}" in os.environ:
+        make_resumable(Trainer)
     from sleap_nn.cli import cli
     sys.exit(cli())
 `,

@@ -22,6 +22,7 @@ export interface MeshViewParts {
   readonly membership: Membership;
   readonly queue: Pick<MeshView, "held">;
   readonly roomView: RoomView;
+  readonly server: { readonly reachable: boolean };
   readonly state: RoomState;
   readonly sharing: Sharing;
 }
@@ -35,6 +36,8 @@ export interface MeshView {
   /** Whether another process is this worker by now: then this one has fallen silent. */
   readonly superseded: boolean;
   readonly partitioned: boolean;
+  /** Whether it is registered with the signaling server. */
+  readonly hasServer: boolean;
   /** For how long it has been cut off, in milliseconds; 0 where it is not. */
   readonly staleMs: number;
   readonly liveness: ReadonlyMap<PeerId, Liveness>;
@@ -68,6 +71,7 @@ export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant):
     term: election.term,
     superseded,
     partitioned: partitionedSince !== undefined,
+    hasServer: parts.server.reachable,
     staleMs: now - (partitionedSince ?? now),
     liveness: new Map(liveness),
     links: links.peers,

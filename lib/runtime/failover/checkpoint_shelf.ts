@@ -21,7 +21,7 @@ export class CheckpointShelf {
   readonly #resumed: string;
   readonly #shelf: string;
   #paths: ReadonlyMap<string, string> = new Map();
-  #readers = 0;
+  readonly #lent = new Set<ReadonlyMap<string, string>>();
 
   constructor(folder: Pick<JobFolder, "path" | "checkpoints" | "resumedCheckpoints">) {
     this.#written = folder.checkpoints;
@@ -36,17 +36,17 @@ export class CheckpointShelf {
 
   /** Lets `read` have the newest checkpoints: their paths by their names. None is removed meanwhile. */
   async lend(read: (paths: ReadonlyMap<string, string>) => Promise<void>): Promise<void> {
-    this.#readers++;
+    const paths = new Map(this.#paths);
+    this.#lent.add(paths);
     try {
-      await read(this.#paths);
+      await read(paths);
     } finally {
-      this.#readers--;
+      this.#lent.delete(paths);
     }
   }
 
   /** Takes what the trainer has written, and removes what that makes obsolete. One call at a time. */
   async refresh(): Promise<void> {
-    if (this.#readers > 0) return;
     for (const name of newestCheckpoints(await checkpointsIn(this.#written))) {
       await this.#take(name);
     }
@@ -55,8 +55,10 @@ export class CheckpointShelf {
     this.#paths = new Map(
       newest.map((name) => [name, join(own.includes(name) ? this.#shelf : this.#resumed, name)]),
     );
-    if (this.#readers > 0) return;
-    for (const name of own) if (!newest.includes(name)) await Deno.remove(join(this.#shelf, name));
+    for (const name of own) {
+      const isNeeded = [this.#paths, ...this.#lent].some((paths) => paths.has(name));
+      if (!isNeeded) await Deno.remove(join(this.#shelf, name));
+    }
   }
 
   /** Removes all of them: nobody will resume from this run. */

@@ -178,13 +178,14 @@ export class FailoverService {
 
   #see(): { workers: SeenWorker[]; isCutOff: boolean } {
     if (this.#room === undefined) return { workers: [], isCutOff: true };
-    const { self, entries, liveness, partitioned } = this.#room.view;
+    const { self, entries, liveness, partitioned, hasServer } = this.#room.view;
     const workers = [...entries.values()].map((entry) => {
       const life = entry.peer_id === self ? "alive" : liveness.get(entry.peer_id);
       const alive = entry.status !== "left" && (life === "alive" || life === "suspect");
       return { ...entry, alive };
     });
-    return { workers, isCutOff: partitioned };
+    // A minority acts too, if it has the server: most of a room may be preempted at once.
+    return { workers, isCutOff: partitioned && !hasServer };
   }
 
   #publish(): void {

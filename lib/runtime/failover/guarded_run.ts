@@ -110,7 +110,7 @@ export class GuardedRun {
     this.#savedText = text;
     if (isChanged) await writeWhole(join(this.folder.path, STATE_NAME), text);
     if (["running", "done", "lost"].includes(memory.state)) {
-      if (!this.#isOver || this.#watchers.size > 0) await this.shelf.refresh();
+      if (!this.#isOver) await this.shelf.refresh();
     } else if (isChanged) await this.shelf.clear();
     this.#isOver = memory.state !== "running";
     this.#tellProgress();

@@ -196,3 +196,17 @@ for (
       }),
   });
 }
+
+Deno.test("a training that resumes from a checkpoint learns the very same model", () =>
+  withSample(async (folder) => {
+    const model = () => Deno.readTextFile(join(folder.output, "best_model.json"));
+    const whole = await train({ ...folder, ...OPTIONS });
+    const undisturbed = await model();
+    const checkpoints = join(folder.output, "checkpoints");
+    await Deno.mkdir(checkpoints);
+    await train({ ...folder, ...OPTIONS, epochs: 7, checkpoints });
+    const resumed = await train({ ...folder, ...OPTIONS, resume: checkpoints });
+    match(resumed.out[1] ?? "", /^Epoch 8\/20/);
+    deepEqual(resumed.rows.map((row) => row.valLoss), whole.rows.map((row) => row.valLoss));
+    equal(await model(), undisturbed);
+  }));

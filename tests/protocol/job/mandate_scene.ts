@@ -1,0 +1,27 @@
+/** A job with a mandate that a member of a room has signed. */
+
+import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
+import { signMandate } from "../../../lib/protocol/job/mandate.ts";
+import type { RunOrder } from "../../../lib/protocol/job/run.ts";
+import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { newRoomSecret, temporaryIdentity } from "../../../lib/runtime/config/credentials.ts";
+import { RoomMembership } from "../../../lib/runtime/network/room_membership.ts";
+import { INPUTS, ONE, SPEC } from "../../job/slot/slot_scene.ts";
+
+/** The membership of whoever has made a new room. */
+export function newRoom(): RoomMembership {
+  return new RoomMembership({ roomId: roomIdSchema.parse("abcdefgh"), token: newRoomSecret() });
+}
+
+const machine = temporaryIdentity();
+/** The room. */
+export const MEMBERS = newRoom();
+/** Whose job it is. */
+export const OWNER = machine.peerIdOf("owner");
+const terms = { job_id: ONE, client_id: OWNER, public_key: machine.publicKey, grace_ms: 30_000 };
+const mandate = signMandate(terms, { spec: SPEC, inputs: INPUTS }, { machine, invite: MEMBERS });
+/** Its first run. */
+export const MOVING_SPEC: JobSpec & { run: RunOrder } = {
+  ...SPEC,
+  run: { number: 1, mandate, min_gpu_memory_mb: 0 },
+};

@@ -1,0 +1,84 @@
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { asShownTo } from "../../../lib/job/failover/shown_mandate.ts";
+import { epochsSaved, newestCheckpoints } from "../../../lib/protocol/job/checkpoint.ts";
+import { isMandated } from "../../../lib/protocol/job/mandate.ts";
+import { jobOfRunId, runIdOf, runNumberOf } from "../../../lib/protocol/job/run.ts";
+import { claimLine, claimsAbout, tagOf } from "../../../lib/protocol/job/run_claim.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
+import { sha256Of } from "../../../lib/runtime/transfer/file_digest.ts";
+import { ADA, ASK, BOB, INPUTS as inputs, ONE, SPEC, TWO } from "../../job/slot/slot_scene.ts";
+import { MEMBERS, MOVING_SPEC as spec, newRoom } from "./mandate_scene.ts";
+
+const { mandate } = spec.run;
+const withFile = (path: string) => ({
+  files: [...inputs.files, { path, bytes: 1, sha256: sha256Of("b".repeat(64)) }],
+});
+
+Deno.test("a mandate covers later runs with checkpoints", () => {
+  const second = { ...spec, run: { ...spec.run, number: 2 } };
+  ok(
+    isMandated(runIdOf(ONE, 2), {
+      spec: second,
+      inputs: withFile("sleap-rtc-checkpoints/m.3.ckpt"),
+    }, MEMBERS),
+  );
+});
+
+Deno.test("a mandate covers no other job, file, owner or room", () => {
+  const ofBob = { ...spec, run: { ...spec.run, mandate: { ...mandate, client_id: BOB } } };
+  ok(isMandated(ONE, { spec, inputs }, MEMBERS));
+  ok(!isMandated(TWO, { spec, inputs }, MEMBERS));
+  ok(!isMandated(ONE, { spec: { ...spec, max_epochs: 9_999 }, inputs }, MEMBERS));
+  ok(!isMandated(ONE, { spec, inputs: withFile("sleap-rtc-checkpoints/video.mp4") }, MEMBERS));
+  ok(!isMandated(ONE, { spec: ofBob, inputs }, MEMBERS));
+  ok(!isMandated(ONE, { spec, inputs }, newRoom()));
+});
+
+Deno.test("a worker that is only asked gets no usable mandate, and an older one none", () => {
+  const question = { request_id: ASK, job_id: ONE, spec, inputs };
+  const asked = asShownTo({ tags: [], properties: capabilityProperties() }, {
+    type: "job_inquire",
+    ...question,
+  });
+  ok(!JSON.stringify(asked).includes(mandate.signature));
+  const reserve = { type: "job_reserve", ...question } as const;
+  deepEqual(asShownTo({ tags: [], properties: {} }, reserve), { ...reserve, spec: SPEC });
+});
+
+Deno.test("a claim cannot be forged, changed or repeated by another worker", () => {
+  const claim = {
+    jobId: ONE,
+    state: "running",
+    run: { number: 2, tag: tagOf(ADA) },
+    keeper: "",
+  } as const;
+  const line = claimLine(ADA, claim, mandate);
+  const read = (peer_id: typeof ADA, ...runs: string[]) =>
+    claimsAbout(mandate, { peer_id, metadata: { tags: [], properties: { runs } } });
+  deepEqual(read(ADA, line), [claim]);
+  deepEqual(read(BOB, line), []);
+  const forged = claimLine(ADA, claim, { ...mandate, signature: "guessed" });
+  deepEqual(read(ADA, forged, line.replace(" 2 ", " 3 "), `${ONE} nonsense`), []);
+});
+
+Deno.test("a run's id names its job and number, also where the job's id looks like one", () => {
+  const jobId = jobIdSchema.parse("job-abcdefghrun2");
+  for (const number of [1, 2, 30]) {
+    const runId = runIdOf(jobId, number);
+    deepEqual([jobOfRunId(runId), runNumberOf(runId)], [jobId, number]);
+  }
+});
+
+Deno.test("of each model the newest checkpoint counts", () => {
+  const newest = newestCheckpoints([
+    "b.10.ckpt",
+    "b.9.ckpt",
+    "a.5.done.ckpt",
+    "a.5.ckpt",
+    "part",
+    "../c.1.ckpt",
+  ]);
+  deepEqual(newest, ["a.5.done.ckpt", "b.10.ckpt"]);
+  equal(epochsSaved(newest), 15);
+});
