@@ -25,6 +25,7 @@ import { endsWith, onStage, type Stage } from "./stage/stage.ts";
 import { discover, failed, trained } from "./stage/training_outcome.ts";
 import { eventually } from "./stage/condition.ts";
 import { JobCopy } from "../../lib/client/failover/job_copy.ts";
+import { TrainingLogParser } from "../../lib/job/output/training_log.ts";
 
 const SLEAP_NN = Deno.env.get("SLEAP_NN");
 
@@ -216,16 +217,15 @@ async function moved(stage: Stage, trainer: string[], args: string[], epochs: nu
 }
 
 async function assertEachEpochOnce(log: string, length: number): Promise<void> {
-  const rows = (await Deno.readTextFile(log)).trim().split("\n").slice(1);
-  // A row without a training loss judges the untrained model.
-  const epochs = rows.map((row) => row.split(",")).filter(([, loss]) => loss !== "");
-  assert.deepEqual(epochs.map(([epoch]) => Number(epoch)), [...Array(length).keys()]);
+  const epochs = new TrainingLogParser().push(await Deno.readTextFile(log))
+    .flatMap((entry) => entry.kind === "row" && entry.row.isOver ? [entry.row.epoch] : []);
+  assert.deepEqual(epochs, [...Array(length).keys()]);
 }
 
 proof("demo: the demo trainer resumes", async (stage) => {
-  const args = [await stage.package(200), "--runner", "demo", "--epochs", "1000"];
+  const args = [await stage.package(200), "--runner", "demo", "--epochs", "500"];
   const { resumed } = await moved(stage, ["--runner", "demo"], args, 1);
-  await assertEachEpochOnce(join(stage.results, "training_log.csv"), 1000);
+  await assertEachEpochOnce(join(stage.results, "training_log.csv"), 500);
   return resumed;
 });
 

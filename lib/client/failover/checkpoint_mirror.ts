@@ -11,6 +11,7 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
 import type { CopyLink, RunProgress } from "./copy_link.ts";
 import type { JobCopy } from "./job_copy.ts";
+import { withinOr } from "../../runtime/system/deadline.ts";
 
 /** Rest after a transfer, in times its duration. Higher: more epochs are lost; lower: a slow line is never free. */
 const REST_FACTOR = 4;
@@ -38,13 +39,17 @@ export async function mirrorCheckpoints(
     for (let progress = link.progress; progress !== undefined; progress = link.progress) {
       copy.saw(progress.epochs);
       const startedAt = systemClock.now();
+      const isResting = !progress.is_over && startedAt < restUntil;
       const isOurs = !isLastResort || !(progress.is_kept || progress.is_over);
-      if (isOurs && (progress.is_over || startedAt >= restUntil) && isAhead(progress, copy)) {
+      if (isOurs && !isResting && isAhead(progress, copy)) {
         await fetchCheckpoints(link, copy, runId);
         restUntil = systemClock.now() + REST_FACTOR * (systemClock.now() - startedAt);
       }
       if (progress.is_over) return;
-      if (progress === link.progress) await link.answers.next("copy_progress");
+      if (progress !== link.progress) continue;
+      const next = link.answers.next("copy_progress");
+      // A checkpoint that came during the rest must not wait for the next epoch.
+      await (isResting ? withinOr<unknown>(next, restUntil - startedAt, undefined) : next);
     }
   } finally {
     if (link.progress !== undefined) copy.saw(link.progress.epochs);

@@ -14,7 +14,7 @@ import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { CopyLink } from "./copy_link.ts";
 import { CurrentTask } from "./current_task.ts";
 import type { OwnedJob } from "./owned_job.ts";
-import { relocate } from "./relocation.ts";
+import { listAfterLoss, relocate } from "./relocation.ts";
 import { isLocked } from "../job/result_folder.ts";
 import { canRestart } from "./restart.ts";
 import { Session } from "../room/session.ts";
@@ -134,7 +134,7 @@ export class Escort {
     const session = await Session.open({ ...this.#options, signal });
     try {
       for (;; await delay(LOOK_EVERY_MS, signal)) {
-        const { list } = await session.discover({});
+        const list = listAfterLoss(await session.discover({}), record.worker);
         const { movedTo, worker } = job.survey(list.workers, record);
         if (movedTo !== undefined || (worker === undefined && canRestart(job.copy, list))) break;
       }

@@ -103,10 +103,10 @@ export class KeptJob {
       await using link = await CopyLink.open(action.from, parts);
       return await mirrorCheckpoints(link, this.#copy, { runId });
     }
-    // A second opinion: this worker may be the only one that cannot reach the run's.
-    const { list } = await parts.session.discover({});
+    // The admin's opinion: this worker may be the only one that cannot reach the run's.
+    const { list, via } = await parts.session.discover({});
     const { worker, claim } = surveyJob(list.workers, this.#copy.mandate, this.#standby.memory.run);
-    if (worker !== undefined && claim?.state === "running") {
+    if (via === "admin" && worker !== undefined && claim?.state === "running") {
       throw new Error(`Others still see the job running on ${worker.peer_id}`);
     }
     const fields = { event: "job_restarting", job_id: runId };

@@ -18,7 +18,7 @@ import type { JobCopy } from "./job_copy.ts";
 import { type OwnedJob, runOf } from "./owned_job.ts";
 import { canRestart, restartJob } from "./restart.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
-import type { Session } from "../room/session.ts";
+import type { Discovery, Session } from "../room/session.ts";
 
 const LOOK_EVERY_MS = SECOND_MS;
 const SERVER_PATIENCE_MS = 60 * SECOND_MS;
@@ -57,7 +57,8 @@ export async function relocate(
   let told: { keeper: PeerId | undefined } | undefined;
   let staleLooks = 0;
   for (;; await delay(LOOK_EVERY_MS, options.signal)) {
-    const list = await patientList(linked.session, options.signal);
+    const found = await discoverPatiently(linked.session, options.signal);
+    const list = failure.kind === "worker_lost" ? listAfterLoss(found, record.worker) : found.list;
     const { movedTo, run, worker, isClosed } = job.survey(list.workers, record);
     if (movedTo !== undefined) return job.move(record, run.number, movedTo);
     const isReplaced = isNewerRun(run, runOf(record));
@@ -124,12 +125,21 @@ async function urge(
   }
 }
 
+/**
+ * The room for a client that has lost `worker`. Only an admin's word counts against that: the server lists a
+ * machine for another minute after it has lost power.
+ */
+export function listAfterLoss({ list, via }: Discovery, worker: PeerId): WorkerList {
+  if (via === "admin") return list;
+  return { ...list, workers: list.workers.filter(({ peer_id }) => peer_id !== worker) };
+}
+
 /** The wait for a free worker may take hours, and must outlast a restart of the server. */
-async function patientList(session: Session, signal: AbortSignal): Promise<WorkerList> {
+async function discoverPatiently(session: Session, signal: AbortSignal): Promise<Discovery> {
   const until = systemClock.now() + SERVER_PATIENCE_MS;
   for (;; await delay(LOOK_EVERY_MS, signal)) {
     try {
-      return (await session.discover({})).list;
+      return await session.discover({});
     } catch (error) {
       const isDown = error instanceof Failure && error.kind === "server_unreachable";
       if (!isDown || systemClock.now() >= until) throw error;
