@@ -12,7 +12,12 @@ import { DAY_MS, type Instant } from "../../base/time.ts";
 import type { ShownPass } from "../../protocol/member/pass.ts";
 import { isPeerOut, type Removal } from "../../protocol/member/removal.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
-import type { Needs, QueueRow } from "../../protocol/worker/queue_message.ts";
+import {
+  fitsRow,
+  type Needs,
+  type QueueRow,
+  ROW_LENGTH_MAX,
+} from "../../protocol/worker/queue_message.ts";
 import { type AuthoredRow, nextTicket, type QueuedRequest, ROWS_MAX } from "./waiting_list.ts";
 
 /** Requests of one key that may wait at once. Higher: one person fills the queue; lower: scripts fail. */
@@ -82,6 +87,9 @@ export class QueueBook {
     const isKnown = known?.jobId === jobId &&
       JSON.stringify(known.needs) === JSON.stringify(visitor.needs);
     if (isKnown) return undefined;
+    if (!fitsRow({ ...visitor, client_id: client })) {
+      return `Expected a request of at most ${ROW_LENGTH_MAX} characters, got a longer one; name one worker with --worker`;
+    }
     const open = requests.filter(({ isOver }) => !isOver);
     const own = requests.filter((request) => this.#rowOf(request) !== undefined);
     const request = requests.find((one) => isOf(one, jobId, client));

@@ -4,6 +4,7 @@
  */
 
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
+import { ROW_LENGTH_MAX } from "../../protocol/worker/queue_message.ts";
 import type { Author } from "./author.ts";
 import { openChange } from "./authenticity.ts";
 import type { AuthorDocument } from "./author_document.ts";
@@ -11,9 +12,6 @@ import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
 import type { ChangeFacts, Operation } from "./change_facts.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
-
-/** One row of the queue, as text. */
-export const ROW_LENGTH_MAX = 1_024;
 
 /** May it be applied? */
 export type Judgement =

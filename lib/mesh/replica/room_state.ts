@@ -27,7 +27,7 @@ import { WorkerRecords } from "./worker_records.ts";
 
 /** Changes after which a worker compacts its history. Higher: joining takes longer; lower: more snapshots. */
 export const HISTORY_MAX = 16;
-/** Rows in one change of a snapshot: they fit into a change whatever they say. */
+/** Rows in one change: they fit into it whatever they say. */
 const ROWS_PER_CHANGE = 8;
 
 /** One worker's replica of the room state. */
@@ -151,14 +151,16 @@ export class RoomState {
   }
 
   /** Writes this worker's own rows of the queue, and takes away those that are `undefined`. */
-  writeRows(rows: ReadonlyMap<JobId, QueueRow | undefined>): SignedChange | undefined {
-    if (rows.size === 0) return undefined;
+  writeRows(rows: ReadonlyMap<JobId, QueueRow | undefined>): SignedChange[] {
     const { peerId } = this.#author;
-    return this.#write((draft) => {
-      for (const [jobId, row] of rows) {
-        draft.writeRow(peerId, jobId, row === undefined ? undefined : JSON.stringify(row));
-      }
-    });
+    const batches = Map.groupBy(rows, (_, index) => Math.floor(index / ROWS_PER_CHANGE));
+    return [...batches.values()].flatMap((batch) =>
+      this.#write((draft) => {
+        for (const [jobId, row] of batch) {
+          draft.writeRow(peerId, jobId, row === undefined ? undefined : JSON.stringify(row));
+        }
+      }) ?? []
+    );
   }
 
   /** Whether this worker's history has outgrown what a snapshot of it would take. */
@@ -170,12 +172,12 @@ export class RoomState {
   /** Replaces this worker's history by a snapshot of `entry` and its rows. Gives the changes, to be sent together. */
   compact(entry: WorkerEntry): SignedChange[] {
     const { adminTerm, generation } = this.#own;
-    const rows = [...this.rows.get(entry.peer_id) ?? []];
+    const rows = new Map(this.rows.get(entry.peer_id));
     const changes = [this.#write((draft) => {
       draft.replaceEntry(entry);
       if (adminTerm > 0) draft.nameAdmin(adminTerm);
     }, generation + 1)];
-    while (rows.length > 0) changes.push(this.writeRows(new Map(rows.splice(0, ROWS_PER_CHANGE))));
+    changes.push(...this.writeRows(rows));
     return changes.filter((change) => change !== undefined);
   }
 

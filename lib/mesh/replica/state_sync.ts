@@ -66,8 +66,8 @@ export class StateSync {
 
   /** Writes our own rows of the queue, and tells everybody. */
   publishRows(rows: ReadonlyMap<JobId, QueueRow | undefined>): void {
-    const change = this.#state.writeRows(rows);
-    if (change !== undefined) this.#broadcast([change], []);
+    const changes = this.#state.writeRows(rows);
+    if (changes.length > 0) this.#broadcast(changes, []);
   }
 
   /** Replaces our history by a snapshot, and tells everybody. Not while we catch up: it would lack rows. */

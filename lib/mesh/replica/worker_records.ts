@@ -5,7 +5,7 @@
 
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
 import { decode, decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
-import { type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
+import { fitsRow, type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
 import { type WorkerEntry, workerEntrySchema } from "../../protocol/worker/worker.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import { withSlotList } from "./slot_fields.ts";
@@ -88,13 +88,13 @@ function livesIn(stored: readonly unknown[], author: PeerId): WorkerEntry[] {
   });
 }
 
-/** The rows that can be read. */
+/** The rows that can be read, and written again by a worker that ends their request. */
 function rowsIn(stored: ReadonlyMap<string, unknown>): ReadonlyMap<JobId, QueueRow> {
   const rows = new Map<JobId, QueueRow>();
   for (const [jobId, text] of stored) {
     if (!isJobId(jobId) || typeof text !== "string") continue;
     const row = decodeJson(text, rowSchema());
-    if (row.ok) rows.set(jobId, row.value);
+    if (row.ok && fitsRow(row.value)) rows.set(jobId, row.value);
   }
   return rows;
 }

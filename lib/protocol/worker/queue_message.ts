@@ -57,6 +57,17 @@ export const queueRowSchema = z.object({
 /** A request as one worker has written it down. */
 export type QueueRow = z.infer<typeof queueRowSchema>;
 
+/** Characters of one row as JSON. Every worker refuses a change with a longer one, and all that builds on it. */
+export const ROW_LENGTH_MAX = 1_024;
+
+/** Whether a request fits into a row, whatever its ticket, time and standing come to be. */
+export function fitsRow(
+  { client_id, pass, needs }: Pick<QueueRow, "client_id" | "pass" | "needs">,
+): boolean {
+  const longest = { ticket: TICKET_MAX, queued_at_ms: Number.MAX_SAFE_INTEGER, standing: "waits" };
+  return JSON.stringify({ client_id, pass, needs, ...longest }).length <= ROW_LENGTH_MAX;
+}
+
 /** A request as a query shows it, in the order of the queue. */
 export const waitingSchema = queueRowSchema.omit({ standing: true }).extend({
   job_id: jobIdSchema,

@@ -2,16 +2,17 @@
 
 import * as automerge from "@automerge/automerge/slim";
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { changeBytes } from "../../../lib/mesh/replica/author.ts";
 import { queueKey } from "../../../lib/mesh/replica/row_key.ts";
-import { ROW_LENGTH_MAX } from "../../../lib/mesh/replica/change_judgement.ts";
+import { ROW_LENGTH_MAX } from "../../../lib/protocol/worker/queue_message.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { atBirth } from "../../sim/base/birth.ts";
 import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
 import { peer, room } from "../peers.ts";
-import { jobOf, row } from "../queued.ts";
+import { ANY, jobOf, row } from "../queued.ts";
 
 await automergeReady();
 
@@ -51,20 +52,20 @@ Deno.test("rows travel, change and go, and a later life takes up those of an ear
   const [one, two] = [RoomState.create(authorOf("w1")), RoomState.create(authorOf("w2"))];
   const [a, b] = [jobOf("a"), jobOf("b")];
   const pass = { name: "ann", key: "A".repeat(43), made_at: 1 };
-  const first = one.writeRows(new Map([[a, row({ pass })], [b, row({ ticket: 2 })]]));
+  const [first] = one.writeRows(new Map([[a, row({ pass })], [b, row({ ticket: 2 })]]));
   assert.ok(first);
   assert.deepEqual(two.merge([first]).refused, []);
   assert.deepEqual(told(two), [["w1", { [a]: row({ pass }), [b]: row({ ticket: 2 }) }]]);
   const young = RoomState.create(authorOf("w1", 2));
   young.merge([first]);
-  const second = young.writeRows(new Map([[a, undefined], [b, row({ standing: "away" })]]));
+  const [second] = young.writeRows(new Map([[a, undefined], [b, row({ standing: "away" })]]));
   assert.ok(second);
   for (const state of [one, two]) {
     assert.deepEqual(state.merge([second]).refused, []);
     assert.deepEqual(told(state), [["w1", { [b]: row({ standing: "away" }) }]]);
     assert.deepEqual(state.heads, young.heads);
   }
-  const third = young.writeRows(new Map([[b, undefined]]));
+  const [third] = young.writeRows(new Map([[b, undefined]]));
   assert.ok(third);
   two.merge([third]);
   assert.deepEqual(told(two), []);
@@ -107,5 +108,29 @@ Deno.test("rows of a kind that only a later version knows are kept and passed on
   assert.deepEqual(one.merge([later]).refused, []);
   assert.deepEqual(told(one), []);
   assert.deepEqual(two.merge(one.lackedBy(two.heads)).applied, [later]);
+  for (const state of [one, two]) state.dispose();
+});
+
+Deno.test("a row is ignored that would be too long when another worker writes it again", () => {
+  const reader = RoomState.create(authorOf("w1"));
+  const worker = peer("w".repeat(64));
+  const needs = { ...ANY, runner: "\0".repeat(32), worker, workers: Array(8).fill(worker) };
+  const value = JSON.stringify(row({ client_id: worker, needs: { ...needs, duration_ms: 2e9 } }));
+  const change = forged({ action: "set", key: queueKey("evil", jobOf("a")), value });
+  assert.deepEqual(reader.merge([change]).refused, []);
+  assert.deepEqual(told(reader), []);
+  reader.dispose();
+});
+
+Deno.test("all rows of a worker can change at once", () => {
+  const [one, two] = [RoomState.create(authorOf("w1")), RoomState.create(authorOf("w2"))];
+  const workers = () =>
+    Array.from({ length: 8 }, () => peer(randomBytes(48).toString("base64").replace(/\W/g, "w")));
+  const rows = Array.from(
+    { length: 64 },
+    (_, count) => [jobOf(`${count}`), row({ needs: { ...ANY, workers: workers() } })] as const,
+  );
+  assert.deepEqual(two.merge(one.writeRows(new Map(rows))).refused, []);
+  assert.deepEqual(two.rows, one.rows);
   for (const state of [one, two]) state.dispose();
 });

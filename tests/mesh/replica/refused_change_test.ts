@@ -139,7 +139,7 @@ Deno.test("a signed change replaces nothing of another's, and leaves room for th
   const job = jobOf("a");
   const changes = [
     victim.write("busy"),
-    victim.state.writeRows(new Map([[job, row()]])),
+    ...victim.state.writeRows(new Map([[job, row()]])),
     victim.state.nameAdmin(1),
   ];
   const written = changes.flatMap((change) =>

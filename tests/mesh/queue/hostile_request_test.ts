@@ -1,0 +1,35 @@
+/** Requests that a modified client could make. */
+
+import { deepEqual, ok } from "node:assert/strict";
+import { type Needs, needsSchema } from "../../../lib/protocol/worker/queue_message.ts";
+import { automergeReady } from "../../sim/base/automerge.ts";
+import { LoneNode } from "../lone_node.ts";
+import { link, peer } from "../peers.ts";
+import { ANY, jobOf } from "../queued.ts";
+
+await automergeReady();
+
+/** Has `peerId` queue a job at `node`. Gives whether it was refused. */
+function isRefused(node: LoneNode, needs: Needs, peerId = peer("laptop")): boolean {
+  const visit = { linkId: link("visit"), peerId };
+  node.take({ type: "watched", ...visit, heads: [] });
+  return node.take({ type: "queue_joined", ...visit, jobId: jobOf("a"), needs, wallMs: 0 })
+    .some((effect) => effect.type === "tell_subscriber" && effect.message.type === "queue_refused");
+}
+
+Deno.test("a request that is too long for the room state is refused", () => {
+  using node = new LoneNode();
+  const worker = "w".repeat(64);
+  const needs = needsSchema.parse({
+    runner: "\0".repeat(32),
+    min_gpu_memory_mb: 2e9,
+    free_gpu_memory_mb: 2e9,
+    duration_ms: 2e9,
+    priority: "normal",
+    worker,
+    workers: Array(8).fill(worker),
+  });
+  ok(isRefused(node, needs));
+  deepEqual(node.view.waiting, []);
+  ok(!isRefused(node, ANY));
+});
