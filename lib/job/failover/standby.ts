@@ -14,7 +14,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import { type Mandate, RUNS_MAX } from "../../protocol/job/run.ts";
-import { type ClaimKey, type RunRef, tagOf } from "../../protocol/job/run_claim.ts";
+import { type ClaimKey, mayOmitClaims, type RunRef, tagOf } from "../../protocol/job/run_claim.ts";
 import { isNewerRun, type JobSurvey, type SeenWorker, surveyJob } from "./job_survey.ts";
 
 /** What a keeper should be doing now. It stops whatever else it did. */
@@ -32,7 +32,7 @@ export type StandbyAction =
 export interface StandbyMemory {
   /** The newest run that it knows. */
   readonly run: RunRef;
-  /** Whether that was seen to finish. */
+  /** Whether that was seen to finish, or has ended unseen. */
   readonly is_done: boolean;
 }
 
@@ -86,9 +86,8 @@ export class Standby {
     const state = survey.claim?.state;
     this.learn(survey.run);
     if (survey.isClosed || state === "ended") return { type: "drop" };
-    if (state === "done" && !this.#memory.is_done) {
-      this.#memory = { ...this.#memory, is_done: true };
-    }
+    const is_done = isDone(survey) ?? this.#memory.is_done;
+    if (is_done !== this.#memory.is_done) this.#memory = { ...this.#memory, is_done };
     if (survey.worker === undefined || (state !== "running" && state !== "done")) {
       return this.#whileMissing(survey, now);
     }
@@ -113,4 +112,13 @@ export class Standby {
     if (run.number >= RUNS_MAX) return { type: "drop" };
     return { type: "restart", number: run.number + 1, from: isLost ? worker?.peer_id : undefined };
   }
+}
+
+/** Whether the newest run has come to its end; `undefined` where the room does not tell. */
+function isDone({ worker, claim }: JobSurvey): boolean | undefined {
+  if (claim?.state === "done") return true;
+  if (worker === undefined) return undefined;
+  if (claim !== undefined) return false;
+  // A worker lists all that it runs: this one has ended, and later ones have taken its line.
+  return mayOmitClaims(worker) ? true : undefined;
 }

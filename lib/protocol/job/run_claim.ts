@@ -7,6 +7,7 @@
 import { createHash, createHmac } from "node:crypto";
 import { z } from "zod";
 import type { JobId, PeerId } from "../../base/id.ts";
+import { SLOTS_MAX } from "../../base/limits.ts";
 import { jobIdSchema } from "../name/name.ts";
 import type { WorkerEntry } from "../worker/worker.ts";
 import { type Mandate, RUNS_MAX } from "./run.ts";
@@ -30,6 +31,13 @@ export const runStateSchema = z.enum([
 ]);
 /** How a run stands on its worker. */
 export type RunState = z.infer<typeof runStateSchema>;
+
+/** How many of its ended runs a worker lists. Higher: longer lists of workers; lower: `follow` misses moved jobs. */
+export const ENDED_CLAIMS: readonly { states: readonly RunClaim["state"][]; max: number }[] = [
+  { states: ["lost"], max: SLOTS_MAX },
+  { states: ["done", "ended"], max: 16 },
+  { states: ["closed", "moved"], max: 6 },
+];
 
 /** A run: its number, and the {@linkcode tagOf} its worker. */
 export const runRefSchema = z.object({ number: z.int().min(1).max(RUNS_MAX), tag: z.string() });
@@ -82,6 +90,14 @@ export function claimsAbout(key: ClaimKey, worker: Claimant): RunClaim[] {
 /** All that `worker` claims, authentic or not. */
 export function uncheckedClaims(worker: Claimant): RunClaim[] {
   return linesOf(worker).flatMap(parse);
+}
+
+/** Whether `worker` may have ended more runs than it lists. */
+export function mayOmitClaims(worker: Claimant): boolean {
+  const claims = uncheckedClaims(worker);
+  return ENDED_CLAIMS.some(({ states, max }) =>
+    claims.filter(({ state }) => states.includes(state)).length >= max
+  );
 }
 
 function linesOf({ metadata }: Claimant): readonly string[] {

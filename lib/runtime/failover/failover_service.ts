@@ -120,7 +120,7 @@ export class FailoverService {
     if (message.type === "transfer_done") this.#keeper.delivered(client, job_id);
     const run = this.#runs.get(job_id);
     if (run?.isOwner(client) !== true) return true;
-    if (message.type === "transfer_done") run.guard.delivered();
+    if (message.type === "transfer_done") this.#runs.delivered(run);
     this.#step();
     const { state, run: { number } } = run.guard.memory;
     if (message.type !== "job_fetch" || state !== "moved") return true;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Clock, DAY_MS } from "../../base/time.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
-import { claimLine } from "../../protocol/job/run_claim.ts";
+import { claimLine, ENDED_CLAIMS } from "../../protocol/job/run_claim.ts";
 import { JobArchive } from "../jobs/job_archive.ts";
 import type { BackgroundTasks } from "../system/background_tasks.ts";
 import { GuardedRun } from "./guarded_run.ts";
@@ -12,10 +12,6 @@ import { GuardedRun } from "./guarded_run.ts";
 /** Ended runs that are remembered, and for how long: about as the archive keeps their folders. */
 const ENDED_MAX = 50;
 const ENDED_MS = 14 * DAY_MS;
-/** Ended runs that the room is told of. Higher: longer lists of workers; lower: `follow` misses moved jobs. */
-const AWAITED_CLAIMS_MAX = 16;
-/** The same of those that only a worker needs that comes back late. */
-const SETTLED_CLAIMS_MAX = 6;
 
 /** The runs of one worker. */
 export class GuardedRuns {
@@ -30,21 +26,20 @@ export class GuardedRuns {
     this.#archive = new JobArchive(join(folder, "jobs"), join(folder, "parts"));
   }
 
-  /** All of them, the newest first. */
+  /** All of them, the one that started, ended or was delivered last first. */
   get all(): GuardedRun[] {
-    return [...this.#runs.values()].toSorted((one, other) => other.startedAtMs - one.startedAtMs);
+    return [...this.#runs.values()].reverse();
   }
 
   /** What the room is told of them. */
   get claims(): string[] {
-    const lines = (...states: string[]) =>
+    const lines = (states: readonly string[]) =>
       this.all.flatMap(({ guard: { claim }, spec }) =>
         claim && states.includes(claim.state) ? claimLine(this.#self, claim, spec.run.mandate) : []
       );
     return [
-      ...lines("running"),
-      ...lines("done", "lost", "ended").slice(0, AWAITED_CLAIMS_MAX),
-      ...lines("closed", "moved").slice(0, SETTLED_CLAIMS_MAX),
+      ...lines(["running"]),
+      ...ENDED_CLAIMS.flatMap(({ states, max }) => lines(states).slice(0, max)),
     ];
   }
 
@@ -55,21 +50,33 @@ export class GuardedRuns {
 
   /** Reads those of earlier lives. One that cannot be read is logged and left out. */
   async load(tasks: BackgroundTasks): Promise<void> {
+    const runs: GuardedRun[] = [];
     for (const folder of await this.#archive.all()) {
       try {
         const run = await GuardedRun.load(this.#self, folder);
-        if (run !== undefined) this.#runs.set(folder.jobId, run);
+        if (run !== undefined) runs.push(run);
       } catch (error) {
         tasks.warn("The state of a run cannot be read", error, folder.jobId);
       }
     }
+    runs.sort((one, other) => one.startedAtMs - other.startedAtMs);
+    for (const run of runs) this.#putFirst(run);
+  }
+
+  /** The owner has fetched what `run` wrote. */
+  delivered(run: GuardedRun): void {
+    run.guard.delivered();
+    this.#putFirst(run);
   }
 
   /** Takes in what the worker does about its jobs. Gives whether a run has started or ended by it. */
   observe(effect: JobEffect): boolean {
     if (effect.type === "note") {
-      this.#runs.get(effect.event.job_id)?.hear(effect.event);
-      return "duration_ms" in effect.event;
+      const run = this.#runs.get(effect.event.job_id);
+      run?.hear(effect.event);
+      if (run === undefined || !("duration_ms" in effect.event)) return false;
+      this.#putFirst(run);
+      return true;
     }
     if (effect.type !== "run" || effect.spec.run === undefined) return false;
     if (effect.told !== undefined && this.#runs.has(effect.jobId)) return false;
@@ -80,7 +87,13 @@ export class GuardedRuns {
       if (place >= ENDED_MAX || nowMs - startedAtMs > ENDED_MS) this.#runs.delete(folder.jobId);
     }
     const folder = this.#archive.folderOf(jobId);
-    this.#runs.set(jobId, GuardedRun.begin(this.#self, folder, { ...spec, run }, nowMs));
+    this.#putFirst(GuardedRun.begin(this.#self, folder, { ...spec, run }, nowMs));
     return true;
+  }
+
+  /** Its keeper has to hear the news, however many runs have started after it. */
+  #putFirst(run: GuardedRun): void {
+    this.#runs.delete(run.folder.jobId);
+    this.#runs.set(run.folder.jobId, run);
   }
 }
