@@ -17,6 +17,8 @@ export interface TrackedAllocation extends Allocation {
   start: "awaited" | "joined" | "succeeded" | "failed";
   /** Since when it has been in its state. */
   readonly since: Instant;
+  /** The life of its worker by which a start was last judged. */
+  incarnation?: number | undefined;
   /** Whether the pool cancelled it, which is no failure. */
   isCancelled?: boolean;
 }
@@ -50,7 +52,12 @@ export class AllocationTable {
     const isQueued = state === "pending" || (state === "stuck" && known?.state !== state);
     const start = known === undefined || isQueued ? "awaited" : known.start;
     const since = known?.state === state ? known.since : now;
-    this.#tracked.set(allocation.id, { ...allocation, start, since });
+    this.#tracked.set(allocation.id, {
+      ...allocation,
+      start,
+      since,
+      incarnation: known?.incarnation,
+    });
   }
 
   /** The pool has cancelled it. The next listing shows whether that came in time. */
@@ -74,13 +81,17 @@ export class AllocationTable {
   /** Takes who is in the room: `workerAt` gives the living worker of a seat. */
   observe(workerAt: (seat: number) => WorkerEntry | undefined, now: Instant): void {
     for (const known of this.#tracked.values()) {
-      const worker = workerAt(known.seat);
+      const seen = workerAt(known.seat);
+      // The killed worker of a requeued allocation looks alive for a few seconds.
+      const worker = seen?.incarnation === known.incarnation ? undefined : seen;
       if (known.state === "stuck") this.#settle(known, now, known.reason ?? "a job that is held");
       else if (worker === undefined) {
         if (known.state !== "running" || now - known.since < JOIN_MS) continue;
         this.#settle(known, now, `a worker that did not join in ${formatDuration(JOIN_MS)}`);
-      } else if (!isTryingTrainer(worker)) this.#settle(known, now, faultOf(worker));
-      else if (known.start === "awaited") known.start = "joined";
+      } else if (!isTryingTrainer(worker)) {
+        known.incarnation = worker.incarnation;
+        this.#settle(known, now, faultOf(worker));
+      } else if (known.start === "awaited") known.start = "joined";
     }
   }
 

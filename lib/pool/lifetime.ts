@@ -11,6 +11,8 @@ const CLOSING_SHARE = 0.1;
 export interface Lifetime {
   readonly timeLimitMs: number;
   readonly idleTimeoutMs: number;
+  /** The peer id of the pool that started it, if one did. */
+  readonly startedBy?: string | undefined;
 }
 
 /** A worker takes no more jobs, and leaves once it has none. */
@@ -23,7 +25,7 @@ export interface Retirement {
 
 /** Whether a worker retires that is `ageMs` old and has had no job for `idleMs`. */
 export function retirementOf(
-  { timeLimitMs, idleTimeoutMs }: Lifetime,
+  { timeLimitMs, idleTimeoutMs, startedBy }: Lifetime,
   { ageMs, idleMs }: { readonly ageMs: number; readonly idleMs: number },
 ): Retirement | undefined {
   const drainMs = Math.max(0, timeLimitMs - ageMs);
@@ -31,5 +33,7 @@ export function retirementOf(
     return { notice: `The worker reaches its time limit in ${formatDuration(drainMs)}`, drainMs };
   }
   if (idleMs < idleTimeoutMs) return undefined;
-  return { notice: `The worker leaves after ${formatDuration(idleTimeoutMs)} idle`, drainMs };
+  const notice = `The worker leaves after ${formatDuration(idleTimeoutMs)} idle`;
+  // A pool serves the results, so no GPU is held for a slow download or a sleeping laptop.
+  return { notice, drainMs: startedBy === undefined ? drainMs : Math.min(drainMs, idleTimeoutMs) };
 }

@@ -23,6 +23,11 @@ Deno.test("a worker retires when it is idle or in its last stretch, and never ov
   }
 });
 
+Deno.test("a pool's idle worker waits only briefly for clients", () => {
+  const lifetime = { timeLimitMs: Infinity, idleTimeoutMs: 10, startedBy: "slurm" };
+  equal(retirementOf(lifetime, { ageMs: 99, idleMs: 10 })?.drainMs, 10);
+});
+
 Deno.test("a worker never promises more time than it has, in twenty steps", () => {
   const told = Array.from(
     { length: 1_001 },

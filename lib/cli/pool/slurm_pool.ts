@@ -5,9 +5,10 @@ import type { PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
+import { seatName, SEATS } from "../../protocol/worker/pool.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../runtime/config/config.ts";
 import { loadIdentity } from "../../runtime/config/credentials.ts";
-import { PoolFolder, SEATS } from "../../runtime/pool/pool_folder.ts";
+import { PoolFolder } from "../../runtime/pool/pool_folder.ts";
 import { PoolRunner } from "../../runtime/pool/pool_runner.ts";
 import { gpusAskedFor, sbatchOptionFault } from "../../runtime/pool/sbatch.ts";
 import { SchedulerError } from "../../runtime/pool/scheduler.ts";
@@ -49,7 +50,8 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   const identity = await loadIdentity(home);
   const self = identity.peerIdOf(name);
   const path = resolve(given.folder ?? join(home, "pools"), `${name}.${roomId}`);
-  const folder = new PoolFolder(path);
+  // The invite stays with the keys: --folder may lie under a mount, which jobs can read.
+  const folder = new PoolFolder(path, join(home, "pools", `${name}.${roomId}.invite`));
   const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self });
   // With its workers' programs and mounts, the pool can tell a client at once whether a job would run.
   const setup = await runnerSetup(given.runners, config, io.env);
@@ -82,7 +84,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
     leaving: { job: "ends", drainMs: 0 },
     manager: new PoolRunner({
       self,
-      seats: SEATS.map((seat) => identity.peerIdOf(`${name}-${seat}`)),
+      seats: SEATS.map((seat) => identity.peerIdOf(seatName(name, seat))),
       workersMax: given.workersMax,
       gpus: gpus ?? 1,
       gpuMemoryMb: config.get("worker.gpu_memory_mb")?.value,
@@ -109,12 +111,12 @@ function slurmFor(
   const timeLimitMs = walltimeMs - Math.min(WALLTIME_MARGIN_MS, walltimeMs / 5);
   const { executable, leading } = selfCommand();
   const slurm = new Slurm({
-    jobName: (seat) => `${given.name}-${seat}.${roomId}`,
+    jobName: (seat) => `${seatName(given.name, seat)}.${roomId}`,
     command: (seat) => [
       executable,
       ...leading,
       "worker",
-      `--name=${given.name}-${seat}`,
+      `--name=${seatName(given.name, seat)}`,
       `--folder=${folder.ofSeat(seat)}`,
       `--invite-file=${folder.inviteFile}`,
       `--started-by=${self}`,

@@ -9,6 +9,7 @@ import { isNewerRun, type JobSurvey, surveyJob } from "../../job/failover/job_su
 import { signMandate } from "../../protocol/job/mandate.ts";
 import { jobOfRunId, runIdOf, runNumberOf } from "../../protocol/job/run.ts";
 import { type RunRef, tagOf } from "../../protocol/job/run_claim.ts";
+import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
 import type { JobRecord, JobRecords } from "../job/job_records.ts";
@@ -74,8 +75,12 @@ export class OwnedJob {
   survey(workers: readonly WorkerView[], record: JobRecord): JobSurvey & { movedTo?: PeerId } {
     const survey = surveyJob(workers, this.copy.mandate, runOf(record));
     const { run, worker, claim } = survey;
-    const hasMoved = isNewerRun(run, runOf(record)) && worker !== undefined && claim !== undefined;
-    return hasMoved ? { ...survey, movedTo: worker.peer_id } : survey;
+    if (!isNewerRun(run, runOf(record))) return survey;
+    // A pool answers for those of its workers that have left.
+    const movedTo = worker === undefined
+      ? workers.flatMap(seatsOf).find((seat) => tagOf(seat) === run.tag)
+      : claim && worker.peer_id;
+    return movedTo === undefined ? survey : { ...survey, movedTo };
   }
 
   /** Remembers that the run of that number, on `worker`, is the one that counts now. */

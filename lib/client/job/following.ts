@@ -9,8 +9,9 @@ import type { JobOutcome } from "../../job/client/job_state.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
-import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
+import { broughtBy, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
+import { driveJobOrAskPool } from "./pool_fallback.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";
 import type { HomeResults } from "./result_folder.ts";
@@ -53,7 +54,7 @@ export async function followToEnd(
   };
   try {
     const earlier = new EarlierResults(records, record);
-    const end = await driveJob(worker, {
+    const end = await driveJobOrAskPool(worker, {
       ...job,
       options: { ...options, watch },
       settled,

@@ -17,6 +17,7 @@ import { followToEnd, type JobResult } from "./following.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
+import { driveJobOrAskPool } from "./pool_fallback.ts";
 import { holderOf, waitingJob } from "./queue_status.ts";
 import { isRejection, type Rejection, rejectionBy } from "./rejection.ts";
 import { type HomeResults, ResultFolder } from "./result_folder.ts";
@@ -183,7 +184,7 @@ export async function fetchResults(
     const state = new JobState();
     const earlier = new EarlierResults(options.records, known);
     const job = { jobId, aim, state, folder, earlier };
-    const end = await driveJob(worker, { session, backend, options, ...job });
+    const end = await driveJobOrAskPool(worker, { session, backend, options, ...job });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
     return { worker, brought: broughtBy(end) };
   });

@@ -135,11 +135,13 @@ export function requestDigest({ spec }: Pick<JobRequest, "spec">, inputs: Manife
 
 /** Which worker the request is for. */
 export function wishOf(
-  { durationMs, worker, minGpuMemoryMb, priority, spec: { runner, gpus } }: PlacedRequest,
+  { durationMs, failoverMs, worker, minGpuMemoryMb, priority, spec: { kind, runner, gpus } }:
+    PlacedRequest,
 ): WorkerWish {
+  const canResume = kind === "train" && failoverMs !== undefined;
   return {
     runner,
-    ...(durationMs !== undefined && { durationMs }),
+    ...(durationMs !== undefined && !canResume && { durationMs }),
     ...(gpus === undefined ? {} : { gpus }),
     ...(worker === undefined ? {} : { worker }),
     ...(priority && { priority }),

@@ -5,9 +5,13 @@
 
 import { z } from "zod";
 import { isPeerId, type PeerId } from "../../base/id.ts";
-import { SLOTS_MAX } from "../../base/limits.ts";
-import { haveOneKey } from "../name/identity.ts";
+import { SLOTS_MAX, WORKERS_MAX } from "../../base/limits.ts";
+import { bindingIn, haveOneKey } from "../name/identity.ts";
+import { workerName } from "../name/peer_name.ts";
 import type { Listed } from "./match.ts";
+
+/** Every seat that a pool can have, also in an earlier life with another limit. */
+export const SEATS: readonly number[] = Array.from({ length: WORKERS_MAX - 1 }, (_, at) => at + 1);
 
 /** The properties of a pool's entry. */
 const announcementSchema = z.object({
@@ -43,6 +47,18 @@ export function poolOf(worker: Pick<Listed, "peer_id" | "metadata">): PeerId | u
   const pool = worker.metadata.properties["started_by"];
   const isOwn = typeof pool === "string" && isPeerId(pool) && haveOneKey(pool, worker.peer_id);
   return isOwn ? pool : undefined;
+}
+
+/** The name of the worker in a pool's seat. */
+export function seatName(pool: string, seat: number): string {
+  return `${pool}-${seat}`;
+}
+
+/** Every worker that `member` may have started; none if it is not a pool. */
+export function seatsOf(member: Pick<Listed, "peer_id" | "metadata">): readonly PeerId[] {
+  if (!isPool(member)) return [];
+  const { peer_id: id } = member;
+  return SEATS.map((seat) => seatName(workerName(id), seat) + bindingIn(id)).filter(isPeerId);
 }
 
 /** For a pool, the worker that it would start; any other member as it is. */

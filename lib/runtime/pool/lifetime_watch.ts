@@ -9,8 +9,6 @@ import type { ManagedWorker, WorkerManager } from "./worker_manager.ts";
 
 /** What a lifetime is watched with. */
 export interface LifetimeWatchOptions extends Lifetime {
-  /** The peer id of the pool that started the worker, if one did. */
-  readonly startedBy: string | undefined;
   /** Must count from the start of the process. */
   readonly clock: Clock;
   readonly log: Log;

@@ -1,16 +1,13 @@
-/** The folder that a pool shares with its workers: the invite, their logs, and a folder for each seat. */
+/** The files that a pool shares with its workers: the invite, their logs, and a folder for each seat. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { WORKERS_MAX } from "../../base/limits.ts";
 import { DAY_MS } from "../../base/time.ts";
 import { writeWhole } from "../../disk/whole_file.ts";
+import { SEATS } from "../../protocol/worker/pool.ts";
 import { JobFolder } from "../jobs/job_folder.ts";
 import { readAtSync } from "../system/file_bytes.ts";
 import { removeIfPresent } from "../system/file_removal.ts";
-
-/** Every seat that a pool can have, also in an earlier life with another limit. */
-export const SEATS: readonly number[] = Array.from({ length: WORKERS_MAX - 1 }, (_, at) => at + 1);
 
 /** How long a log is kept after its last line. */
 const LOG_KEPT_MS = 30 * DAY_MS;
@@ -24,10 +21,10 @@ export class PoolFolder {
   readonly logs: string;
   readonly #path: string;
 
-  /** @param path Absolute, and the same on every node. */
-  constructor(path: string) {
+  /** Both paths are absolute, and the same on every node. */
+  constructor(path: string, inviteFile: string) {
     this.#path = path;
-    this.inviteFile = join(path, "invite");
+    this.inviteFile = inviteFile;
     this.logs = join(path, "logs");
   }
 
@@ -39,6 +36,7 @@ export class PoolFolder {
   /** Makes it ready for workers. @throws {Error} If it cannot be written. */
   async prepare(invite: string): Promise<void> {
     await Deno.mkdir(this.logs, { recursive: true, mode: 0o700 });
+    await Deno.mkdir(dirname(this.inviteFile), { recursive: true, mode: 0o700 });
     await writeWhole(this.inviteFile, `${invite}\n`);
   }
 
@@ -74,14 +72,12 @@ export class PoolFolder {
    * @throws {Error} If a job's record cannot be read.
    */
   async findJob(jobId: JobId): Promise<string | undefined> {
-    let newest: { jobs: string; attempt: number } | undefined;
     for (const seat of SEATS) {
       const jobs = join(this.ofSeat(seat), "jobs");
       const folder = new JobFolder(jobs, jobId);
       if (await folder.owner() === undefined) continue;
-      const attempt = (await folder.events.verdict())?.attempt ?? 0;
-      if (attempt > (newest?.attempt ?? 0)) newest = { jobs, attempt };
+      if (await folder.events.verdict() !== undefined) return jobs;
     }
-    return newest?.jobs;
+    return undefined;
   }
 }

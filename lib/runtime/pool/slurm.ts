@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
 import type { Allocation } from "../../pool/allocation.ts";
-import { type PoolFolder, SEATS } from "./pool_folder.ts";
+import { SEATS } from "../../protocol/worker/pool.ts";
+import type { PoolFolder } from "./pool_folder.ts";
 import { batchScript } from "./sbatch.ts";
 import { type Scheduler, SchedulerError } from "./scheduler.ts";
 import { parseSqueue, SQUEUE_FORMAT } from "./squeue.ts";

@@ -1,6 +1,6 @@
 /**
  * A stand-in for sleap-nn, as a program on disk: it writes the log that sleap-nn writes, ten rows a
- * second, and uses no CPU. A run called `fail` fails; none ends while it is held. Knows nothing of
+ * second, and uses no CPU. A run called `fail` fails; none but the trial ends while it is held. Knows nothing of
  * who starts it. Every fifth epoch it leaves its log as a checkpoint, from which it can resume.
  */
 
@@ -13,6 +13,7 @@ for argument in "$@"; do
   case "$argument" in
     ++trainer_config.ckpt_dir=*) output=\${argument#*=} ;;
     ++trainer_config.max_epochs=*) epochs=\${argument#*=} ;;
+    ++trainer_config.run_name=trial) is_trial=1 ;;
     ++trainer_config.run_name=fail) echo "CUDA out of memory" >&2; exit 3 ;;
   esac
 done
@@ -36,7 +37,7 @@ while [ "$epoch" -lt "$epochs" ]; do
   fi
   sleep 0.1
 done
-while [ -e "\${0%/*}/held" ]; do sleep 0.1; done
+while [ -z "$is_trial" ] && [ -e "\${0%/*}/held" ]; do sleep 0.1; done
 `;
 
 /** The least that `train` takes for a configuration. */
@@ -48,7 +49,7 @@ trainer_config: {}
 `;
 
 /** The arguments of a worker that has this trainer. */
-export async function slowTrainer({ folder }: Stage): Promise<readonly string[]> {
+export async function slowTrainer({ folder }: Pick<Stage, "folder">): Promise<readonly string[]> {
   const path = join(folder, "sleap-nn");
   await Deno.writeTextFile(path, PROGRAM, { mode: 0o755 });
   return ["--runner", "sleap-nn", "--sleap-nn", path];
@@ -58,7 +59,9 @@ export async function slowTrainer({ folder }: Stage): Promise<readonly string[]>
  * Keeps trainings from their end until the function is called that this gives, so that a test can
  * look at one that runs, however slow the machine is.
  */
-export async function holdTrainings({ folder }: Stage): Promise<() => Promise<void>> {
+export async function holdTrainings(
+  { folder }: Pick<Stage, "folder">,
+): Promise<() => Promise<void>> {
   const held = join(folder, "held");
   await Deno.writeTextFile(held, "");
   return () => Deno.remove(held);
@@ -66,7 +69,7 @@ export async function holdTrainings({ folder }: Stage): Promise<() => Promise<vo
 
 /** The arguments of `train` for a training of `epochs` tenths of a second. */
 export async function slowTraining(
-  { folder }: Stage,
+  { folder }: Pick<Stage, "folder">,
   epochs: number,
   runName = "slow",
 ): Promise<readonly string[]> {

@@ -67,6 +67,8 @@ class PoolSimulation {
   #start(): Pool {
     this.#listedAtS = -Infinity;
     this.#cluster.failedStarts = 0;
+    // A new pool cannot tell a worker that was just killed from its successor.
+    for (const death of this.#cluster.dead.values()) death.atS = -Infinity;
     return new Pool({ ...POOL, workersMax: this.#workersMax });
   }
 
@@ -97,9 +99,9 @@ class PoolSimulation {
     this.#listedAtS = nowS;
     const allocations = this.#cluster.list();
     this.#listedRunning = new Set();
-    for (const { id, seat, state } of allocations) {
+    for (const { id, state } of allocations) {
       if (state === "running") this.#listedRunning.add(id);
-      if (state === "pending" && !this.#cluster.dead.has(seat)) this.#joined.delete(id);
+      if (state === "pending") this.#joined.delete(id);
     }
     return { type: "listed", allocations };
   }

@@ -39,7 +39,7 @@ export class SimCluster {
   failedStarts = 0;
   readonly queue: Training[] = [];
   /** Seats whose workers died without a goodbye, and when. */
-  readonly dead = new Map<number, number>();
+  readonly dead = new Map<number, { atS: number; incarnation: number }>();
   #jobs: BatchJob[] = [];
   #lastId = 0;
   readonly #random: Random;
@@ -62,8 +62,12 @@ export class SimCluster {
       const alive = this.nowS >= state.silentUntil;
       return [worker(`slurm-${seat}`, {}, { status, current_job, alive, incarnation: since })];
     });
-    const dead = [...this.dead].map(([seat, atS]) =>
-      worker(`slurm-${seat}`, {}, { status: "busy", alive: this.nowS - atS < DETECTION_S })
+    const dead = [...this.dead].map(([seat, { atS, incarnation }]) =>
+      worker(`slurm-${seat}`, {}, {
+        status: "busy",
+        incarnation,
+        alive: this.nowS - atS < DETECTION_S,
+      })
     );
     return [...living, ...dead];
   }
@@ -108,7 +112,9 @@ export class SimCluster {
   #run(job: BatchJob): void {
     const { nowS } = this;
     if (this.strikes(400)) {
-      if (job.worker !== undefined && this.strikes(2)) this.dead.set(job.seat, nowS);
+      if (job.worker !== undefined && this.strikes(2)) {
+        this.dead.set(job.seat, { atS: nowS, incarnation: job.since });
+      }
       return this.#move(job, this.strikes(2) ? "pending" : "preempted");
     }
     if (job.worker === undefined) return this.#boot(job);
