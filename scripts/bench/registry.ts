@@ -1,7 +1,7 @@
 /** What the room state costs: to change it, to take a change, to catch up, and to keep it. */
 
 import { isRoomId, type PeerId, type RoomId } from "../../lib/base/id.ts";
-import { RoomState } from "../../lib/mesh/replica/room_state.ts";
+import { HISTORY_MAX, RoomState } from "../../lib/mesh/replica/room_state.ts";
 import type { WorkerEntry } from "../../lib/protocol/worker/worker.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../lib/runtime/config/credentials.ts";
 import { nodeSigner } from "../../lib/runtime/network/node_signer.ts";
@@ -10,7 +10,8 @@ import { MESH_OPTIONS, meshOptions } from "../lab/mesh_lab.ts";
 import type { Bench } from "./bench.ts";
 import { median, p99, rounded } from "./statistics.ts";
 
-const CHANGES_PER_WORKER = 50;
+/** Up to the last change before the third snapshot: a newcomer never has more to fetch. */
+const CHANGES_PER_WORKER = 3 * HISTORY_MAX - 1;
 
 /** The workers of a room change their status in turn; each change is signed, checked and taken as in production. */
 export const bench: Bench = {
@@ -52,7 +53,7 @@ export const bench: Bench = {
       document_bytes: documentBytes,
       messages: Math.round(median(all.map((cost) => cost.messages))),
       bytes: Math.round(median(all.map((cost) => cost.bytes))),
-      bytes_per_change: Math.round(documentBytes / changes),
+      bytes_per_change: Math.round(documentBytes / (workers * HISTORY_MAX)),
       changes,
       rounds,
     };
@@ -88,7 +89,8 @@ function measure(workers: number): Cost {
   for (let turn = 0; turn <= CHANGES_PER_WORKER; turn++) {
     for (const { peerId, state } of replicas) {
       const startedAt = performance.now();
-      const change = state.update(entryOf(peerId, turn % 2 === 0 ? "available" : "busy"));
+      const entry = entryOf(peerId, turn % 2 === 0 ? "available" : "busy");
+      const change = state.update(entry);
       changesUs.push((performance.now() - startedAt) * 1_000);
       if (change === undefined) throw new Error(`Expected ${peerId} to change in turn ${turn}`);
       const length = JSON.stringify({ type: "state_broadcast", changes: [change] }).length;
@@ -100,6 +102,9 @@ function measure(workers: number): Cost {
         messages++;
         bytes += length;
       }
+      if (!state.isCompactable) continue;
+      const snapshot = state.compact(entry);
+      for (const other of replicas) other.state.merge(snapshot);
     }
   }
   const startedAt = performance.now();

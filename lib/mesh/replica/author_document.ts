@@ -16,9 +16,9 @@ export class AuthorDocument {
   readonly generation: number;
   /** The life of the author that began this generation. */
   readonly #incarnation: number;
-  /** The operations that hold, by object and key. */
-  readonly #objects = new Map<string, Map<string, Operation[]>>();
-  /** Ids of replaced operations: a hostile author may replace one before it has arrived. */
+  /** The operations that hold, by object and id. */
+  readonly #objects = new Map<string, Map<string, Operation>>();
+  /** Replaced operations that were not held, as `<object> <id>`: a hostile author may still send them. */
   readonly #replaced = new Set<string>();
   #heads: readonly string[] = [];
   #changes = 0;
@@ -55,14 +55,14 @@ export class AuthorDocument {
   /** Applies a change, after all those that it builds on. */
   apply({ deps, hash, operations }: ChangeFacts): void {
     for (const operation of operations) {
-      const { action, key, object, pred } = operation;
-      for (const id of pred) this.#replaced.add(id);
-      const keys = this.#objects.get(object) ?? new Map<string, Operation[]>();
-      this.#objects.set(object, keys);
-      const held = this.#unreplaced(keys.get(key));
-      if (action !== "del") held.push(operation);
-      if (held.length === 0) keys.delete(key);
-      else keys.set(key, held.length === 1 ? held : held.sort(compareIds));
+      const { action, id, object, pred } = operation;
+      const held = this.#objects.get(object) ?? new Map<string, Operation>();
+      this.#objects.set(object, held);
+      for (const replaced of pred) {
+        if (!held.delete(replaced)) this.#replaced.add(`${object} ${replaced}`);
+      }
+      const isReplaced = this.#replaced.size > 0 && this.#replaced.has(`${object} ${id}`);
+      if (action !== "del" && !isReplaced) held.set(id, operation);
     }
     const built = deps.map(versionName);
     this.#heads = [...this.#heads.filter((head) => !built.includes(head)), versionName(hash)]
@@ -83,7 +83,8 @@ export class AuthorDocument {
   }
 
   #valuesAt(object: string, key: string): unknown[] {
-    return this.#unreplaced(this.#objects.get(object)?.get(key)).map((held) => this.#valueOf(held));
+    const held = [...this.#objects.get(object)?.values() ?? []].filter((one) => one.key === key);
+    return held.sort(compareIds).map((operation) => this.#valueOf(operation));
   }
 
   #valueOf({ action, id, value }: Operation): unknown {
@@ -94,16 +95,14 @@ export class AuthorDocument {
   }
 
   #winners(object: string): Operation[] {
-    const winners: Operation[] = [];
-    for (const held of this.#objects.get(object)?.values() ?? []) {
-      const winner = held.findLast(({ id }) => !this.#replaced.has(id));
-      if (winner !== undefined) winners.push(winner);
+    const winners = new Map<string, Operation>();
+    for (const operation of this.#objects.get(object)?.values() ?? []) {
+      const rival = winners.get(operation.key);
+      if (rival === undefined || compareIds(rival, operation) < 0) {
+        winners.set(operation.key, operation);
+      }
     }
-    return winners;
-  }
-
-  #unreplaced(operations: readonly Operation[] = []): Operation[] {
-    return operations.filter(({ id }) => !this.#replaced.has(id));
+    return [...winners.values()];
   }
 }
 

@@ -171,13 +171,14 @@ export class RoomDraft {
   /** Writes what differs between `before`, the entry as it stands alone, and `after`. */
   updateEntry(before: WorkerEntry, after: WorkerEntry): void {
     const entry = this.#child(WORKERS_OBJECT, after.peer_id);
-    const metadata = this.#child(entry, "metadata");
-    const properties = this.#child(metadata, "properties");
     if (before.status !== after.status) this.#put(entry, "status", after.status);
     if (!same(before.current_job, after.current_job)) this.#putJob(entry, after.current_job);
     for (const [field, text] of changedSlotFields(before.slots, after.slots)) {
       this.#put(entry, field, text);
     }
+    if (same(before.metadata, after.metadata)) return;
+    const metadata = this.#child(entry, "metadata");
+    const properties = this.#child(metadata, "properties");
     if (!same(before.metadata.tags, after.metadata.tags)) {
       this.#put(metadata, "tags", after.metadata.tags);
     }

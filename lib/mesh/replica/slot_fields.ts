@@ -4,8 +4,10 @@
  */
 
 import { SLOTS_MAX } from "../../base/limits.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
 import { type SlotEntry, slotEntrySchema } from "../../protocol/worker/worker.ts";
+
+const slotSchema = lazilyCompiled(slotEntrySchema);
 
 /** The field of an entry that has the slot at `position`. */
 function slotField(position: number): string {
@@ -18,7 +20,7 @@ export function withSlotList(stored: unknown): unknown {
   const slots: SlotEntry[] = [];
   while (slots.length < SLOTS_MAX) {
     const text: unknown = Reflect.get(stored, slotField(slots.length));
-    const slot = typeof text === "string" ? decodeJson(text, slotEntrySchema) : undefined;
+    const slot = typeof text === "string" ? decodeJson(text, slotSchema()) : undefined;
     if (slot?.ok !== true) break;
     slots.push(slot.value);
   }

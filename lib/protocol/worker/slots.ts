@@ -15,13 +15,18 @@ export type Slotted = Pick<WorkerEntry, "status" | "metadata" | "slots">;
 export function slotsOf<Worker extends Slotted>(worker: Worker): readonly Worker[] {
   const { slots, metadata } = worker;
   if (slots === undefined) return [worker];
-  const machine = { ...worker };
-  delete machine.slots;
-  return slots.map(({ properties, ...work }) => ({
-    ...machine,
-    ...work,
-    metadata: { ...metadata, properties: { ...metadata.properties, ...properties } },
-  }));
+  // Hot in every queue: `Object.assign` is several times as fast here as spreading and `delete`.
+  return slots.map(({ properties, status, current_job }) =>
+    Object.assign({}, worker, {
+      status,
+      current_job,
+      slots: undefined,
+      metadata: {
+        tags: metadata.tags,
+        properties: Object.assign({}, metadata.properties, properties),
+      },
+    })
+  );
 }
 
 /** A job that holds slots of a worker. */

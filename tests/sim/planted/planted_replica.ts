@@ -14,6 +14,24 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
     report: /number \d+ of one actor twice|room state|sees/,
   },
   {
+    name: "a snapshot is written under the actor of the history that it replaces",
+    replacements: [{
+      file: "replica/change_writer.ts",
+      sound: "if (generation === 0) return",
+      faulty: "if (generation >= 0) return",
+    }],
+    report: /of one actor twice/,
+  },
+  {
+    name: "history that a snapshot replaced is taken again",
+    replacements: [{
+      file: "replica/author_document.ts",
+      sound: "return (generation ?? 0) < this.generation;",
+      faulty: "return false;",
+    }],
+    report: /room state|sees|at rest|twice/,
+  },
+  {
     name: "missed changes are not fetched",
     replacements: [{
       file: "replica/state_sync.ts",
