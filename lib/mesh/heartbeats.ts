@@ -4,6 +4,7 @@
  */
 
 import type { LinkId, PeerId } from "../base/id.ts";
+import { WORKERS_DEFAULT } from "../base/limits.ts";
 import type { Instant } from "../base/time.ts";
 import { type Heartbeat, NO_REPORT, type RoomReport } from "../protocol/link/heartbeat.ts";
 import type { Election } from "./election/election.ts";
@@ -93,7 +94,7 @@ export class Heartbeats {
         { type: "heartbeat", ages, ...newsIn(this.#report, report) };
       beats.set(report, beat);
       const isTurn = turns-- > 0 || now - at >= timing.turnMs;
-      if (isTurn || this.#isForAll || isUrgent(beat)) this.#say(linkId, beat, now);
+      if (isTurn || this.#isForAll || isUrgent(beat, this.#told.size)) this.#say(linkId, beat, now);
     }
     this.#isForAll = false;
   }
@@ -136,9 +137,14 @@ export class Heartbeats {
   }
 }
 
-/** Changes to the room state are sent as they are made: their versions can wait for a link's turn. */
-function isUrgent(beat: Heartbeat): boolean {
+/**
+ * Changes to the room state are sent as they are made: their versions can wait for a link's turn. In a large
+ * room so can who is heard: while it forms, that list is new each second, and would cost n³ bytes.
+ */
+function isUrgent(beat: Heartbeat, links: number): boolean {
   return Object.keys(beat).some((field) =>
-    field !== "type" && field !== "ages" && field !== "heads"
+    field === "heard"
+      ? links < WORKERS_DEFAULT
+      : field !== "type" && field !== "ages" && field !== "heads"
   );
 }

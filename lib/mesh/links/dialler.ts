@@ -8,6 +8,7 @@ import type { Instant } from "../../base/time.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerView } from "../membership/server_view.ts";
 import type { Outbox } from "../step/outbox.ts";
+import { dialLimitMs } from "../step/timing.ts";
 import type { DialTable } from "./dial_table.ts";
 import type { LinkTable } from "./link_table.ts";
 import type { SignalRouter } from "./signal_router.ts";
@@ -44,7 +45,7 @@ export class Dialler {
 
   /** Begins the dials that are to begin now. */
   reconcile(now: Instant): void {
-    const { dials, membership, outbox, signalRouter } = this.#parts;
+    const { dials, membership, outbox, server, signalRouter } = this.#parts;
     const admin = this.#awaitedAdmin(now);
     const wanted: PeerId[] = [];
     for (const { peerId, leftAt } of membership.members) {
@@ -53,7 +54,7 @@ export class Dialler {
       }
     }
     for (const dial of dials.begin(wanted, (to) => signalRouter.routesTo(to), now)) {
-      outbox.add({ type: "dial", ...dial });
+      outbox.add({ type: "dial", ...dial, limitMs: dialLimitMs(dial.limitMs, server.workers) });
       this.#tellOfRetry(dial.peerId);
     }
   }

@@ -11,6 +11,7 @@ import type { Election } from "../election/election.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerView } from "../membership/server_view.ts";
 import type { Outbox } from "../step/outbox.ts";
+import { dialLimitMs } from "../step/timing.ts";
 import { type DialTable, isSameRoute, type SignalRoute } from "./dial_table.ts";
 import type { LinkTable, OpenLink } from "./link_table.ts";
 
@@ -118,7 +119,8 @@ export class SignalRouter {
           reason: "The other side began a new attempt",
         });
       }
-      outbox.add({ type: "answer", linkId, peerId: from, limitMs: this.#parts.answerMs });
+      const limitMs = dialLimitMs(this.#parts.answerMs, this.#parts.server.workers);
+      outbox.add({ type: "answer", linkId, peerId: from, limitMs });
     } else if (dials.peerOf(linkId) !== from) {
       return;
     }

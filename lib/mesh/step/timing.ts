@@ -1,6 +1,7 @@
 /** The durations that a mesh lives by, and what changing them costs. */
 
 import type { Backoff } from "../../base/backoff.ts";
+import { WORKERS_DEFAULT, WORKERS_MAX } from "../../base/limits.ts";
 
 /** Durations in milliseconds, and counts. */
 export interface MeshTiming {
@@ -61,6 +62,14 @@ export const MESH_TIMING: MeshTiming = {
  */
 export function linkSilenceMs({ heartbeatMs, turnMs, quietMs, checkMs }: MeshTiming): number {
   return quietMs + checkMs + turnMs - heartbeatMs;
+}
+
+/**
+ * The time limit of a dial in a room of that many `workers`, in milliseconds. Where a large room starts at once,
+ * dials wait for each other, and to give them up early only adds to the load.
+ */
+export function dialLimitMs(baseMs: number, workers: number): number {
+  return Math.max(baseMs, baseMs * Math.min(workers, WORKERS_MAX) / WORKERS_DEFAULT);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Durations that a mesh cannot live by are refused in words. */
 
 import assert from "node:assert/strict";
-import { MESH_TIMING, validateTiming } from "../../../lib/mesh/step/timing.ts";
+import { dialLimitMs, MESH_TIMING, validateTiming } from "../../../lib/mesh/step/timing.ts";
 
 Deno.test("the durations of production hold together", () => {
   assert.equal(validateTiming(MESH_TIMING), MESH_TIMING);
@@ -18,4 +18,14 @@ Deno.test("durations that cannot work are refused", () => {
   for (const [change, reason] of table) {
     assert.throws(() => validateTiming({ ...MESH_TIMING, ...change }), reason);
   }
+});
+
+Deno.test("dials have longer in rooms above ten, but no longer than in a full one", () => {
+  assert.deepEqual([1, 10, 20, 32, 1e6].map((workers) => dialLimitMs(1_500, workers)), [
+    1_500,
+    1_500,
+    3_000,
+    4_800,
+    4_800,
+  ]);
 });

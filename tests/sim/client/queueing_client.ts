@@ -37,6 +37,7 @@ export interface QueueingSurroundings {
   readonly random: Random;
   readonly roomId: RoomId;
   readonly workers: readonly PeerId[];
+  readonly isGone: (worker: PeerId) => boolean;
   readonly watcher: JobWatcher;
   /** Whether some machines have several GPUs, so that some jobs want two. */
   readonly hasSeveralGpus: boolean | undefined;

@@ -21,6 +21,8 @@ export interface RoomWatchOptions {
   readonly random: Random;
   readonly roomId: RoomId;
   readonly workers: readonly PeerId[];
+  /** Whether the server has stopped listing that worker for good. */
+  readonly isGone: (worker: PeerId) => boolean;
   /** The job that is to be in the queue, if any. */
   readonly waiting: () => { readonly jobId: JobId; readonly needs: Needs } | undefined;
 }
@@ -41,8 +43,8 @@ export class RoomWatch {
 
   /** Begins to watch through any worker, where the line leads to none. */
   begin(): void {
-    const { line, random, roomId, timeline, workers } = this.#options;
-    const worker = pick(workers, random);
+    const { isGone, line, random, roomId, timeline, workers } = this.#options;
+    const worker = pick(workers.filter((one) => !isGone(one)), random);
     if (line.worker !== undefined || worker === undefined) return;
     const { incarnation, peerId } = line;
     const author = { roomId, peerId, incarnation, signer: createStandInSigner(peerId) };

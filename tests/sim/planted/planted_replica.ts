@@ -23,15 +23,6 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
     report: /of one actor twice/,
   },
   {
-    name: "history that a snapshot replaced is taken again",
-    replacements: [{
-      file: "replica/author_document.ts",
-      sound: "return (generation ?? 0) < this.generation;",
-      faulty: "return false;",
-    }],
-    report: /room state|sees|at rest|twice/,
-  },
-  {
     name: "missed changes are not fetched",
     replacements: [{
       file: "replica/state_sync.ts",

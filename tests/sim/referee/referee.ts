@@ -283,8 +283,10 @@ export class Referee {
     for (const effect of effects) {
       if (effect.type === "send" || effect.type === "tell_server") book.sends++;
     }
+    // The admin passes on four words for each link.
+    const sendsMax = Math.max(SENDS_MAX, 4 * this.#world().machines.length ** 2);
     if (book.wakes > WAKES_MAX) throw new Violation(`${life.name} is woken all the time`);
-    if (book.sends > SENDS_MAX) throw new Violation(`${life.name} talks all the time`);
+    if (book.sends > sendsMax) throw new Violation(`${life.name} talks all the time`);
   }
 
   #checkLinks(life: WorkerLife, book: Book): void {

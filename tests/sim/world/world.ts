@@ -102,6 +102,8 @@ export class World {
           createClientJob: options.createClientJob ?? ((job) => new ClientJob(job)),
           server: this.server,
           roomId,
+          isGone: (worker) =>
+            this.machines.some(({ isGone, peerId }) => isGone && peerId === worker),
           workers: this.machines.map(({ peerId }) => peerId),
         }),
     );
