@@ -18,7 +18,7 @@ const EPOCHS = 120;
 async function inTraining(stage: Stage, leaving: readonly string[] = []) {
   const options = [...await slowTrainer(stage), ...leaving];
   const worker = await stage.worker("gpu", options);
-  const training = [...await slowTraining(stage, EPOCHS), "--reattach", "60"];
+  const training = [...await slowTraining(stage, EPOCHS), "--reattach", "60", "--no-failover"];
   const client = stage.train(await stage.package(), training);
   await client.line(({ event }) => event === "epoch", "its first epoch", FIRST_EPOCH_MS);
   // The trainer may write its first row before its supervisor has written down who it is.
