@@ -13,6 +13,7 @@ import { digestFile } from "../../lib/runtime/transfer/file_digest.ts";
 import { writeSamplePackage } from "../../lib/runtime/inputs/training_package/label_writer.ts";
 import { THREADED_BYTES_MIN } from "../../lib/runtime/transfer/threaded_digest.ts";
 import { SAMPLE_CONFIG } from "../job/config/sample_config.ts";
+import { breakRelayedFlows } from "./stage/broken_flow.ts";
 import { eventually } from "./stage/condition.ts";
 import { InstalledProgram } from "./stage/installed_program.ts";
 import { BIN } from "./stage/tested_program.ts";
@@ -195,6 +196,8 @@ async function bringVideo(program: InstalledProgram): Promise<void> {
 Deno.test("binary: server, room, workers, train, follow, a dead admin, track, top, demo, a dead server", () =>
   withProgram(async (program) => {
     const { server, url } = await startServer(program);
+    // Without its guard, a server on the runtime of Deno 2.7 dies of this with `BrokenPipe`.
+    await breakRelayedFlows(url, 30);
     await openRoom(program, url);
     const workers = await startWorkers(program);
     assert.deepEqual(await rightsOf(server), [false, false]);

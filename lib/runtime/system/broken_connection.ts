@@ -1,6 +1,7 @@
 /**
- * Keeps a connection that breaks under a write from ending the process: Deno rejects a promise then that nobody
- * holds. Whoever has the connection hears of its end all the same.
+ * Keeps a connection that breaks under a write from ending the process. Deno 2.7 writes two buffers, such as a
+ * WebSocket frame's head and body, by `op_raw_write_vectored(…).then(…)` with no handler for its failure. Deno 2.9.6
+ * does not die of that. Whoever has the connection hears of its end all the same.
  */
 
 import type { Log } from "../../base/log.ts";
