@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Line, Program } from "../../lib/lab/program.ts";
 import { installed, sparePort, startDaemon, waitFor } from "./daemon.ts";
 import { HAS_REDIS, RedisLab } from "./redis_lab.ts";
+import { V8_FLAGS } from "./v8_flags.ts";
 
 const START_MS = 120_000;
 
@@ -16,6 +17,8 @@ export interface ClusterLabOptions {
   readonly bin?: string | undefined;
   /** Whether a room's sockets go to one server. Where left out they go round, and most messages are bridged. */
   readonly isByRoom?: boolean;
+  /** 30 where left out, so that a busy machine costs no server its lease. */
+  readonly leaseSeconds?: number;
   /** By which address a server reaches Redis, if not by its own. */
   readonly redisUrlOf?: (index: number, redis: RedisLab) => string;
 }
@@ -32,6 +35,7 @@ export class ClusterLab implements AsyncDisposable {
   readonly #options: ClusterLabOptions;
   readonly #folder = Deno.makeTempDirSync({ prefix: "sleap-rtc-cluster-" });
   #balancer: Program | undefined;
+  #single: Program | undefined;
 
   private constructor(redis: RedisLab, options: ClusterLabOptions) {
     this.redis = redis;
@@ -42,6 +46,7 @@ export class ClusterLab implements AsyncDisposable {
   static async start(options: ClusterLabOptions = {}): Promise<ClusterLab> {
     await using starting = new AsyncDisposableStack();
     const lab = starting.use(new ClusterLab(await RedisLab.start("--appendonly", "yes"), options));
+    await lab.redis.skipFirstWait();
     await Promise.all(lab.urls.map((_, index) => lab.startServer(index)));
     await lab.#startBalancer();
     starting.move();
@@ -66,17 +71,21 @@ export class ClusterLab implements AsyncDisposable {
 
   /** Starts a server that does not run, and resolves once it is ready. */
   async startServer(index: number): Promise<void> {
-    const { bin, redisUrlOf = () => this.redis.url } = this.#options;
+    const redisUrl = this.#options.redisUrlOf?.(index, this.redis) ?? this.redis.url;
     const { port } = new URL(this.urls[index] ?? "");
-    const server = new Program({
-      bin,
-      args: ["signal", "--json", "--host", "127.0.0.1", "--port", port, "--trust-proxy"]
-        .concat("--cluster", redisUrlOf(index, this.redis)),
-      env: { SLEAP_RTC_HOME: this.#folder, SLEAP_RTC_LOG: "json", NO_COLOR: "1" },
-      cwd: this.#folder,
-    });
-    this.servers[index] = server;
-    await server.line(({ event }) => event === "ready", "its ready line", START_MS);
+    const cluster = [
+      "--cluster",
+      redisUrl,
+      "--cluster-lease",
+      `${this.#options.leaseSeconds ?? 30}`,
+    ];
+    await urlOf(this.servers[index] = this.#signal("--port", port, ...cluster));
+  }
+
+  /** Starts a server that is in no cluster, to compare with. */
+  async startSingleServer(): Promise<{ readonly url: string; readonly pid: number }> {
+    this.#single ??= this.#signal("--port", "0");
+    return { url: await urlOf(this.#single), pid: this.#single.pid };
   }
 
   /** A server's value of a metric without labels. */
@@ -94,9 +103,19 @@ export class ClusterLab implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#balancer?.end();
+    await this.#single?.end();
     await Promise.all(this.servers.map((server) => server.end()));
     await this.redis[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
+  }
+
+  #signal(...args: readonly string[]): Program {
+    return new Program({
+      bin: this.#options.bin,
+      args: ["signal", "--json", "--host", "127.0.0.1", "--trust-proxy", ...args],
+      env: { SLEAP_RTC_HOME: this.#folder, SLEAP_RTC_LOG: "json", DENO_V8_FLAGS: V8_FLAGS },
+      cwd: this.#folder,
+    });
   }
 
   async #startBalancer(): Promise<void> {
@@ -113,4 +132,9 @@ export class ClusterLab implements AsyncDisposable {
       port: Number(port),
     });
   }
+}
+
+async function urlOf(server: Program): Promise<string> {
+  const { url } = await server.line(({ event }) => event === "ready", "its ready line", START_MS);
+  return String(url);
 }

@@ -1,6 +1,8 @@
 /** A real Redis or Valkey on loopback, with a folder of its own. */
 
+import { z } from "zod";
 import type { Program } from "../../lib/lab/program.ts";
+import { RedisClient } from "../../signaling/store/redis_connection.ts";
 import { installed, sparePort, startDaemon } from "./daemon.ts";
 
 const NAMES = ["valkey-server", "redis-server"];
@@ -29,6 +31,18 @@ export class RedisLab implements AsyncDisposable {
 
   get pid(): number {
     return this.#program?.pid ?? 0;
+  }
+
+  /** The answer to one command. */
+  async ask(...words: readonly string[]): Promise<unknown> {
+    const client = new RedisClient(this.url);
+    return await client.ask(words, z.unknown()).finally(() => client.close());
+  }
+
+  /** Makes it look as if it had been in use: a new one has servers wait for one lease. */
+  async skipFirstWait(): Promise<void> {
+    const runId = /run_id:(\w+)/.exec(String(await this.ask("INFO")))?.[1] ?? "";
+    await this.ask("HSET", "sleap-rtc:bus:state", "run_id", runId, "opens_at", "0", "epoch", "0");
   }
 
   /** Kills it, and starts it again at the same port. */

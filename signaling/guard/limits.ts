@@ -125,7 +125,7 @@ export const SIGNALING_LIMITS: SignalingLimits = {
   retryAfterMs: SECOND_MS,
   closeMs: 2 * SECOND_MS,
   stopMs: 2 * SECOND_MS,
-  handOverMs: 10 * SECOND_MS,
+  handOverMs: 15 * SECOND_MS,
   relayOpenMs: 10 * SECOND_MS,
   relayIdleMs: 60 * SECOND_MS,
   relaysPerRoomMax: 150,

@@ -7,7 +7,7 @@ import { frameOutput } from "./output.ts";
 import type { Emit } from "./step.ts";
 
 /** Peers that are asked to move at a time. Higher: they crowd the other servers; lower: a slower drain. */
-const MOVES_MAX = 100;
+const MOVES_MAX = 50;
 
 interface Row {
   readonly roomId: RoomId;

@@ -23,6 +23,7 @@ export async function loseServer(
   using line = new RedisLine();
   await using lab = await ClusterLab.start({
     bin,
+    leaseSeconds: 5,
     redisUrlOf: (index, redis) => index === 0 ? line.to(redis.port) : redis.url,
   });
   const serverOf = (_room: number, worker: number) => lab.urls[worker] ?? "";

@@ -6,12 +6,10 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 // @ts-types="@types/ws"
 import { WebSocket } from "ws";
-import { z } from "zod";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { Chatter } from "../../../scripts/proof/cluster/chatter.ts";
 import { startSignaling } from "../../../signaling/server.ts";
-import { RedisClient } from "../../../signaling/store/redis_connection.ts";
 import { createRoom, enter, eventually, LabSocket, PeerKey, registration } from "../lab_peer.ts";
 
 const [ADA, BOB] = [new PeerKey("ada"), new PeerKey("bob")];
@@ -27,11 +25,7 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
   await using redis = await RedisLab.start();
   await using running = new AsyncDisposableStack();
   const { url } = redis;
-  const client = running.adopt(new RedisClient(url), (client) => client.close());
-  const meddle = (...words: string[]) => client.ask(words, z.unknown());
-  // As a Redis that has been in use: a new one would have the servers wait for a lease.
-  const runId = /run_id:(\w+)/.exec(String(await meddle("INFO")))?.[1] ?? "";
-  await meddle("HSET", "sleap-rtc:bus:state", "run_id", runId, "opens_at", "0");
+  await redis.skipFirstWait();
   const start = async () => {
     const shared = {
       store: { kind: "redis", url },
@@ -72,16 +66,16 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
     await using met = await meet();
     const { room_id } = met.room;
     const [owners, held] = ["sleap-rtc:bus:owners", `sleap-rtc:bus:held:${room_id}`];
-    const grant = String(await meddle("HGET", owners, room_id));
-    await meddle("HSET", owners, room_id, `${grant} frozen`);
+    const grant = String(await redis.ask("HGET", owners, room_id));
+    await redis.ask("HSET", owners, room_id, `${grant} frozen`);
     const late = new LabSocket(c.url);
     late.say(registration(new PeerKey("late"), met.room, (await late.next("challenge")).nonce));
-    const isHeld = async () => String(await meddle("LRANGE", held, "0", "-1")).includes("late-");
+    const isHeld = async () => String(await redis.ask("LRANGE", held, "0", "-1")).includes("late-");
     await eventually("the registration on its way", async () => await isHeld() || undefined);
-    await meddle("DEL", `sleap-rtc:room:${room_id}`);
-    await meddle("HSET", owners, room_id, grant);
-    const events = `[${await meddle("LRANGE", held, "0", "-1")}]`;
-    await meddle("PUBLISH", `sleap-rtc:inbox:${grant.split(" ")[0]}`, events);
+    await redis.ask("DEL", `sleap-rtc:room:${room_id}`);
+    await redis.ask("HSET", owners, room_id, grant);
+    const events = `[${await redis.ask("LRANGE", held, "0", "-1")}]`;
+    await redis.ask("PUBLISH", `sleap-rtc:inbox:${grant.split(" ")[0]}`, events);
     assert.equal(await late.ended(), 1013);
   });
 
@@ -135,7 +129,7 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
   await t.step("servers that lose Redis let their peers go, and all come back", async () => {
     const serverOf = (_: number, worker: number) => (worker === 0 ? a : b).url;
     await using chatter = await Chatter.join({ rooms: 1, workers: 2, serverOf });
-    await meddle("CLIENT", "KILL", "TYPE", "normal");
+    await redis.ask("CLIENT", "KILL", "TYPE", "normal");
     await eventually("both out", () => chatter.total("disconnected") >= 2 || undefined);
     await chatter.hush();
   });

@@ -1,13 +1,11 @@
 /** The bus in a real Redis does what the simulator takes it to do. */
 
 import assert from "node:assert/strict";
-import { z } from "zod";
 import { pick, SeededRandom } from "../../../lib/base/random.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { RedisBus } from "../../../signaling/cluster/redis_bus.ts";
 import type { BusCommand, BusEvent } from "../../../signaling/ownership/bus.ts";
-import { RedisClient } from "../../../signaling/store/redis_connection.ts";
 import { SimBus } from "../../sim/cluster/sim_bus.ts";
 import { eventually } from "../lab_peer.ts";
 
@@ -19,8 +17,6 @@ Deno.test("bus: Redis and the simulator tell the same of 1,500 random commands",
 }, async () => {
   await using redis = await RedisLab.start();
   using open = new DisposableStack();
-  const client = open.adopt(new RedisClient(redis.url), (client) => client.close());
-  const meddle = (...words: string[]) => client.ask(words, z.unknown());
   const [real, simulated]: [[string, BusEvent][], [string, BusEvent][]] = [[], []];
   const sim = new SimBus(LEASE_MS, (id, event) => simulated.push([id, event]));
   const buses = new Map(IDS.map((id) => {
@@ -44,7 +40,7 @@ Deno.test("bus: Redis and the simulator tell the same of 1,500 random commands",
 
   await apply("a", { kind: "join", at: 0 }, 0);
   // Time passes by hand, here and where a lease ends.
-  await meddle("HSET", "sleap-rtc:bus:state", "opens_at", "0", "epoch", "0");
+  await redis.skipFirstWait();
   const random = new SeededRandom(1);
   const oneOf = <T>(...items: T[]): T => pick(items, random) ?? assert.fail();
   for (let turn = 0; turn < 1_500; turn++) {
@@ -54,7 +50,7 @@ Deno.test("bus: Redis and the simulator tell the same of 1,500 random commands",
     const body = { turn, text: '"]\n\\ü\ud800', list: [] };
     if (turn % 50 === 0 && sim.leases.has(server)) {
       sim.leases.set(server, 0);
-      await meddle("ZADD", "sleap-rtc:bus:leases", "0", server);
+      await redis.ask("ZADD", "sleap-rtc:bus:leases", "0", server);
     }
     const rare = oneOf<BusCommand>({ kind: "drain" }, { kind: "leave", server }, {
       kind: "mail",

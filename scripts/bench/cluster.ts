@@ -1,0 +1,111 @@
+/** Three servers beside one: what a message costs each process, and how much longer a bridged one takes. */
+
+import { ClusterLab } from "../lab/cluster_lab.ts";
+import { waitFor } from "../lab/daemon.ts";
+import { processorMs } from "../lab/processor_time.ts";
+import { Chatter } from "../proof/cluster/chatter.ts";
+import type { Bench } from "./bench.ts";
+import { median, p99, rounded } from "./statistics.ts";
+
+const ROOMS = 90;
+const WORKERS = 3;
+/** Of each worker in one flood. Six floods must stay within a socket's burst. */
+const WORDS = 150;
+/** Words of one worker that are under way at once: enough for a server to find work whenever it looks. */
+const WINDOW = 20;
+const TIMED_WORDS = 3_000;
+
+/** Puts the same load on one server, on three by room, and on three with each room on all of them. */
+export const bench: Bench = {
+  summary: "Messages through three servers and Redis, beside one server",
+  rounds: 1,
+  options: {
+    bin: { value: "PATH", summary: "A compiled program (the sources if left out)" },
+  },
+  async *run({ rounds, options }) {
+    for (let round = 0; round < rounds; round++) {
+      await using lab = await ClusterLab.start({ bin: options.get("bin") });
+      const alone = await lab.startSingleServer();
+      const pids = lab.servers.map(({ pid }) => pid);
+      const one = await measure([alone.pid], () => alone.url, lab.redis.pid);
+      yield { layout: "one server", ...one };
+      const byRoom = await measure(pids, (room) => lab.urls[room % 3] ?? "", lab.redis.pid);
+      yield { layout: "by room", ...byRoom };
+      const spread = await measure(
+        pids,
+        (room, at) => lab.urls[(room + at) % 3] ?? "",
+        lab.redis.pid,
+      );
+      yield { layout: "spread", ...spread };
+      yield {
+        cores: navigator.hardwareConcurrency,
+        by_room_capacity_ratio: rounded(byRoom.capacity_per_s / one.capacity_per_s),
+        spread_capacity_ratio: rounded(spread.capacity_per_s / one.capacity_per_s),
+        bridged_extra_p50_ms: rounded(spread.p50_ms - one.p50_ms),
+        bridged_extra_p99_ms: rounded(spread.p99_ms - one.p99_ms),
+      };
+    }
+  },
+};
+
+async function measure(
+  servers: readonly number[],
+  serverOf: (room: number, worker: number) => string,
+  redis: number,
+) {
+  /** Gives the microseconds of processor time since now, divided by `count`. */
+  const meter = () => {
+    const read = () => [redis, ...servers].map(processorMs);
+    const before = read();
+    return (count: number) => {
+      const all = read().map((ms, at) => (ms - (before[at] ?? 0)) * 1_000 / count);
+      const sum = all.slice(1).reduce((sum, us) => sum + us);
+      return { redis: rounded(all[0] ?? 0), servers: rounded(sum), busiest: Math.max(...all) };
+    };
+  };
+  // As many for each server: one that has seen fewer runs code that is less well compiled.
+  const words = ROOMS * WORKERS * WORDS * servers.length;
+  await using chatter = await Chatter.join({ rooms: ROOMS, workers: WORKERS, serverOf });
+  for (const _ of servers) await flood(chatter);
+  const [flooding, startedAt] = [meter(), performance.now()];
+  for (const _ of servers) await flood(chatter);
+  const seconds = (performance.now() - startedAt) / 1_000;
+  const busy = flooding(words);
+  const timing = meter();
+  const tookMs = await timeWords(chatter);
+  const lone = timing(TIMED_WORDS);
+  return {
+    messages_per_s: Math.round(words / seconds),
+    // What the busiest process would carry with a core to itself.
+    capacity_per_s: Math.round(1e6 / busy.busiest),
+    server_us: busy.servers,
+    redis_us: busy.redis,
+    lone_server_us: lone.servers,
+    lone_redis_us: lone.redis,
+    p50_ms: rounded(median(tookMs)),
+    p99_ms: rounded(p99(tookMs)),
+  };
+}
+
+/** Everybody says its next word as soon as an earlier one has arrived. */
+async function flood(chatter: Chatter): Promise<void> {
+  const goal = chatter.total("heard") + chatter.talkers.length * WORDS;
+  for (const talker of chatter.talkers) {
+    let left = WORDS - WINDOW;
+    talker.neighbour.onWord = () => void (left-- > 0 && talker.say());
+    for (let word = 0; word < WINDOW; word++) talker.say();
+  }
+  await waitFor("all words", () => chatter.total("heard") === goal);
+}
+
+/** One word at a time, from each worker in turn. */
+async function timeWords({ talkers }: Chatter): Promise<number[]> {
+  const tookMs: number[] = [];
+  const next = () => talkers[tookMs.length % talkers.length]?.say();
+  for (const talker of talkers) {
+    talker.onWord = (ms) => void (tookMs.push(ms) < TIMED_WORDS && next());
+  }
+  next();
+  await waitFor("all timed words", () => tookMs.length === TIMED_WORDS);
+  return tookMs;
+}

@@ -1,0 +1,10 @@
+/** How much of the processor another process has used, on Linux. */
+
+const MS_PER_TICK = 10;
+
+/** User and system time of all its threads so far, in ms: fields 14 and 15 of proc_pid_stat(5). */
+export function processorMs(pid: number): number {
+  const stat = Deno.readTextFileSync(`/proc/${pid}/stat`);
+  const [user, system] = stat.slice(stat.lastIndexOf(")") + 2).split(" ").slice(11);
+  return (Number(user) + Number(system)) * MS_PER_TICK;
+}

@@ -1,0 +1,61 @@
+/** A peer that is asked to move, against a server that follows a script. */
+
+import { deepEqual } from "node:assert/strict";
+import { once } from "node:events";
+// @ts-types="@types/ws"
+import { WebSocketServer } from "ws";
+import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { sparePort } from "../../../scripts/lab/daemon.ts";
+import { Talker } from "../../../scripts/proof/cluster/chatter.ts";
+import { eventually } from "../../signaling/lab_peer.ts";
+
+const ROOM = { roomId: roomIdSchema.parse("aaaaaaaa"), token: "a".repeat(26) };
+const WELCOME = {
+  type: "registered_auth",
+  room_id: ROOM.roomId,
+  peer_id: "w",
+  admin_peer_id: null,
+  term: 0,
+  peers: [],
+  peer_list: [],
+  peer_metadata: {},
+  expires_at: null,
+  ping_interval_ms: 60_000,
+};
+
+/** The codes with which sockets are closed in turn, what the server hears, and how often the peer is out. */
+const CASES = [
+  ["a busy server is tried again", [4003, 1013], "register moving resume resume peer_message", 0],
+  ["a lost seat is a lost socket", [4003, 4004], "register moving resume register", 1],
+  ["so is a socket that ends otherwise", [1001], "register moving register", 1],
+] as const;
+
+for (const [name, codes, wanted, disconnected] of CASES) {
+  Deno.test(`move: ${name}`, async () => {
+    const port = sparePort();
+    const server = new WebSocketServer({ host: "127.0.0.1", port });
+    await once(server, "listening");
+    const talker = new Talker({ ...ROOM, server: `http://127.0.0.1:${port}` });
+    const [heard, closes]: [string[], number[]] = [[], [...codes]];
+    server.on("connection", (socket) => {
+      const say = (message: unknown) => socket.send(JSON.stringify(message));
+      say({ type: "challenge", nonce: "n".repeat(16) });
+      socket.on("message", (data) => {
+        const { type, resumes } = JSON.parse(String(data));
+        if (heard.push(resumes ? "resume" : type) === 1) {
+          return [WELCOME, { type: "move" }].forEach(say);
+        }
+        if (type === "moving") talker.say();
+        if (closes.length > 0) socket.close(closes.shift());
+        else if (resumes) say({ type: "resumed" });
+      });
+    });
+    try {
+      await eventually("the last frame", () => heard[wanted.split(" ").length - 1]);
+      deepEqual([heard.join(" "), talker.counts.disconnected], [wanted, disconnected]);
+    } finally {
+      await talker.client.stop();
+      await new Promise((resolve) => server.close(resolve));
+    }
+  });
+}
