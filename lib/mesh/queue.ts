@@ -7,6 +7,7 @@ import type { JobId, LinkId, PeerId } from "../base/id.ts";
 import { haveSameItems } from "../base/memo.ts";
 import { type Instant, MINUTE_MS } from "../base/time.ts";
 import type { Removal } from "../protocol/member/removal.ts";
+import { haveOneKey } from "../protocol/name/identity.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
@@ -71,7 +72,8 @@ export class Queue {
     const { outbox, subscribers } = this.#parts;
     this.#decided = undefined;
     const reason = subscribers.has(linkId)
-      ? this.#obstacle(now) ?? this.#book.join(linkId, visitor, this.#requests(now))
+      ? this.#obstacle(now) ??
+        this.#book.join(linkId, this.#vetted(visitor, now), this.#requests(now))
       : "Expected a client that watches the room; watch it first";
     if (reason === undefined) return;
     const message = { type: "queue_refused", job_id: visitor.jobId, reason } as const;
@@ -168,6 +170,15 @@ export class Queue {
     return `Expected every worker of the room to know who waits, got ${
       workerName(unaware.peerId)
     } of an earlier version; update it`;
+  }
+
+  /** A keeper may name the job's owner: as a worker it could write that row itself. */
+  #vetted(visitor: Visitor, now: Instant): Visitor {
+    const { owner: _owner, ...needs } = visitor.needs;
+    const workers = [...this.#parts.roomView.living(now)];
+    return workers.some((worker) => haveOneKey(worker, visitor.client))
+      ? visitor
+      : { ...visitor, needs };
   }
 
   #requests(now: Instant): readonly QueuedRequest[] {

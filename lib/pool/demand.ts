@@ -5,7 +5,7 @@ import { fittingSlotsOf } from "../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../protocol/worker/hold.ts";
 import type { Listed } from "../protocol/worker/match.ts";
 import { announcementOf } from "../protocol/worker/pool.ts";
-import type { Waiting } from "../protocol/worker/queue_message.ts";
+import { ownerOf, type Waiting } from "../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../protocol/worker/slots.ts";
 import type { WorkerEntry } from "../protocol/worker/worker.ts";
 
@@ -40,7 +40,8 @@ export function workersNeeded({ workers, waiting }: RoomSnapshot, pool: Listed):
     if (!is_present || served.has(job_id)) continue;
     const wanted = needs.gpus ?? 1;
     const fits = (worker: Listed) =>
-      shortcomingOf(worker, needs) === undefined && holdAgainst(worker, request) === undefined;
+      shortcomingOf(worker, needs) === undefined &&
+      holdAgainst(worker, ownerOf(request)) === undefined;
     const offer = offers.find(({ worker, gpus }) =>
       gpus >= wanted && fits(worker) &&
       (worker === pool || fittingSlotsOf(worker, needs).filter(isFreeSoon).length >= wanted)

@@ -125,8 +125,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       books.observe(effect);
       failover.observe(effect);
     },
-    queueObjection: (client, jobId, slot) =>
-      books.objectionTo(client) ?? peer.objectionTo(client, jobId, slot),
+    queueObjection: (client, { job_id, spec }, slot) =>
+      books.objectionTo(client, spec) ?? peer.objectionTo(client, job_id, slot),
     status: (work) => {
       slots.work = work;
       tellRoom(work);
@@ -227,7 +227,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
           log.write("warning", "The disks cannot be looked at", { error: String(error) });
         });
       },
-      removed: (isOut) => jobService.putOut(isOut),
+      removed: (isOut) => {
+        jobService.putOut(isOut);
+        failover.putOut(isOut);
+      },
     },
   });
   describe = () => peer.describe(describeWorker(options, backend.name, news()), slots.properties);

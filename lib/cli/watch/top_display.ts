@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { LinkPace } from "../../client/room/link_pace.ts";
-import type { Waiting } from "../../protocol/worker/queue_message.ts";
+import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import { clientName, namesAmong, ownerName } from "../../protocol/name/peer_name.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
@@ -104,7 +104,7 @@ function namesIn({ list, links }: TopView): NameOf {
   const owners = workers.flatMap(jobsOf).map(({ client_id }) => client_id);
   const ends = links.flatMap(({ from, to }) => [from, to]);
   const ids = new Set(workers.map(({ peer_id }) => peer_id));
-  const clients = [...owners, ...waiting.map(({ client_id }) => client_id), ...ends]
+  const clients = [...owners, ...waiting.map((one) => ownerOf(one).client_id), ...ends]
     .filter((peerId) => !ids.has(peerId));
   const [worker, client] = [namesAmong(ids), namesAmong(clients, clientName)];
   return (peerId) => ids.has(peerId) ? worker(peerId) : client(peerId);
@@ -194,7 +194,7 @@ function queueColumns(nameOf: NameOf): readonly Column<QueueRow>[] {
     { head: "WAITING", droppedAt: 0, cell: ({ job_id }) => job_id },
     { head: "PLACE", droppedAt: 0, align: "right", cell: ({ place }) => place },
     { head: "NEEDS", droppedAt: 1, cell: (row) => needsText(row, nameOf) },
-    { head: "OWNER", droppedAt: 2, cell: (row) => ownerName(row, nameOf) },
+    { head: "OWNER", droppedAt: 2, cell: (row) => ownerName(ownerOf(row), nameOf) },
   ];
 }
 

@@ -15,6 +15,7 @@ import { cleanText } from "../terminal/terminal_text.ts";
 import { pageEventsOf } from "./page_events.ts";
 import { pageJobId, pageJobsOf } from "./page_jobs.ts";
 import { pageLinksOf, pageWorkersOf } from "./page_workers.ts";
+import { ownerOf } from "../../protocol/worker/queue_message.ts";
 
 /** A list older than this is called out of date. Lower: an election already raises the warning. */
 const OUT_OF_DATE_MS = 6 * SECOND_MS;
@@ -50,7 +51,7 @@ function queueOf({ list, workers }: SurveyedRoom, nowMs: number): PageRequest[] 
   const everybody = list.workers.map(({ peer_id }) => peer_id);
   return (list.waiting ?? []).map((request) => {
     const { job_id: id, queued_at_ms: sinceMs, needs, is_present } = request;
-    const row = { id, owner: cleanText(personOf(request)), sinceMs };
+    const row = { id, owner: cleanText(personOf(ownerOf(request))), sinceMs };
     if (!is_present) {
       return { ...row, place: null, reasons: ["Its client is away; it keeps its place"] };
     }

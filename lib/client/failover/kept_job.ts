@@ -16,6 +16,7 @@ import { CurrentTask } from "./current_task.ts";
 import { openHostSession } from "./host_session.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { restartJob } from "./restart.ts";
+import type { PassHolder } from "../../protocol/member/removal.ts";
 
 /** How long a copy is kept after its last change: as long as workers keep results. */
 const COPY_KEPT_MS = 7 * DAY_MS;
@@ -73,6 +74,11 @@ export class KeptJob {
     const { run, is_done } = this.#standby.memory;
     const isFinal = is_done && runId === runIdOf(job_id, run.number);
     if (isFinal && haveOneKey(client, client_id)) this.#drop();
+  }
+
+  /** Drops the copy if its owner has been put out of the room. */
+  putOut(isOut: (owner: PassHolder) => boolean): void {
+    if (isOut(this.#copy.mandate)) this.#drop();
   }
 
   /** Acts on the room as it looks now; `undefined` where this worker is cut off from it. */

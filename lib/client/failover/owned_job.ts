@@ -41,13 +41,16 @@ export class OwnedJob {
     graceMs: number,
     { identity, records }: Pick<SubmissionOptions, "identity" | "records">,
   ): Promise<OwnedJob> {
-    const { spec, minGpuMemoryMb: min_gpu_memory_mb = 0 } = request;
+    const { spec, priority, minGpuMemoryMb: min_gpu_memory_mb = 0 } = request;
     const { pass } = membership;
     const owner = { client_id: peerId, public_key: identity.publicKey, ...(pass && { pass }) };
     const terms = { job_id: jobId, ...owner, grace_ms: graceMs };
     const mandate = signMandate(terms, { spec, inputs }, { machine: identity, invite: membership });
     const copy = new JobCopy(join(records.copiesFolder, jobId), {
-      spec: { ...spec, run: { number: 1, mandate, min_gpu_memory_mb } },
+      spec: {
+        ...spec,
+        run: { number: 1, mandate, min_gpu_memory_mb, ...(priority && { priority }) },
+      },
       inputs,
       local_paths: inputFiles(request).map(({ local }) => resolve(local)),
     });

@@ -25,7 +25,8 @@ export type RestartParts = Pick<Placement<object>, "session" | "backend" | "opti
 
 /** What the next run of a job asks of its worker. */
 function restartRequest({ facts: { spec } }: JobCopy): Placement<object>["request"] {
-  return { spec, minGpuMemoryMb: spec.run.min_gpu_memory_mb, mayWait: true };
+  const { min_gpu_memory_mb: minGpuMemoryMb, priority } = spec.run;
+  return { spec, minGpuMemoryMb, ...(priority && { priority }), mayWait: true };
 }
 
 /** Whether a worker of `list` could run the job once it is free, or a pool could start one. */

@@ -20,6 +20,7 @@ import { JobCopy } from "./job_copy.ts";
 import { KeptJob } from "./kept_job.ts";
 import { freeBytes } from "../../runtime/system/disk_room.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import type { PassHolder } from "../../protocol/member/removal.ts";
 
 /** A worker that was away longer may have missed the end of a job, and must not bring it back to life. */
 const AWAY_MS_MAX = DAY_MS;
@@ -94,6 +95,10 @@ export class WorkerKeeper implements CopyKeeper {
 
   delivered(client: PeerId, runId: JobId): void {
     this.#kept.get(jobOfRunId(runId))?.delivered(client, runId);
+  }
+
+  putOut(isOut: (owner: PassHolder) => boolean): void {
+    for (const kept of this.#kept.values()) kept.putOut(isOut);
   }
 
   async stop(): Promise<void> {

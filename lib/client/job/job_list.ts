@@ -13,6 +13,7 @@ import type { JobRecord } from "./job_records.ts";
 import type { JobStanding } from "../../job/client/job_state.ts";
 import { type QueueStatus, queueStatusOf } from "./queue_status.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import { ownerOf } from "../../protocol/worker/queue_message.ts";
 
 /**
  * How a job stands. `waiting`: no worker is free for it yet; `away`: it keeps its place, but its client
@@ -75,15 +76,15 @@ export function listJobs(
     });
   const present = waiting.filter(({ is_present }) => is_present);
   const queued = waiting.flatMap((request): ListedJob[] => {
-    const { job_id: jobId, client_id, is_present, queued_at_ms } = request;
+    const { job_id: jobId, is_present, queued_at_ms } = request;
     if (held.some((job) => job.jobId === jobId)) return [];
     return [{
       jobId,
       standing: is_present ? "waiting" : "away",
       worker: undefined,
       position: is_present ? present.indexOf(request) + 1 : undefined,
-      isOurs: haveOneKey(client_id, self),
-      owner: ownerName(request),
+      isOurs: haveOneKey(ownerOf(request).client_id, self),
+      owner: ownerName(ownerOf(request)),
       ...recalled(undefined),
       startedAtMs: queued_at_ms,
       queueStatus: queueStatusOf(list, jobId, request.needs),

@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { mandatedOwner } from "../../job/worker/job_record.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { delay } from "../room/delay.ts";
@@ -127,9 +128,11 @@ async function offerTo<T>(
 }
 
 function eligibilityOf(inputs: Manifest, placement: Placement<object>): EligibilityCheck {
+  const { spec } = placement.request;
+  const owner = spec.run?.resumed && mandatedOwner(spec);
   return new EligibilityCheck(
     questionOf(inputs, placement),
-    needsOf(wishOf(placement.request)),
+    { ...needsOf(wishOf(placement.request)), ...(owner && { owner }) },
   );
 }
 

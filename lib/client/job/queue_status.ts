@@ -10,7 +10,7 @@ import { pauseOf, shortcomingOf } from "../../protocol/worker/fitness.ts";
 import { awaitedSlotOf, saverFor } from "../../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../../protocol/worker/hold.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
-import type { Needs, Waiting } from "../../protocol/worker/queue_message.ts";
+import { type Needs, ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerStatus, WorkerView } from "../../protocol/worker/worker.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
@@ -120,7 +120,7 @@ function obstacleOf(
   const shortcoming = shortcomingOf(worker, needs);
   if (shortcoming !== undefined) return is("unfit", shortcoming);
   const request = waitingJob(list, jobId);
-  const hold = request && holdAgainst(worker, request);
+  const hold = request && holdAgainst(worker, ownerOf(request));
   if (hold !== undefined) {
     const freeAtMs = Math.max(hold.untilMs, freeAtMsOf(slot) ?? 0);
     return is("busy", `is held by ${hold.person}`).map((obstacle) => ({ ...obstacle, freeAtMs }));

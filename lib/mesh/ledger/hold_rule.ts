@@ -6,7 +6,7 @@ import { personOf } from "../../protocol/member/person.ts";
 import type { JobClient } from "../../protocol/name/peer_name.ts";
 import type { HoldRecord, LedgerRecord } from "../../protocol/record/ledger_record.ts";
 import type { HoldRequest } from "../../protocol/record/record_message.ts";
-import type { Waiting } from "../../protocol/worker/queue_message.ts";
+import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import { allowanceOf, limitsIn, spentBy } from "./allowance.ts";
 import { overlapMs } from "./usage.ts";
 
@@ -57,10 +57,12 @@ export function holdRefusal(
   }
   if (request.duration_ms <= leftMs) return undefined;
   const overdue = waiting.find((job) =>
-    job.is_overdue === true && job.is_present && personOf(job) !== person
+    job.is_overdue === true && job.is_present && personOf(ownerOf(job)) !== person
   );
   if (overdue !== undefined) {
-    return `${overdue.job_id} of ${personOf(overdue)} has waited too long and goes first; ` +
+    return `${overdue.job_id} of ${
+      personOf(ownerOf(overdue))
+    } has waited too long and goes first; ` +
       "try again once it has started";
   }
   const allowed = allowanceOf(limitsIn(records), person).hold_hours;

@@ -11,7 +11,7 @@
 
 import { DAY_MS } from "../../base/time.ts";
 import { personOf } from "../../protocol/member/person.ts";
-import type { Waiting } from "../../protocol/worker/queue_message.ts";
+import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import {
   type Priority,
   prioritySchema,
@@ -39,7 +39,8 @@ export function fairOrder<Request extends Waiting>(
 ): Request[] {
   const arrival = new Map(requests.map((request, index) => [request, index]));
   const inUse = gpusInUse(workers, requests);
-  const ranked = [...Map.groupBy(requests, personOf)].flatMap(([person, own]) => {
+  const byPerson = Map.groupBy(requests, (request) => personOf(ownerOf(request)));
+  const ranked = [...byPerson].flatMap(([person, own]) => {
     const share = shares.people.find((one) => one.person === person) ?? shares.newcomer;
     const oldest = own.find(({ is_present }) => is_present);
     const urgentFirst = own.map((request) => {

@@ -23,6 +23,7 @@ import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { type CurrentJob, gpuMemoryMb, type WorkerEntry } from "../../protocol/worker/worker.ts";
 import { compareCandidates } from "../election/candidate.ts";
 import type { QueuedRequest } from "./waiting_list.ts";
+import { ownerOf } from "../../protocol/worker/queue_message.ts";
 
 /** For a client to come once it is its turn. Higher: a slot is idle for one that sleeps; lower: slow dials fail. */
 export const HOLD_MS = 15 * SECOND_MS;
@@ -156,7 +157,8 @@ export class SlotHold {
 
 /** Whether `worker` fits the request, and no other person holds it. */
 function couldTake(worker: WorkerEntry, request: QueuedRequest): boolean {
-  return (shortcomingOf(worker, request.needs) ?? holdAgainst(worker, request)) === undefined;
+  return (shortcomingOf(worker, request.needs) ?? holdAgainst(worker, ownerOf(request))) ===
+    undefined;
 }
 
 function before(count: number): string {
@@ -172,8 +174,10 @@ function freeFor(worker: WorkerEntry, needs: GpuNeeds): readonly number[] {
 
 /** Whether a worker holds slots for the request, or has taken it. An earlier version may hold too few. */
 function serves(worker: WorkerEntry, request: QueuedRequest): boolean {
+  // A turn is held for whoever has queued the job, and a lease is in the name of its owner.
+  const leased = { job_id: request.job_id, client_id: ownerOf(request).client_id };
   return jobsOf(worker).some((job) =>
-    isSame(request, job) && job.gpus >= (request.needs.gpus ?? 1)
+    (isSame(request, job) || isSame(leased, job)) && job.gpus >= (request.needs.gpus ?? 1)
   );
 }
 

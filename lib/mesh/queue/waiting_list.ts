@@ -8,7 +8,12 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
-import { type QueueRow, TICKET_MAX, type Waiting } from "../../protocol/worker/queue_message.ts";
+import {
+  ownerOf,
+  type QueueRow,
+  TICKET_MAX,
+  type Waiting,
+} from "../../protocol/worker/queue_message.ts";
 import type { Shares } from "../../protocol/worker/shares.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
@@ -79,8 +84,9 @@ function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedReque
     );
     const { client_id, pass, needs } = present.at(-1) ?? first;
     const { ticket, queued_at_ms } = first;
+    const owner = ownerOf({ client_id, needs });
     const isOver = rows.some(({ standing }) => standing === "over") ||
-      started.some((job) => job.job_id === jobId && haveOneKey(job.client_id, client_id));
+      started.some((job) => job.job_id === jobId && haveOneKey(job.client_id, owner.client_id));
     const is_present = present.length > 0;
     return [{
       job_id: jobId,

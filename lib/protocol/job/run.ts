@@ -8,6 +8,7 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
 import { passSchema, publicKeySchema, signatureSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+import { prioritySchema } from "../worker/shares.ts";
 
 /** Runs of one job. Higher: a job that kills its machines kills more; lower: short walltimes end long jobs. */
 export const RUNS_MAX = 30;
@@ -49,6 +50,8 @@ export const runOrderSchema = z.object({
   mandate: mandateSchema,
   /** GPU memory in MB that the worker of any run must have. */
   min_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1),
+  /** The rank of any run in the queue; normal where left out. */
+  priority: prioritySchema.exactOptional(),
   resumed: resumptionSchema.exactOptional(),
 });
 /** Which run of a job a specification is for. */

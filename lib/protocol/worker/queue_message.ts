@@ -7,6 +7,7 @@ import { z } from "zod";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+import type { JobClient } from "../name/peer_name.ts";
 import { prioritySchema } from "./shares.ts";
 
 /** Requests that an answer lists. Higher: longer answers; lower: a busy lab does not see its own. */
@@ -34,6 +35,11 @@ export const needsSchema = z.object({
   workers: z.array(peerIdSchema).min(1).max(NAMED_WORKERS_MAX).optional(),
   /** The priority that it asks for; normal where left out. */
   priority: prioritySchema.optional(),
+  /** Whose job it is, where its keeper queues it. Taken only from a worker of the room. */
+  owner: z.object({
+    client_id: peerIdSchema,
+    pass: shownPassSchema.pick({ name: true }).optional(),
+  }).optional(),
 });
 /** What a job wants of its worker. */
 export type Needs = z.infer<typeof needsSchema>;
@@ -56,6 +62,11 @@ export const queueRowSchema = z.object({
 });
 /** A request as one worker has written it down. */
 export type QueueRow = z.infer<typeof queueRowSchema>;
+
+/** Whose job a request is for: their share, priority hours and holds apply. */
+export function ownerOf(request: JobClient & { readonly needs: Needs }): JobClient {
+  return request.needs.owner ?? request;
+}
 
 /** Characters of one row as JSON. Every worker refuses a change with a longer one, and all that builds on it. */
 export const ROW_LENGTH_MAX = 1_024;

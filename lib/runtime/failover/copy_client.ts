@@ -12,6 +12,7 @@ import type { RoomAccess } from "../config/config.ts";
 import type { PeerIdentity } from "../config/credentials.ts";
 import type { MountTable } from "../inputs/mount_table.ts";
 import type { FileCache } from "../transfer/file_cache.ts";
+import type { PassHolder } from "../../protocol/member/removal.ts";
 
 /** What the worker lends to its client side. */
 export interface CopyHost {
@@ -41,6 +42,8 @@ export interface CopyKeeper {
   wish(client: PeerId, jobId: JobId, wish: "cancel" | "restart"): boolean;
   /** `client` has got the results of that run from here, as from a pool whose worker has left. */
   delivered(client: PeerId, runId: JobId): void;
+  /** Drops the copies of those who have been put out of the room. */
+  putOut(isOut: (owner: PassHolder) => boolean): void;
   /** Ends what is underway. The copies stay for the worker's next life. */
   stop(): Promise<void>;
 }

@@ -23,6 +23,7 @@ import { CopyRequests } from "./copy_requests.ts";
 import { CopySource } from "./copy_source.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
 import type { JobService } from "../jobs/job_service.ts";
+import type { PassHolder } from "../../protocol/member/removal.ts";
 
 /** Between two looks at the room and at new checkpoints. */
 const LOOK_EVERY_MS = SECOND_MS;
@@ -132,6 +133,11 @@ export class FailoverService {
   /** A client's link is over. */
   leave(link: PeerLink): void {
     this.#source.leave(link);
+  }
+
+  /** Drops the copies of those who have been put out of the room. */
+  putOut(isOut: (owner: PassHolder) => boolean): void {
+    this.#keeper.putOut(isOut);
   }
 
   /** Ends what is underway, and writes down how the runs stand. */

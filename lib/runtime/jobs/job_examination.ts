@@ -3,7 +3,7 @@
  * the files that the job names. Refuses nobody itself.
  */
 
-import type { JobId, PeerId } from "../../base/id.ts";
+import type { PeerId } from "../../base/id.ts";
 import type { Refused } from "../../job/slot/refusal.ts";
 import type { JobConditions, JobInquiry } from "../../job/worker/job_question.ts";
 import type { BackgroundTasks } from "../system/background_tasks.ts";
@@ -18,7 +18,7 @@ export interface JobExaminationOptions {
   /** Why that runner does not work here, as it was tried last; `undefined` where it does. */
   readonly runnerFault?: (runner: string) => string | undefined;
   /** Why a free slot is not for that client's job: it is another's turn. Left out, there is no queue. */
-  readonly queueObjection?: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
+  readonly queueObjection?: (client: PeerId, job: JobInquiry, slot: number) => string | undefined;
 }
 
 /** By what the machine is looked at. */
@@ -40,15 +40,15 @@ export class JobExamination {
   }
 
   /** How things stand towards a job of that client. */
-  conditionsFor(client: PeerId, { spec, job_id }: JobInquiry): JobConditions {
+  conditionsFor(client: PeerId, job: JobInquiry): JobConditions {
     const { gpus = [], runnerFault, queueObjection } = this.#options;
     const isAnyWell = gpus.some(({ objection }) => objection === undefined);
     const slots = gpus.length === 0 ? [0] : [...gpus.keys()];
     return {
       gpuFault: isAnyWell ? undefined : gpus[0]?.objection,
       gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
-      trainerFault: runnerFault?.(spec.runner),
-      queueObjections: slots.map((slot) => queueObjection?.(client, job_id, slot)),
+      trainerFault: runnerFault?.(job.spec.runner),
+      queueObjections: slots.map((slot) => queueObjection?.(client, job, slot)),
     };
   }
 

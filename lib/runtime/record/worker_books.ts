@@ -7,10 +7,11 @@ import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
-import { isVerdict } from "../../job/worker/job_record.ts";
+import { isVerdict, mandatedOwner } from "../../job/worker/job_record.ts";
 import { Accounting } from "../../mesh/ledger/accounting.ts";
 import type { AccountingEffect, AccountingInput } from "../../mesh/ledger/accounting_step.ts";
 import { Ledger } from "../../mesh/ledger/ledger.ts";
+import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -110,12 +111,12 @@ export class WorkerBooks implements RecordListener, AsyncDisposable {
     this.#step({ type: "woke" });
   }
 
-  /** Why `client` gets no slot: somebody else holds the worker. */
-  objectionTo(client: PeerId): string | undefined {
+  /** Why the job that `client` brings gets no slot: somebody other than its owner holds the worker. */
+  objectionTo(client: PeerId, spec: JobSpec): string | undefined {
     if (this.#hold === undefined) return undefined;
     const { person, untilMs } = this.#hold;
     const pass = this.#links.values().find(({ hello }) => hello?.peer_id === client)?.hello?.pass;
-    if (personOf({ client_id: client, pass }) === person) return undefined;
+    if (personOf(mandatedOwner(spec) ?? { client_id: client, pass }) === person) return undefined;
     return `${person} holds the worker for another ${formatDuration(untilMs - clock.wallMs())}`;
   }
 

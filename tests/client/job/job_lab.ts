@@ -52,7 +52,8 @@ export class InProcessWorker {
       runners,
       clock: systemClock,
       log: SILENT_LOG,
-      queueObjection: (client, jobId, slot) => this.peer.objectionTo(client, jobId, slot),
+      queueObjection: (client, { job_id: jobId }, slot) =>
+        this.peer.objectionTo(client, jobId, slot),
       status: (slots) => {
         this.statuses.push(...slots.map(({ status }) => status));
         this.peer.tell(slots);

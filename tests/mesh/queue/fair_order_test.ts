@@ -19,7 +19,9 @@ function order(jobs: string, { has, ...a }: Partial<Share> & { has?: string }): 
     const priority = (["high", "low"] as const).find((one) => traits.includes(one));
     const days = traits.includes("week") ? 7 : traits.includes("day") ? 1 : 0;
     const needs = { ...ANY, priority, gpus: traits.includes("double") ? 2 : 1 };
-    const request = row({ ...member(name.charAt(0)), needs, queued_at_ms: MONDAY - days * DAY_MS });
+    const owner = member(name.charAt(0));
+    const kept = traits.includes("kept") && { ...member("keeper"), needs: { ...needs, owner } };
+    const request = row({ ...owner, needs, ...kept, queued_at_ms: MONDAY - days * DAY_MS });
     return { ...request, name, job_id: jobOf(name), is_present: !traits.includes("away") };
   });
   const current_job = has === undefined ? null : { job_id: jobOf(has), ...member("a") };
@@ -38,6 +40,7 @@ const CASES = [
   ["an absent job costs no turn", "a1:away a2 b1", {}, "a1 a2 b1"],
   ["priority beats shares", "b1:low b2 a1:high", { used_ms: 9 }, "a1 b2 b1"],
   ["high without hours is normal", "b1 a1:high", { has_high_hours: false }, "b1 a1"],
+  ["also if a keeper queues it", "b1 a1:high:kept", { has_high_hours: false }, "b1 a1"],
   ["after a day one job goes first", "a1:low:day a2:low:day b1:high", {}, "a1 b1 a2"],
   ["but not if another has started", "a1:low:day b1", { last_start_ms: MONDAY }, "b1 a1"],
   ["after a week all do", "a1:week a2:week b1:high", { last_start_ms: MONDAY }, "a1 a2 b1"],

@@ -33,3 +33,13 @@ Deno.test("a request that is too long for the room state is refused", () => {
   deepEqual(node.view.waiting, []);
   ok(!isRefused(node, ANY));
 });
+
+Deno.test("only a worker queues a job in somebody else's name", () => {
+  const owner = { client_id: peer("anna") };
+  for (const [sender, expected] of [["laptop", undefined], ["w2", owner]] as const) {
+    using node = new LoneNode();
+    node.meets("w2");
+    ok(!isRefused(node, { ...ANY, owner }, peer(sender)));
+    deepEqual(node.view.waiting.map(({ needs }) => needs.owner), [expected]);
+  }
+});

@@ -200,3 +200,11 @@ for (const [what, rows, gpus, expected, other = [BUSY]] of machines) {
     assert.equal(found.join(""), expected);
   });
 }
+
+Deno.test("no second GPU is held for a restarted job while its keeper uploads it", () => {
+  const needs = { ...ANY, owner: { client_id: peer("anna") } };
+  const rows = [["w1", "a", row({ client_id: peer("keeper"), needs })], B] as const;
+  const hold = new SlotHold();
+  hold.reconcile(facts(rows, { others: [entry("w2", serving("reserved", "a", "anna"))] }), 0);
+  assert.equal(heldFor(hold), jobOf("b"));
+});

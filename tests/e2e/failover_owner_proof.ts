@@ -1,0 +1,79 @@
+/** Part of `deno task prove-failover`: a job between two runs is still its owner's. */
+
+import { equal, match, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { RoomOwner } from "../../lib/client/room/room_owner.ts";
+import { encodeInvite } from "../../lib/protocol/signal/invite.ts";
+import { eventually } from "./stage/condition.ts";
+import {
+  cameHome,
+  copied,
+  copyFolder,
+  killMachine,
+  pathExists,
+  said,
+  STEP_MS,
+} from "./stage/failover_scene.ts";
+import { holdTrainings, slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
+import { endsWith, onStage, type Stage } from "./stage/stage.ts";
+import { discover } from "./stage/training_outcome.ts";
+
+/** Ann's urgent training has lost its worker, and waits for `b`: its keeper, which is busy. */
+async function waitingAgain(stage: Stage) {
+  const owner = new RoomOwner(stage.lab.room, new AbortController().signal);
+  const invite = await owner.invite({ name: "ann", uses: null, expires_at: null });
+  const env = { SLEAP_RTC_INVITE: encodeInvite(invite), SLEAP_RTC_HOME: join(stage.folder, "ann") };
+  const ann = (...args: string[]) => stage.lab.start([...args, "--json"], env);
+  const trainer = [...await slowTrainer(stage), "--untried"];
+  const letEnd = await holdTrainings(stage);
+  const [first, keeper] = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+  ok(first && keeper);
+  const job = [await stage.package(), ...await slowTraining(stage, 12)];
+  await said(
+    stage.lab.start(["train", ...job, "--worker", "b", "--output", "other", "--json"]),
+    "started",
+  );
+  const train = ann(
+    "train",
+    ...job,
+    "--priority",
+    "high",
+    "--failover-after",
+    "3",
+    "--reattach",
+    "1",
+  );
+  const jobId = String((await said(train, "started"))["job_id"]);
+  const copy = copyFolder(stage, jobId, keeper);
+  await copied(copy, 10);
+  killMachine(stage, first);
+  await eventually(
+    "the next run in the queue",
+    async () => (await discover(stage)).waiting,
+    STEP_MS,
+  );
+  return { ann, train, copy, letEnd };
+}
+
+Deno.test("a moved job waits as its owner's, with her priority, and may use her hold", () =>
+  onStage("auto", async (stage) => {
+    const { ann, train, letEnd } = await waitingAgain(stage);
+    const run = async (...args: string[]) => (await endsWith(ann(...args), 0, STEP_MS)).stdout;
+    match(await run("jobs"), /run2"[^}]*"ann@/);
+    match(await run("discover"), /"priority":"high"/);
+    await run("hold", "b", "--for", "1h");
+    await letEnd();
+    equal((await cameHome(train)).resumed.run, 2);
+  }));
+
+Deno.test("a keeper gives up the job of somebody who was put out", () =>
+  onStage("auto", async (stage) => {
+    const { copy } = await waitingAgain(stage);
+    await endsWith(stage.lab.start(["room", "kick", "ann"]), 0, STEP_MS);
+    await pathExists(copy, false);
+    await eventually(
+      "an empty queue",
+      async () => !(await discover(stage)).waiting || undefined,
+      STEP_MS,
+    );
+  }));
