@@ -64,7 +64,7 @@ const PROOFS: Readonly<Record<string, (lab: PoolLab, site: Site) => Promise<Line
   kill: (lab) =>
     proveLoss(lab, {
       async strike({ id }, pool) {
-        await slurm("scancel", "--signal=KILL", "--full", id);
+        await slurm("scancel", "--signal=KILL", "--batch", id);
         await lab.event(pool, "forgotten", /slurm-1/);
       },
     }),
