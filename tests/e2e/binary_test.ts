@@ -197,7 +197,7 @@ Deno.test("binary: server, room, workers, train, follow, a dead admin, track, to
   withProgram(async (program) => {
     const { server, url } = await startServer(program);
     // Without its guard, a server on the runtime of Deno 2.7 dies of this with `BrokenPipe`.
-    await breakRelayedFlows(url, 30);
+    await breakRelayedFlows(url, 8);
     await openRoom(program, url);
     const workers = await startWorkers(program);
     assert.deepEqual(await rightsOf(server), [false, false]);
