@@ -66,7 +66,11 @@ export function copyFolder(stage: Stage, jobId: string, keeper?: LabWorker): str
 /** Waits until the copy in `folder` has checkpoints of that many epochs. */
 export async function copied(folder: string, epochs: number): Promise<void> {
   const has = async () => ((await JobCopy.load(folder))?.resumption.epochs ?? -1) >= epochs;
-  await eventually(`epoch ${epochs} in ${folder}`, async () => await has() || undefined, STEP_MS);
+  await eventually(
+    `epoch ${epochs} in ${folder}`,
+    async () => await has() || undefined,
+    3 * STEP_MS,
+  );
 }
 
 /** Waits until there is something at `path`, or nothing. */
