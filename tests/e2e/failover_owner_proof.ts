@@ -3,6 +3,7 @@
 import { equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { RoomOwner } from "../../lib/client/room/room_owner.ts";
+import { Program } from "../../lib/lab/program.ts";
 import { encodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { eventually } from "./stage/condition.ts";
 import {
@@ -16,6 +17,7 @@ import {
 } from "./stage/failover_scene.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./stage/stage.ts";
+import { programCommand } from "./stage/tested_program.ts";
 import { discover } from "./stage/training_outcome.ts";
 
 /** Ann's urgent training has lost its worker, and waits for `b`: its keeper, which is busy. */
@@ -76,4 +78,41 @@ Deno.test("a keeper gives up the job of somebody who was put out", () =>
       async () => !(await discover(stage)).waiting || undefined,
       STEP_MS,
     );
+  }));
+
+Deno.test("Ctrl-C at a drop-in whose worker has just died stops the next run", () =>
+  onStage("auto", async (stage) => {
+    const trainer = [...await slowTrainer(stage), "--untried"];
+    const workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+    const { executable, leading } = programCommand();
+    const bin = join(stage.folder, "links", "sleap-nn");
+    await Deno.mkdir(join(stage.folder, "links"));
+    await Deno.symlink(executable, bin);
+    await slowTraining(stage, 1);
+    const labels = `data_config.train_labels_path=[${await stage.package()}]`;
+    const args = [
+      ...leading,
+      "train",
+      "--config-name",
+      "config",
+      labels,
+      "trainer_config.max_epochs=9000",
+    ];
+    const training = new Program({ bin, args, env: stage.lab.environment, cwd: stage.folder });
+    try {
+      const first = await eventually(
+        "a trainer",
+        () =>
+          training.text.stdout.includes("Epoch 1")
+            ? workers.find(({ program }) => program.text.stderr.includes("Training started"))
+            : undefined,
+        STEP_MS,
+      );
+      killMachine(stage, first);
+      training.signal("SIGINT");
+      equal((await training.exited(STEP_MS)).signal, "SIGINT");
+      match(training.text.stderr, /Asking the worker to stop \S+run2/);
+    } finally {
+      training.signal("SIGKILL");
+    }
   }));

@@ -24,6 +24,8 @@ export class RemoteTrainer {
   readonly #streams: Writers;
   readonly #leaving = new AbortController();
   #view: JobView = BLANK_VIEW;
+  /** The run that was last asked to end. */
+  #asked: JobView["jobId"];
   /** Until the trainer has started, to leave is to end the job. */
   #end: () => void = () => this.leave();
 
@@ -60,6 +62,9 @@ export class RemoteTrainer {
       detachment.watch(event);
       viewer.watch(event);
       this.#show(event);
+      // The request was lost with its worker. A run that is stopped before an epoch may have no model.
+      const hasMoved = this.#asked !== undefined && this.#asked !== this.#view.jobId;
+      if (hasMoved && (call.ending === "cancel" || event.type === "epoch")) this.end();
     };
     try {
       await overwrite(await submitMovingJob(request, { ...options, watch }), call);
@@ -75,6 +80,7 @@ export class RemoteTrainer {
   #askToEnd({ ending }: TrainerCall, options: JobSessionOptions): void {
     const { jobId } = this.#view;
     if (jobId === undefined) return this.leave();
+    this.#asked = jobId;
     this.io.err(`Asking the worker to ${ending} ${jobId}; Ctrl-C again leaves without waiting`);
     endMovingJob(jobId, ending, { ...options, watch: () => {} }).catch((error: unknown) => {
       if (!options.signal.aborted) this.io.err(cleanText(`Could not ${ending} ${jobId}: ${error}`));
