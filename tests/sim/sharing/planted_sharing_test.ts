@@ -19,7 +19,7 @@ const FAULTS = [
   [
     "the queue ignores holds",
     "queue/slot_hold.ts",
-    "holdAgainst(worker, request)",
+    "holdAgainst(worker, ownerOf(request))",
     "undefined",
     "a job starts on a held worker",
   ],
