@@ -86,9 +86,12 @@ function desktopCommand(text: string): string[] {
 
 /** Slack and Mattermost show `text`, Discord shows `content`. */
 async function post(url: URL, notification: JobNotification): Promise<void> {
+  // It may quote a worker. A zero-width space keeps `@everyone` and `<!channel>` from paging a whole lab.
+  const text = notification.text.replace(/(?<!\w)@|<(?=[!#])/g, "$&\u200b");
   const body = JSON.stringify({
     ...notification,
-    content: notification.text.slice(0, TEXT_LENGTH_MAX),
+    text,
+    content: text.slice(0, TEXT_LENGTH_MAX),
   });
   const request = { method: "POST", headers: { "content-type": "application/json" }, body };
   let fault = "";

@@ -166,6 +166,7 @@ export function plainLines(
       return lines.length > 0 ? lines : framesLines(before.tracking, after.tracking);
     }
     case "worker_lost":
+      if (before.lostForMs !== undefined) return [];
       return [`Lost the link to the worker; ${lostText(after, event.leftMs)}`];
     case "trained":
       return [`${workText(after)} ${formatDuration(event.durationMs)}`];

@@ -163,8 +163,12 @@ export class WorkerKeeper implements CopyKeeper {
 /** Others' jobs must leave the worker room for its own. */
 async function requireRoomFor({ files }: Manifest, host: CopyHost): Promise<void> {
   const { mounts, folder, inputsBytesMax = Infinity } = host;
-  const bytes = files.filter(({ shared }) => !mounts.labels.includes(shared?.mount ?? ""))
-    .reduce((sum, file) => sum + file.bytes, 0);
+  let bytes = 0;
+  for (const file of files) {
+    // That a file is on a mount is the sender's word: one that is not would be copied.
+    const place = file.shared && await mounts.locate(file.shared);
+    if (place === undefined || (await Deno.stat(place)).size !== file.bytes) bytes += file.bytes;
+  }
   const bytesMax = Math.min(inputsBytesMax, Math.floor(await freeBytes(folder) / 4));
   if (bytes <= bytesMax) return;
   const limit = "--inputs-max, or a quarter of the free disk";

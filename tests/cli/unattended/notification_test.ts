@@ -32,3 +32,20 @@ Deno.test("a target that cannot work is refused at the start", async () => {
     await rejects(checkTarget(target, () => undefined), /--notify/);
   }
 });
+
+Deno.test("what a worker says pages nobody in a chat", async () => {
+  const texts: unknown[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const { text, content } = await request.json();
+      texts.push(text, content);
+      return new Response();
+    },
+  );
+  await deliver(`http://127.0.0.1:${server.addr.port}`, {
+    ...DONE,
+    text: "ann@laptop: @everyone <!channel>",
+  });
+  deepEqual(texts, Array(2).fill("ann@laptop: @\u200beveryone <\u200b!channel>"));
+});

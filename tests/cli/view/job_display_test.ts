@@ -217,3 +217,15 @@ Deno.test("predictions show how far they are, where the tracker says so", () => 
   for (const event of tracking) screen.watch(event);
   deepEqual(io.outLines, ["Started", "Predicted on 600 of 1000 frames (60 %)"]);
 });
+
+Deno.test("a silent worker is named, and a lost one is reported once, however often it is dialled", () => {
+  const worker = viewAfter(1).worker?.peer_id;
+  ok(worker !== undefined);
+  const io = fakeIo();
+  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  screen.watch({ type: "stalled", worker });
+  for (const leftMs of [9_000, 8_000]) {
+    screen.watch({ type: "worker_lost", worker, reason: "", leftMs });
+  }
+  match(io.outLines.join("\n"), /^gpu-a does not answer.*doctor gpu-a`\nLost the link.*$/);
+});
