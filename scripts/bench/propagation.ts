@@ -35,7 +35,6 @@ export const bench: Bench = {
     const flood = options.has("flood") ? await floodFirst(lab, wanted.rtc, floods) : undefined;
     await pause(1_000);
     const before = totalsOf(await lab.facts());
-    const startedAt = performance.now();
     const times: number[] = [];
     for (let round = 0; round < rounds; round++) {
       await pause(pauseMs);
@@ -47,9 +46,6 @@ export const bench: Bench = {
     const [messages, bytes] = [after.messages - before.messages, after.bytes - before.bytes];
     const beats = after.heartbeats - before.heartbeats;
     const beatBytes = after.heartbeatBytes - before.heartbeatBytes;
-    // As long again without changes: what the room would have cost anyway.
-    await pause(performance.now() - startedAt);
-    const idleMs = totalsOf(await lab.facts()).cpuMs - after.cpuMs;
     yield {
       workers: wanted.count,
       p50_ms: rounded(median(times)),
@@ -59,7 +55,6 @@ export const bench: Bench = {
       bytes_per_change: Math.round((bytes - beatBytes) / rounds),
       // Of all workers, with the heartbeats of the same time.
       cpu_ms_per_change: rounded((after.cpuMs - before.cpuMs) / rounds),
-      cpu_ms_above_idle: rounded((after.cpuMs - before.cpuMs - idleMs) / rounds),
       messages,
       bytes,
       rounds,
