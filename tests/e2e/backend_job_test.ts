@@ -10,7 +10,9 @@ const isAbsent = await Deno.stat(PACKAGE).then(() => false, () => true);
 
 Deno.test("e2e: the main job on werift alone", () =>
   onStage("werift", async (stage) => {
-    await stage.workers([{ name: "gpu-a" }, { name: "gpu-b" }, { name: "gpu-c" }]);
+    // On a busy machine the relay, and from there TCP, would open before werift does.
+    const trainer = ["--runner", "demo", "--no-direct"];
+    await stage.workers(["gpu-a", "gpu-b", "gpu-c"].map((name) => ({ name, trainer })));
     const client = stage.train(await stage.package(), ["--runner", "demo", "--rtc", "werift"]);
     await assertWhole(stage, trained(await endsWith(client, 0)));
     assert.ok(client.lines.some(({ event, rtc }) => event === "linked" && rtc === "werift"));
