@@ -16,7 +16,7 @@ Deno.test("e2e: client, worker and admin are killed, and each job comes home who
     const { code } = await program.exited(PROOF_MS);
     assert.equal(code, 0, `${program.text.stdout}\n${program.text.stderr}`);
     const [{ ok, rounds, whole } = {}] = program.lines;
-    assert.deepEqual({ ok, rounds, whole }, { ok: true, rounds: 3, whole: 3 });
+    assert.deepEqual({ ok, rounds, whole }, { ok: true, rounds: 3, whole: 3 }, program.text.stdout);
   } finally {
     await program.end(ENDED_MS);
   }

@@ -84,7 +84,7 @@ export async function playKill(room: JobRoom, plan: KillPlan): Promise<KillOutco
   if (runs === undefined) throw new Error(`Expected a worker of rank ${plan.rank}`);
   const training = ["--worker", runs.peerId, ...await copyTraining(folder)];
   const ways = ["--json", "--rtc", plan.rtc, "--output", results];
-  const patience = ["--reattach", String(REATTACH_S), "--no-failover"];
+  const patience = ["--reattach", String(REATTACH_S)];
   const train = () => room.lab.start(["train", file, ...training, ...ways, ...patience]);
 
   const first = train();

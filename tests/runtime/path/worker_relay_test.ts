@@ -69,7 +69,7 @@ Deno.test("worker relay: there is a limit for each worker, and nobody carries wh
   equal(refusals(), 2);
   for (let count = 0; count < 100; count++) ann.relay.ask(ann.to(middle), LINK, bob.self.peerId);
   await settled();
-  deepEqual([ann.arrived.length, refusals()], [20, 82]);
+  deepEqual([ann.arrived.length, refusals()], [64, 38]);
   for (const path of ann.arrived) await path.dispose();
   await settled();
   const [atAnn, atBob] = await scene.carried();
