@@ -5,7 +5,9 @@ import { SeededRandom } from "../../../lib/base/random.ts";
 import { automergeReady } from "../base/automerge.ts";
 import { pending } from "../referee/convergence.ts";
 import { drawMalice } from "../trouble/malice.ts";
+import { recover } from "../trouble/recovery.ts";
 import { World } from "../world/world.ts";
+import { Lab } from "./story_lab.ts";
 
 await automergeReady();
 
@@ -71,4 +73,20 @@ Deno.test("one that lies to everybody about everybody makes no second admin, nob
     assert.equal(pending(world), undefined);
     world.dispose();
   }
+});
+
+Deno.test("a pretended later room holds the others up until the liar takes it back", () => {
+  using lab = new Lab(3);
+  const { world } = lab;
+  const liar = lab.worker("w2");
+  const term = liar.view.term + 1;
+  const lie = { ages: [0, 0], term, agreed_term: term, partitioned: true };
+  for (const { linkId } of world.links.endsOf(liar)) {
+    world.links.send(liar, linkId, world.wire.mesh({ type: "heartbeat", ...lie }));
+    liar.falseReports.note(linkId);
+  }
+  lab.pass(20_000);
+  assert.equal(lab.admins("w0", "w1"), "(w0) (w0)");
+  assert.ok(recover(world, new SeededRandom(1)) < 5_000);
+  assert.equal(lab.admins("w0", "w1", "w2"), "w0 w0 w0");
 });

@@ -164,6 +164,7 @@ function malice(world: World, random: Random, wild: number): void {
       random,
     });
     world.links.send(liar, linkId, world.wire.mesh(message));
+    if (message.type === "heartbeat") liar.falseReports.note(linkId);
     world.noteWrong();
   }
 }

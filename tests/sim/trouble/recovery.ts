@@ -27,6 +27,7 @@ const LASTING_MS = 4_000;
 export function recover(world: World, random: Random): number {
   const startedAt = world.timeline.now;
   world.mend();
+  for (const life of world.lives) life.falseReports.retract();
   // Those that are about to end do so first: a room of nobody has nothing to show.
   world.timeline.run(startedAt + ENDING_MS);
   for (const machine of world.machines) if (random.next() < 0.6) world.start(machine);

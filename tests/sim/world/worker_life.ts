@@ -25,6 +25,7 @@ import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
 import type { LinkUser, LinkWord } from "../network/link_layer.ts";
 import type { Socket, SocketUser } from "../network/signal_server.ts";
+import { FalseReports } from "./false_reports.ts";
 import type { Person, SimulatedNode, Surroundings } from "./surroundings.ts";
 import { WorkerProcess } from "./worker_process.ts";
 
@@ -42,6 +43,7 @@ export class WorkerLife implements LinkUser, SocketUser {
   /** Where it runs jobs; absent in a room without them. */
   readonly jobService: SimulatedJobService | undefined;
   readonly gpus: readonly Properties[];
+  readonly falseReports: FalseReports = new FalseReports();
   slots: Shown;
   readonly #around: Surroundings;
   readonly #view = memoizeLast((now: Instant, _steps: number) => this.node.view(now));
@@ -240,6 +242,7 @@ export class WorkerLife implements LinkUser, SocketUser {
       this.#socket?.send({ type: "pong" });
     }
     this.#tellJobService(input);
+    if (input.type === "link_closed") this.falseReports.forget(input.linkId);
     this.#steps++;
     const effects = this.node.step(input, this.now);
     this.#around.watcher.stepped(this, input, effects);
@@ -257,7 +260,7 @@ export class WorkerLife implements LinkUser, SocketUser {
     const { links, wire } = this.#around;
     switch (effect.type) {
       case "send":
-        return links.send(this, effect.linkId, wire.mesh(effect.message));
+        return links.send(this, effect.linkId, wire.mesh(this.falseReports.outgoing(effect)));
       case "tell_subscriber": {
         // A test may say that somebody watches whom it did not link.
         const isLinked = links.endsOf(this).some(({ linkId }) => linkId === effect.linkId);
