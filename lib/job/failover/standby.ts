@@ -7,12 +7,12 @@
  *     while the room was in view.
  *  2. A restart gets a higher number than every run that is known.
  *  3. Of the keepers that see each other one restarts the job, and a worker goes before the laptop.
- *  4. A copy is dropped only when the job is over, or the appointed keeper has one.
+ *  4. A copy is dropped only when the job is over, or the appointed keeper has had one for `HANDOVER_MS`.
  *  5. A finished run is repeated only when its owner asks for results that are out of reach.
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { type Mandate, RUNS_MAX } from "../../protocol/job/run.ts";
 import { type ClaimKey, mayOmitClaims, type RunRef, tagOf } from "../../protocol/job/run_claim.ts";
 import { isNewerRun, type JobSurvey, type SeenWorker, surveyJob } from "./job_survey.ts";
@@ -44,6 +44,9 @@ export interface StandbyOptions {
   readonly memory: StandbyMemory;
 }
 
+/** How long a former keeper holds on to its copy. Lower: it may trust an outdated claim; higher: more disk. */
+export const HANDOVER_MS = 30 * SECOND_MS;
+
 const WAIT = { type: "wait" } as const;
 
 /** One keeper's decisions about one job. */
@@ -51,6 +54,8 @@ export class Standby {
   readonly #options: StandbyOptions;
   #memory: StandbyMemory;
   #missingSince: Instant | undefined;
+  /** The appointed keeper, if it has a copy, and since when that has been so. */
+  #relief: { readonly by: PeerId; readonly since: Instant } | undefined;
   #isWanted = false;
 
   constructor(options: StandbyOptions) {
@@ -80,6 +85,7 @@ export class Standby {
   step(workers: readonly SeenWorker[] | undefined, now: Instant): StandbyAction {
     if (workers === undefined) {
       this.#missingSince = undefined;
+      this.#relief = undefined;
       return WAIT;
     }
     const survey = surveyJob(workers, this.#options.mandate, this.#memory.run);
@@ -89,17 +95,22 @@ export class Standby {
     const is_done = isDone(survey) ?? this.#memory.is_done;
     if (is_done !== this.#memory.is_done) this.#memory = { ...this.#memory, is_done };
     if (survey.worker === undefined || (state !== "running" && state !== "done")) {
+      this.#relief = undefined;
       return this.#whileMissing(survey, now);
     }
     this.#missingSince = undefined;
-    return this.#whilePresent(survey, survey.worker.peer_id);
+    return this.#whilePresent(survey, survey.worker.peer_id, now);
   }
 
-  #whilePresent({ run, claim, holders }: JobSurvey, from: PeerId): StandbyAction {
+  #whilePresent({ run, claim, holders }: JobSurvey, from: PeerId, now: Instant): StandbyAction {
     const { self } = this.#options;
     const isAppointed = (keeper: PeerId) => tagOf(keeper) === claim?.keeper;
+    const by = holders.find(isAppointed);
+    if (by !== this.#relief?.by) this.#relief = by === undefined ? undefined : { by, since: now };
     if (self === undefined || isAppointed(self)) return { type: "copy", number: run.number, from };
-    return holders.some(isAppointed) ? { type: "drop" } : WAIT;
+    // Claims arrive late: just after a new appointment, two keepers could each rely on the other's copy.
+    const isRelieved = this.#relief !== undefined && now - this.#relief.since >= HANDOVER_MS;
+    return isRelieved ? { type: "drop" } : WAIT;
   }
 
   #whileMissing({ run, worker, claim, holders: [heir] }: JobSurvey, now: Instant): StandbyAction {

@@ -15,7 +15,7 @@ const PLANTED: Record<string, [string, string, string, RegExp][]> = {
     ["runs are not numbered", "run.number + 1", "run.number", /used again/],
     ["every keeper restarts", "heir !== undefined && heir !== self", "false", /two keepers/],
     ["every keeper defers", " && heir !== self", "", /nobody restarts/],
-    ["a copy is dropped too soon", "holders.some(isAppointed)", "true", /only copy/],
+    ["a copy is dropped too soon", "return isRelieved", "return true", /only copy/],
     ["finished runs are repeated", "this.#memory.is_done && !this.#isWanted", "false", /repeated/],
     ["copies outlive the job", "survey.isClosed || ", "", /copy is left/],
   ],
