@@ -231,7 +231,7 @@ proof("demo: the demo trainer resumes", async (stage) => {
 
 proof("sleap-nn: a top-down pair resumes in its second model", async (stage) => {
   const args = [await stage.package(12)];
-  for (const [head, epochs] of [["centroid", 2], ["centered_instance", 25]] as const) {
+  for (const [head, epochs] of [["centroid", 2], ["centered_instance", 12]] as const) {
     const config = join(stage.folder, `${head}.yaml`);
     const patient = "  early_stopping: { stop_training_on_plateau: false }\n";
     await Deno.writeTextFile(config, configFor(head, { epochs, steps: 10 }) + patient);
@@ -239,11 +239,11 @@ proof("sleap-nn: a top-down pair resumes in its second model", async (stage) => 
   }
   const trainer = ["--runner", "sleap-nn", "--sleap-nn", SLEAP_NN ?? "", "--untried"];
   const { resumed, files } = await moved(stage, trainer, args, 6);
-  assert.ok(resumed.epochs >= 6 && resumed.epochs < 27);
+  assert.ok(resumed.epochs >= 6 && resumed.epochs < 14);
   const named = (name: RegExp) => files.map(({ path }) => path).filter((path) => name.test(path));
   assert.deepEqual([named(/\.ckpt$/).length, named(/metrics.val.*npz/).length], [2, 2]);
   const [one = "", two = ""] = named(/training_log.csv$/);
   await assertEachEpochOnce(join(stage.results, one), 2);
-  await assertEachEpochOnce(join(stage.results, two), 25);
+  await assertEachEpochOnce(join(stage.results, two), 12);
   return resumed;
 }, SLEAP_NN === undefined);
