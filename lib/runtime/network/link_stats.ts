@@ -9,11 +9,14 @@ import {
 import type { PeerLink } from "../../rtc/peer_link.ts";
 import { tellPeer } from "./link_speech.ts";
 
+/** The best of so many round trips is reported: a single one mostly shows how busy the two ends were. */
+const SAMPLES = 5;
+
 /** The pings on one link. One is under way at a time, so a peer that knows none gets only one. */
 interface Pings {
   readonly sentAt: Instant;
   readonly isAnswered: boolean;
-  readonly rttMs: number | null;
+  readonly samplesMs: readonly number[];
 }
 
 /** The links of one worker, as clients may ask for them. */
@@ -45,17 +48,18 @@ export class LinkStats {
   ponged(link: PeerLink): void {
     const pings = this.#pings.get(link);
     if (pings === undefined || pings.isAnswered) return;
-    this.#pings.set(link, { ...pings, isAnswered: true, rttMs: this.#clock.now() - pings.sentAt });
+    const samplesMs = [...pings.samplesMs, this.#clock.now() - pings.sentAt].slice(-SAMPLES);
+    this.#pings.set(link, { ...pings, isAnswered: true, samplesMs });
   }
 
-  /** Returns the last round trip, and starts to measure the next. */
+  /** Returns the best recent round trip, and starts to measure the next. */
   #ping(link: PeerLink, now: Instant): number | null {
-    const { sentAt = -Infinity, isAnswered = true, rttMs = null } = this.#pings.get(link) ?? {};
+    const { sentAt = -Infinity, isAnswered = true, samplesMs = [] } = this.#pings.get(link) ?? {};
     if (isAnswered && now - sentAt >= LINK_QUERY_MS) {
-      this.#pings.set(link, { sentAt: now, isAnswered: false, rttMs });
+      this.#pings.set(link, { sentAt: now, isAnswered: false, samplesMs });
       tellPeer(link, { type: "link_ping" });
     }
-    return rttMs;
+    return samplesMs.length === 0 ? null : Math.min(...samplesMs);
   }
 }
 

@@ -20,6 +20,14 @@ Deno.test("a round trip is timed by a ping, and a silent peer is not pinged agai
     for (now of [40, 900]) stats.ponged(worker.link);
     deepEqual([await ask(2_000), await ask(4_000)], [40, 40]);
     equal(client.heard.filter(({ type }) => type === "link_ping").length, 2);
+    // One late answer is a busy peer; five are a slower path.
+    const told = [];
+    for (let round = 0; round < 5; round++) {
+      now += 300;
+      stats.ponged(worker.link);
+      told.push(await ask(now + 2_000));
+    }
+    deepEqual(told, [40, 40, 40, 40, 300]);
   } finally {
     for (const { link } of [client, worker]) link.close("The test is over");
   }
