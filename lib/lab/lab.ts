@@ -153,7 +153,12 @@ export class Lab {
    *
    * @throws {Error} Where that takes longer than `limitMs`.
    */
-  async listed(workers: readonly LabWorker[], limitMs: number, signal: AbortSignal): Promise<void> {
+  async listed(
+    workers: readonly LabWorker[],
+    limitMs: number,
+    signal: AbortSignal,
+    { mayServerAnswer = true } = {},
+  ): Promise<void> {
     const wanted = workers.map(({ peerId }) => peerId).sort().join();
     const session = await Session.open({
       room: this.room,
@@ -165,9 +170,9 @@ export class Lab {
       const deadline = performance.now() + limitMs;
       for (;;) {
         signal.throwIfAborted();
-        const { list } = await session.discover({});
+        const { list, via } = await session.discover({});
         const living = list.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
-        if (living.sort().join() === wanted) return;
+        if (living.sort().join() === wanted && (via === "admin" || mayServerAnswer)) return;
         if (performance.now() > deadline) {
           throw new Error(
             `Expected the admin to list ${wanted} within ${limitMs} ms, got ${living.join()}`,

@@ -124,7 +124,7 @@ class Demonstration {
     await this.#unlessAborted(lab.meshed(workers, MESH_MS_MAX));
     const mesh_ms = rounded(systemClock.now() - startedAt);
     const after = `${mesh_ms} ms after the last was in the room`;
-    await lab.listed(workers, LISTED_MS_MAX, this.#signal);
+    await lab.listed(workers, LISTED_MS_MAX, this.#signal, { mayServerAnswer: false });
     this.#narrator.held(
       `Full mesh: each worker is linked to the ${workers.length - 1} others, ${after}`,
     );
@@ -188,6 +188,8 @@ class Demonstration {
     const after = `${reelection_ms} ms after the kill`;
     const next = others.find(({ peerId }) => peerId === first)?.name ?? first;
     this.#narrator.held(`The ${others.length} others agree on ${next}, ${after}`);
+    // The workers agree before the server has heard the new admin claim its place.
+    await lab.listed(others, LISTED_MS_MAX, this.#signal, { mayServerAnswer: false });
     await this.#discoverAll(lab, others);
     return reelection_ms;
   }
