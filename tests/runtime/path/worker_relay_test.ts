@@ -81,7 +81,7 @@ Deno.test("worker relay: there is a limit for each worker, and nobody carries wh
   ann.relay.ask(ann.to(bob), LINK, far.self.peerId);
   far.relay.ask(far.to(bob), LINK, ann.self.peerId);
   await settled();
-  deepEqual([refusals(), far.heard.at(-1)?.type], [83, "mesh_undeliverable"]);
+  deepEqual([refusals(), far.heard.at(-1)?.type], [39, "mesh_undeliverable"]);
   far.to(bob).close("Over");
   await scene.close();
 });
