@@ -140,7 +140,13 @@ export class RunGuard {
       holders,
       passedOver,
     });
-    if (keeper === undefined || keeper === current) return;
+    if (keeper === undefined) return;
+    if (keeper === current) {
+      if (this.#passedOver.get(keeper) !== now) return;
+      // All have failed once. The others get another turn: one may only have been out of reach.
+      for (const other of passedOver) if (other !== keeper) this.#passedOver.delete(other);
+      return;
+    }
     this.#memory = { ...this.#memory, keeper };
     this.#keeperIdleSince = now;
   }

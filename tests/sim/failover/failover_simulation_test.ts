@@ -58,3 +58,7 @@ for (const [file, faults] of Object.entries(PLANTED)) {
       }));
   }
 }
+
+Deno.test("failover: where every worker has failed as keeper once, each is asked again", () => {
+  assert.equal(simulateFailover(5097), undefined);
+});
