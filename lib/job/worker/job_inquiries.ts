@@ -70,7 +70,10 @@ export class JobInquiries {
       const had = hadBytes === undefined ? {} : { had_bytes: hadBytes };
       return clients.tell(client, { type: "job_suitable", request_id, job_id, ...had });
     }
-    if (isWanted) slots.reserve(client, question, conditions, now);
+    if (!isWanted) return;
+    // `conditions` are from before that slot was free: the queue has yet to say whose turn it is.
+    if (slots.expireLeases(client, now)) return this.ask(client, question, conditions, now);
+    slots.reserve(client, question, conditions, now);
   }
 
   /** The client does not want that job any more. */

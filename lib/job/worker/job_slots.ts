@@ -99,12 +99,17 @@ export class JobSlots {
     if (slot !== undefined) this.#step(slot, request, now);
   }
 
+  /** Ends the leases whose time is over, and renews the others of `client`. Gives whether any has ended. */
+  expireLeases(client: PeerId, now: Instant): boolean {
+    const before = this.#held.size;
+    this.stepAll({ type: "alive", client }, now);
+    return this.#held.size < before;
+  }
+
   /** Leases slots to a job, or tells its client why not. */
   reserve(client: PeerId, question: Reservation, conditions: JobConditions, now: Instant): void {
     const { request_id: requestId, job_id: jobId, spec, inputs } = question;
     const request = { type: "reserve", client, requestId, jobId, spec, inputs } as const;
-    // Ends the leases whose time is over, before slots are counted.
-    this.stepAll({ type: "alive", client }, now);
     if (this.#held.has(jobId)) return this.step(jobId, request, now);
     const awaited = this.#survivors.flatMap(({ slots = [] }) => slots);
     const refusals = this.#leads.map((slot, position) =>

@@ -40,3 +40,20 @@ Deno.test("job slots: a job for more GPUs than there are is refused for good", (
     "tell ada unsuitable: Expected a worker with 4 GPUs, got one with 3",
   ]);
 });
+
+Deno.test("job slots: a lease that ran out during a pause frees its slot for the queue, not for a late question", () => {
+  const scene = new WorkerScene();
+  scene.come(ADA, "ada");
+  scene.come(BOB, "bob");
+  scene.inquire(BOB, { ...RESERVE, job_id: TWO });
+  const late = scene.asked;
+  scene.inquire(ADA);
+  scene.examined();
+  scene.now = 20_000;
+  deepEqual(scene.examined(undefined, {}, late), [
+    `discard ${ONE}`,
+    "status available -",
+    "examine",
+  ]);
+  deepEqual(scene.examined(undefined, { queueObjections: ["Held"] }), ["tell bob busy: Held"]);
+});
