@@ -280,12 +280,12 @@ export class Referee {
     const second = Math.floor(this.#world().timeline.now / 1000);
     if (book.second !== second) Object.assign(book, { second, wakes: 0, sends: 0 });
     if (input.type === "woke") book.wakes++;
-    for (const effect of effects) {
-      if (effect.type === "send" || effect.type === "tell_server") book.sends++;
-    }
-    // The admin passes on four words for each link.
-    const sendsMax = Math.max(SENDS_MAX, 4 * this.#world().machines.length ** 2);
-    if (book.wakes > WAKES_MAX) throw new Violation(`${life.name} is woken all the time`);
+    for (const { type } of effects) if (type === "send" || type === "tell_server") book.sends++;
+    // The admin passes on four words for each link, and each peer that is cut off has deadlines of its own.
+    const { length: size } = this.#world().machines;
+    const sendsMax = Math.max(SENDS_MAX, 4 * size ** 2);
+    const wakesMax = Math.max(WAKES_MAX, 4 * size);
+    if (book.wakes > wakesMax) throw new Violation(`${life.name} is woken all the time`);
     if (book.sends > sendsMax) throw new Violation(`${life.name} talks all the time`);
   }
 
