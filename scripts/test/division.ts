@@ -13,6 +13,8 @@ const configSchema = z.object({ test: z.object({ include: z.array(z.string()) })
 /** Where tests start many processes, and where they know no real time. */
 const PROGRAMS = ["tests/e2e/", "tests/signaling/siege_test.ts"];
 const TIMELESS = ["tests/job/", "tests/mesh/", "tests/protocol/", "tests/sim/", "tests/transfer/"];
+/** Programs that mostly wait, and can run beside others. */
+const WAITING = ["tests/e2e/worker_fault_test.ts", "tests/e2e/worker_restart_test.ts"];
 
 /** Files with tests, as paths from the root of the tree. */
 export interface Division {
@@ -39,6 +41,7 @@ export async function divideTests(root: string): Promise<Division> {
 /** What the tests in the file `path` can bear beside them. */
 export function patienceOf(path: string): Patience {
   const isIn = (folders: readonly string[]) => folders.some((folder) => path.startsWith(folder));
+  if (isIn(WAITING)) return "timed";
   return isIn(PROGRAMS) ? "programs" : isIn(TIMELESS) ? "timeless" : "timed";
 }
 
