@@ -20,6 +20,8 @@ export class AuthorDocument {
   readonly #objects = new Map<string, Map<string, Operation>>();
   /** Replaced operations that were not held, as `<object> <id>`: a hostile author may still send them. */
   readonly #replaced = new Set<string>();
+  /** The maps and lists that were read and have not changed since, and the object that each is in. */
+  readonly #folded = new Map<string, { readonly value: unknown; readonly parent: string }>();
   #heads: readonly string[] = [];
   #changes = 0;
 
@@ -56,6 +58,7 @@ export class AuthorDocument {
   apply({ deps, hash, operations }: ChangeFacts): void {
     for (const operation of operations) {
       const { action, id, object, pred } = operation;
+      this.#changed(object);
       const held = this.#objects.get(object) ?? new Map<string, Operation>();
       this.#objects.set(object, held);
       for (const replaced of pred) {
@@ -87,8 +90,22 @@ export class AuthorDocument {
     return held.sort(compareIds).map((operation) => this.#valueOf(operation));
   }
 
-  #valueOf({ action, id, value }: Operation): unknown {
+  #changed(object: string): void {
+    const parent = this.#folded.get(object)?.parent;
+    this.#folded.delete(object);
+    if (parent !== undefined) this.#changed(parent);
+  }
+
+  /** The very same map or list for as long as nothing in it changes. */
+  #valueOf(operation: Operation): unknown {
+    const { action, id, object: parent, value } = operation;
     if (action === "set") return value;
+    const folded = this.#folded.get(id) ?? { value: this.#fold(operation), parent };
+    this.#folded.set(id, folded);
+    return folded.value;
+  }
+
+  #fold({ action, id }: Operation): unknown {
     const fields = this.#winners(id);
     if (action === "makeList") return fields.sort(compareIds).map((item) => this.#valueOf(item));
     return Object.fromEntries(fields.map((field) => [field.key, this.#valueOf(field)]));

@@ -3,14 +3,21 @@
  * Leaves out what cannot be read; knows nothing of changes that are refused.
  */
 
+import { z } from "zod";
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import { decode, decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
+import { decode, type Decoded, decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
 import { fitsRow, type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
-import { type WorkerEntry, workerEntrySchema } from "../../protocol/worker/worker.ts";
+import {
+  type Metadata,
+  metadataSchema,
+  type WorkerEntry,
+  workerEntrySchema,
+} from "../../protocol/worker/worker.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import { withSlotList } from "./slot_fields.ts";
 
-const entrySchema = lazilyCompiled(workerEntrySchema);
+const entrySchema = lazilyCompiled(workerEntrySchema.extend({ metadata: z.unknown() }));
+const storedMetadataSchema = lazilyCompiled(metadataSchema);
 const rowSchema = lazilyCompiled(queueRowSchema);
 
 /** Which parts of a document were written to. */
@@ -84,8 +91,20 @@ export class WorkerRecords {
 function livesIn(stored: readonly unknown[], author: PeerId): WorkerEntry[] {
   return stored.flatMap((value) => {
     const entry = decode(withSlotList(value), entrySchema());
-    return entry.ok && entry.value.peer_id === author ? [entry.value] : [];
+    if (!entry.ok || entry.value.peer_id !== author) return [];
+    const metadata = metadataIn(entry.value.metadata);
+    return metadata === undefined ? [] : [{ ...entry.value, metadata }];
   });
+}
+
+/** Metadata is most of an entry, and most changes leave it alone: each version is decoded once. */
+const decodedMetadata = new WeakMap<object, Decoded<Metadata>>();
+
+function metadataIn(stored: unknown): Metadata | undefined {
+  if (typeof stored !== "object" || stored === null) return undefined;
+  const decoded = decodedMetadata.get(stored) ?? decode(stored, storedMetadataSchema());
+  decodedMetadata.set(stored, decoded);
+  return decoded.ok ? decoded.value : undefined;
 }
 
 /** The rows that can be read, and written again by a worker that ends their request. */

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import type { PeerId } from "../../base/id.ts";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
+import { memoizeLast } from "../../base/memo.ts";
 import type { Signer } from "../../mesh/replica/signer.ts";
 import { ownsPeerId, verifierOf } from "../../protocol/name/identity.ts";
 import type { PeerIdentity } from "../config/credentials.ts";
@@ -14,6 +15,7 @@ const AUTHORS_MAX = KNOWN_WORKERS_MAX;
 interface KnownAuthor {
   readonly publicKey: string;
   readonly isSignature: ReturnType<typeof verifierOf>;
+  readonly actorOf: Signer["actorOf"];
 }
 
 /** Signs as `identity`, and checks others by the keys that their peer ids are bound to. */
@@ -23,7 +25,7 @@ export function nodeSigner(identity: PeerIdentity): Signer {
     const known = authors.get(peerId);
     if (known?.publicKey === publicKey) return known;
     if (!ownsPeerId(publicKey, peerId)) return undefined;
-    const author = { publicKey, isSignature: verifierOf(publicKey) };
+    const author = { publicKey, isSignature: verifierOf(publicKey), actorOf: memoizeLast(actorOf) };
     if (authors.size >= AUTHORS_MAX) authors.clear();
     authors.set(peerId, author);
     return author;
@@ -33,8 +35,12 @@ export function nodeSigner(identity: PeerIdentity): Signer {
     sign: (bytes) => identity.sign(bytes),
     verify: (peerId, publicKey, bytes, signature) =>
       authorOf(peerId, publicKey)?.isSignature(bytes, signature) ?? false,
-    // 16 bytes: an actor stands in every change.
     actorOf: (peerId, incarnation) =>
-      createHash("sha256").update(`${peerId}\n${incarnation}`).digest("hex").slice(0, 32),
+      (authors.get(peerId)?.actorOf ?? actorOf)(peerId, incarnation),
   };
+}
+
+/** 16 bytes: an actor stands in every change. */
+function actorOf(peerId: PeerId, incarnation: number): string {
+  return createHash("sha256").update(`${peerId}\n${incarnation}`).digest("hex").slice(0, 32);
 }
