@@ -94,7 +94,7 @@ const parser = merge(
     directPort: withDefault(
       option("--direct-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
         description:
-          message`Where laptops that reach this machine connect for the fastest transfers, by TCP (0 for any free port)`,
+          message`Where laptops and workers that reach this machine connect by TCP, the fastest way (0 for any free port)`,
       }),
       0,
     ),

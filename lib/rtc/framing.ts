@@ -275,9 +275,11 @@ export function byeIn(bytes: Uint8Array): string {
   return textOf(bytes.subarray(BYE_HEADER_BYTES)).replace(/\p{C}+/gu, " ");
 }
 
+const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
 function textOf(bytes: Uint8Array): string {
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return UTF8.decode(bytes);
   } catch (cause) {
     throw new FrameError("Expected UTF-8 text, got other bytes", { cause });
   }

@@ -3,11 +3,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { z } from "zod";
 import type { Bench } from "./bench.ts";
-import { MESH_OPTIONS, MeshLab, meshOptions } from "../lab/mesh_lab.ts";
+import { MESH_OPTIONS, MeshLab, meshOptions, SETTLE_MS } from "../lab/mesh_lab.ts";
 import { median, p99, rounded } from "./statistics.ts";
-
-/** For what forming the mesh leaves behind: that is not idling. */
-const SETTLE_MS = 5_000;
 
 /** What one worker used in one stretch of time, as rates. */
 interface Cost {

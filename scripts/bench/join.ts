@@ -2,14 +2,19 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import type { Line } from "../../lib/lab/program.ts";
-import { MESH_OPTIONS, MeshLab, meshOptions, type MeshWorker, totalsOf } from "../lab/mesh_lab.ts";
+import {
+  MESH_OPTIONS,
+  MeshLab,
+  meshOptions,
+  type MeshWorker,
+  SETTLE_MS,
+  totalsOf,
+} from "../lab/mesh_lab.ts";
 import type { Bench } from "./bench.ts";
 import { median, rounded } from "./statistics.ts";
 
 /** Status changes of each worker before: one snapshot, and half the way to the next. */
 const CHANGES = 24;
-/** For the room to finish with those changes. */
-const SETTLE_MS = 3_000;
 
 /** From the starting signal until the newcomer knows every worker's status, and until it is linked to all. */
 export const bench: Bench = {

@@ -8,7 +8,7 @@ import { selectBackend } from "../../lib/rtc/webrtc/backend.ts";
 import type { RtcChoice } from "../../lib/runtime/config/config.ts";
 import type { Bench } from "./bench.ts";
 import { MemberFlood } from "../lab/member_flood.ts";
-import { MESH_OPTIONS, MeshLab, meshOptions, totalsOf } from "../lab/mesh_lab.ts";
+import { MESH_OPTIONS, MeshLab, meshOptions, SETTLE_MS, totalsOf } from "../lab/mesh_lab.ts";
 import type { Line } from "../../lib/lab/program.ts";
 import { median, p99, rounded } from "./statistics.ts";
 
@@ -33,7 +33,7 @@ export const bench: Bench = {
     for (let round = 0; round < warmUp; round++) await changeMs(lab, round);
     await using floods = new AsyncDisposableStack();
     const flood = options.has("flood") ? await floodFirst(lab, wanted.rtc, floods) : undefined;
-    await pause(1_000);
+    await pause(SETTLE_MS);
     const before = totalsOf(await lab.facts());
     const times: number[] = [];
     for (let round = 0; round < rounds; round++) {

@@ -12,6 +12,9 @@ import type { BenchOption } from "../bench/bench.ts";
 /** For a process to come up, and for a mesh to form. */
 const PATIENCE_MS = 180_000;
 
+/** For a room to finish forming, which includes the move of its links to TLS. */
+export const SETTLE_MS = 5_000;
+
 /** The options that every mesh bench takes. */
 export const MESH_OPTIONS: Readonly<Record<string, BenchOption>> = {
   workers: { value: "N", summary: "Workers in the room, up to 32 (10 if left out)" },

@@ -8,6 +8,7 @@
  *   leave         leave in order, and end
  */
 
+import { writeSync } from "node:fs";
 import { createInterface } from "node:readline";
 import process from "node:process";
 import { z } from "zod";
@@ -20,7 +21,9 @@ import { guardAgainstStrayFailures } from "../../lib/rtc/webrtc/guard.ts";
 import { rtcChoiceSchema } from "../../lib/runtime/config/config.ts";
 import { temporaryIdentity } from "../../lib/runtime/config/credentials.ts";
 import { MeshPeer } from "../../lib/runtime/network/mesh_peer.ts";
+import { DirectPort } from "../../lib/runtime/path/direct_port.ts";
 import { loadAutomerge } from "../../lib/runtime/system/automerge_module.ts";
+import { systemClock } from "../../lib/runtime/system/clock.ts";
 
 const argumentsSchema = z.tuple([z.string().min(1), z.coerce.number(), rtcChoiceSchema]);
 
@@ -30,7 +33,8 @@ function wallMs(): number {
 }
 
 function say(event: string, facts: Readonly<Record<string, unknown>> = {}): void {
-  process.stdout.write(`${JSON.stringify({ event, at: wallMs(), ...facts })}\n`);
+  // Not by a Node stream, whose cost would count as the worker's.
+  writeSync(process.stdout.fd, `${JSON.stringify({ event, at: wallMs(), ...facts })}\n`);
 }
 
 const [name, gpuMemoryMb, rtc] = argumentsSchema.parse(Deno.args);
@@ -48,6 +52,7 @@ using _guard = guardAgainstStrayFailures(log);
 const backend = await selectBackend(rtc, log);
 const identity = temporaryIdentity();
 const peerId = identity.peerIdOf(name);
+using port = await DirectPort.open({ port: 0, clock: systemClock, log });
 const statuses = new Map<string, string>();
 let entries: ReadonlyMap<string, WorkerEntry> = new Map();
 let peer: MeshPeer | undefined;
@@ -63,6 +68,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       incarnation: Date.now(),
       metadata: { tags: [], properties: { gpu_memory_mb: gpuMemoryMb, ...capabilityProperties() } },
       iceServers: [],
+      port,
       log,
       handlers: {
         registered: () => say("registered"),

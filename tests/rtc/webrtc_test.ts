@@ -7,21 +7,22 @@
  */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { guardAgainstStrayFailures } from "../../lib/rtc/webrtc/guard.ts";
 import { hostAddresses } from "../../lib/rtc/webrtc/host_address.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import type { LinkSignal } from "../../lib/protocol/signal/link_signal.ts";
 import type { Link, LinkBackend, LinkOptions } from "../../lib/rtc/link/link.ts";
 import { loadNative } from "../../lib/rtc/webrtc/native.ts";
-import { PeerLink, type PeerLinkHandlers } from "../../lib/rtc/peer_link.ts";
 import { loadWerift } from "../../lib/rtc/webrtc/werift.ts";
-import { systemTimers } from "../../lib/runtime/system/timers.ts";
 import { linkContract } from "../contract/link_contract.ts";
+import { until } from "../runtime/condition.ts";
 import { DatagramRelay } from "./datagram_relay.ts";
 import { overheard } from "./eavesdropper.ts";
 import { linkOf, selfOf } from "./hello_self.ts";
+import { talk } from "./talk.ts";
 
-const LOADERS = { native: loadNative, werift: loadWerift };
+const LOADERS = { native: () => loadNative(SILENT_LOG), werift: loadWerift };
 
 /**
  * werift sleeps 0.5 to 1 s after each flight of its DTLS handshake, 20 ms between ICE checks, and
@@ -43,58 +44,9 @@ const ENDS = { atOnce: 10, rounds: 20 };
 /** More than one packet, so that the end is on its way while they still are. */
 const LAST_WORDS = ["a", "b", "c", "d"].map((letter) => letter.repeat(1_500));
 
-/** Opens a link, sends a message each way, closes it, and returns what both sides saw. */
-async function talk(
-  offering: LinkBackend,
-  answering: LinkBackend,
-  lastWords: readonly string[] = [],
-): Promise<string[]> {
-  const seen: string[] = [];
-  const over = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const sides: PeerLink[] = [];
-  const handlers = (mine: number): PeerLinkHandlers => ({
-    signal: (signal) => sides[1 - mine]?.accept(signal),
-    opened: () => {
-      if (mine === 0) sides[0]?.sendMessage("ping");
-    },
-    message: (text) => {
-      seen.push(`${mine} got ${text}`);
-      if (text === "ping") sides[mine]?.sendMessage("pong");
-      if (text !== "pong") return;
-      for (const words of lastWords) sides[mine]?.sendMessage(words);
-      sides[mine]?.close("All said");
-    },
-    data: () => {},
-    closed: (reason) => {
-      seen.push(`${mine} closed: ${reason}`);
-      over[mine]?.resolve();
-    },
-  });
-  const common = { id: linkOf("goodbye.1"), iceServers: [], timers: systemTimers } as const;
-  sides.push(
-    new PeerLink(offering, {
-      ...common,
-      role: "offerer",
-      self: ada,
-      expectedPeerId: bob.peerId,
-      handlers: handlers(0),
-    }),
-    new PeerLink(answering, {
-      ...common,
-      role: "answerer",
-      self: bob,
-      expectedPeerId: undefined,
-      handlers: handlers(1),
-    }),
-  );
-  // The peer links' own deadlines end this where something is wrong.
-  await Promise.all(over.map((end) => end.promise));
-  return seen;
-}
-
 // Before werift leaves timers behind.
 Deno.test("native: of two hundred ends that close, each tells the other why", async () => {
-  const backend = await loadNative();
+  const backend = await LOADERS.native();
   const goodbyes: (string | undefined)[] = [];
   for (let round = 0; round < ENDS.rounds; round++) {
     const talks = Array.from({ length: ENDS.atOnce }, () => talk(backend, backend, LAST_WORDS));
@@ -104,14 +56,28 @@ Deno.test("native: of two hundred ends that close, each tells the other why", as
   deepEqual([...new Set(goodbyes)], ['1 closed: Peer closed the link: "All said"']);
 });
 
+Deno.test("native: without links its timer thread ends, and the next link starts it again", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  const hasTimer = () =>
+    spawnSync("sh", ["-c", `cat /proc/${Deno.pid}/task/*/comm`]).stdout.includes("SCTP timer");
+  const backend = await LOADERS.native();
+  for (let round = 0; round < 2; round++) {
+    const [first] = await talk(backend, backend);
+    deepEqual([first, hasTimer()], ["1 got ping", true]);
+    await until("the end of the timer thread", () => !hasTimer());
+  }
+  await backend.dispose();
+});
+
 Deno.test("native: who sits in between and passes on what both say is found out", async () => {
-  const backend = await loadNative();
+  const backend = await LOADERS.native();
   for (const reason of await overheard(backend, ada, bob)) match(reason, /got somebody in between/);
   await backend.dispose();
 });
 
 Deno.test("native: an offerer names no address before it has the answer", async () => {
-  const backend = await loadNative();
+  const backend = await LOADERS.native();
   const answered = Promise.withResolvers<void>();
   const over = [Promise.withResolvers<void>(), Promise.withResolvers<void>()] as const;
   const told: string[] = [];
@@ -255,7 +221,7 @@ Deno.test(
   "native: the first flight of a handshake finds the other end ready",
   WITH_WERIFT,
   async () => {
-    const backend = await loadNative();
+    const backend = await LOADERS.native();
     const hellos = await Promise.all(Array.from({ length: HANDSHAKES.atOnce }, async () => {
       await using relay = await DatagramRelay.begin(OUR_ADDRESS);
       equal(await sendFrames(backend, backend, relay, false, afterPackets), "All came back");
@@ -272,7 +238,7 @@ for (const [end, walled] of [["offerer", 0], ["answerer", 1]] as const) {
     `native: an ${end} is reached whose firewall lets in whom it has called`,
     WITH_WERIFT,
     async () => {
-      const backend = await loadNative();
+      const backend = await LOADERS.native();
       {
         await using relay = await DatagramRelay.begin(OUR_ADDRESS, walled);
         equal(await sendFrames(backend, backend, relay, false, afterPackets), "All came back");
@@ -287,7 +253,7 @@ Deno.test("packets: an end that proves to be elsewhere is left before a word", {
   // An address that works and that no interface has.
   ignore: Deno.build.os !== "linux",
 }, async () => {
-  const backend = await loadNative();
+  const backend = await LOADERS.native();
   const attempt = async (isNear: boolean) => {
     await using relay = await DatagramRelay.begin("127.0.0.2");
     return await sendFrames(backend, backend, relay, isNear);

@@ -11,7 +11,7 @@ import { loadWerift } from "./werift.ts";
 export type BackendChoice = "auto" | WebRtcName;
 
 /** How each backend is loaded. */
-export type BackendLoaders = Readonly<Record<WebRtcName, () => Promise<LinkBackend>>>;
+export type BackendLoaders = Readonly<Record<WebRtcName, (log: Log) => Promise<LinkBackend>>>;
 
 const LOADERS: BackendLoaders = { native: loadNative, werift: loadWerift };
 
@@ -28,7 +28,7 @@ export async function selectBackend(
   switch (choice) {
     case "native":
       try {
-        return chosen(await loaders.native(), "it was asked for", log);
+        return chosen(await loaders.native(log), "it was asked for", log);
       } catch (cause) {
         throw new Error(
           `Expected the native WebRTC addon to load, got: ${reasonOf(cause)}; ` +
@@ -37,13 +37,13 @@ export async function selectBackend(
         );
       }
     case "werift":
-      return chosen(await loaders.werift(), "it was asked for", log);
+      return chosen(await loaders.werift(log), "it was asked for", log);
     case "auto":
       try {
-        return chosen(await loaders.native(), "it is the fastest and it loads", log);
+        return chosen(await loaders.native(log), "it is the fastest and it loads", log);
       } catch (error) {
         const why = `the native addon does not load: ${reasonOf(error)}`;
-        return chosen(await loaders.werift(), why, log);
+        return chosen(await loaders.werift(log), why, log);
       }
     default:
       return choice satisfies never;

@@ -4,16 +4,19 @@
  * Deno panics when a Worker, or the isolate of a second test file, touches them.
  */
 
+import type { Log } from "../../base/log.ts";
 import type { Link, LinkBackend, LinkOptions } from "../link/link.ts";
 import { loadLibrary, type NativeLibrary } from "./native_library.ts";
 import { NativeLink } from "./native_link.ts";
+import { lingerMs, NativeThreads } from "./native_threads.ts";
 
-/** Backends in use: the addon is shared, and cleaning it up ends the links of all of them. */
-let backendsInUse = 0;
+/** One for the process, as the addon is. */
+let sharedThreads: NativeThreads | undefined;
 
 class NativeBackend implements LinkBackend {
   readonly name = "native";
   readonly #library: NativeLibrary;
+  readonly #threads: NativeThreads;
   /**
    * Every link until the addon has said its last word of it: a wrapper that is collected before
    * that is called on freed memory.
@@ -21,24 +24,25 @@ class NativeBackend implements LinkBackend {
   readonly #links = new Set<Link>();
   #allEnded = Promise.withResolvers<void>();
 
-  constructor(library: NativeLibrary) {
+  constructor(library: NativeLibrary, threads: NativeThreads) {
     this.#library = library;
+    this.#threads = threads;
   }
 
   create(options: LinkOptions): Link {
     const link: Link = new NativeLink(this.#library, options, () => {
-      this.#links.delete(link);
+      if (this.#links.delete(link)) this.#threads.release(lingerMs(options.iceServers));
       if (this.#links.size === 0) this.#allEnded.resolve();
     });
     this.#links.add(link);
+    this.#threads.acquire();
     return link;
   }
 
   async dispose(): Promise<void> {
     this.#allEnded = Promise.withResolvers<void>();
     if (this.#links.size > 0) await this.#allEnded.promise;
-    backendsInUse--;
-    if (backendsInUse === 0) this.#library.cleanup();
+    this.#threads.stopIfUnused();
   }
 }
 
@@ -47,8 +51,8 @@ class NativeBackend implements LinkBackend {
  *
  * @throws {Error} Where the addon cannot be loaded.
  */
-export async function loadNative(): Promise<LinkBackend> {
+export async function loadNative(log: Log): Promise<LinkBackend> {
   const library = await loadLibrary();
-  backendsInUse++;
-  return new NativeBackend(library);
+  sharedThreads ??= new NativeThreads(library, log);
+  return new NativeBackend(library, sharedThreads);
 }

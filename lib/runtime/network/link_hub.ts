@@ -17,6 +17,7 @@ import type { RelayRoute } from "../../mesh/links/signal_router.ts";
 import type { PathMessage } from "../../protocol/link/path_message.ts";
 import { dialPort } from "../path/direct_dial.ts";
 import type { DirectPort } from "../path/direct_port.ts";
+import { PortInvitations } from "../path/port_invitations.ts";
 import { tellPeer } from "./link_speech.ts";
 import type { ServerRelay } from "../path/server_relay.ts";
 import { WorkerRelay } from "../path/worker_relay.ts";
@@ -48,7 +49,8 @@ export class LinkHub {
   readonly #relay: ServerRelay;
   readonly #workerRelay: WorkerRelay;
   readonly #carriersTo: (peerId: PeerId) => readonly RelayRoute[];
-  readonly #port: DirectPort | undefined;
+  /** `undefined` where this process has no port. */
+  readonly #invitations: PortInvitations<PeerLink> | undefined;
   readonly #iceServers: readonly IceServer[];
   /** Those that the server tells of. */
   announcedIceServers: readonly IceServer[] = [];
@@ -86,8 +88,10 @@ export class LinkHub {
       linkTo: (peerId) => this.#workerLink(peerId),
       arrived: (linkId, path) => this.#addPath(linkId, path),
     });
-    this.#port = options.port;
-    this.#port?.serve((linkId, path) => this.#addPath(linkId, path));
+    const { port } = options;
+    port?.serve((linkId, path) => this.#addPath(linkId, path));
+    this.#invitations = port &&
+      new PortInvitations(systemTimers, (link) => tellPeer(link, port.invitation(link.id)));
     this.#iceServers = options.iceServers;
     this.#handlers = options.handlers;
   }
@@ -115,7 +119,7 @@ export class LinkHub {
         opened: (hello) => {
           peer = hello;
           handlers.opened(link, hello);
-          this.#invite(link, hello);
+          this.#invitations?.opened(link, role);
         },
         message: (text) => {
           if (peer !== undefined) handlers.message(link, peer, text);
@@ -128,6 +132,7 @@ export class LinkHub {
         pathless: (asked) => role === "answerer" || this.#askCarrier(linkId, peerId, asked),
         closed: (reason) => {
           this.#links.delete(linkId);
+          this.#invitations?.closed(link);
           this.#workerRelay.lost(link);
           handlers.closed(link, peerId, peer, reason);
           if (this.#links.size === 0) this.#emptied();
@@ -165,8 +170,9 @@ export class LinkHub {
   /** The other end of a link says something of paths. */
   hearOfPath(link: PeerLink, message: PathMessage): void {
     if (message.type !== "direct_port") return this.#workerRelay.hear(link, message);
-    // A worker that opens no port for clients connects to none of theirs.
-    if (link.hello?.role === "client" && this.#port === undefined) return;
+    // A worker that opens no port connects to none, unless that spares a relay between workers.
+    const sparesRelay = link.hello?.role === "worker" && isRelayed(link.backend);
+    if (this.#invitations === undefined && !sparesRelay) return;
     void link.invited(() => dialPort(message));
   }
 
@@ -207,12 +213,6 @@ export class LinkHub {
   #isBusy(): boolean {
     if (systemClock.now() - this.#clientSentAt < BUSY_MS) return true;
     return [...this.all].some((link) => link.hello?.role === "client" && link.bufferedBytes > 0);
-  }
-
-  /** Tells of our port where a direct path is worth it: for files, and to spare the server. */
-  #invite(link: PeerLink, { role }: Hello): void {
-    const isWorthIt = role === "client" || isRelayed(link.backend);
-    if (this.#port !== undefined && isWorthIt) tellPeer(link, this.#port.invitation(link.id));
   }
 
   /** Ends every link and frees the backend. */

@@ -67,6 +67,8 @@ async function connect(
   const { signal, cancel } = deadline();
   try {
     const plain = await Deno.connect({ hostname, port, signal });
+    // Each frame is one write, and none should wait for the last to be acknowledged.
+    plain.setNoDelay(true);
     // Begun by hand, so that the name in the certificate need not be that of the address.
     const connection = await Deno.startTls(plain, { hostname: PORT_NAME, caCerts: [certificate] });
     handshaking++;

@@ -16,6 +16,7 @@ import type {
 import { LinkLife, reasonOf } from "../../rtc/link/link_life.ts";
 import { isOurs } from "../../rtc/webrtc/host_address.ts";
 import { readFully, writeFully } from "../system/file_bytes.ts";
+import { readAhead } from "./read_ahead.ts";
 
 /** Higher: each frame holds up what comes after it; lower: more calls for the same bytes. */
 const FRAME_BYTES_MAX = 256 * 1024;
@@ -152,7 +153,7 @@ class StreamLink implements Link {
   }
 
   async #read(): Promise<void> {
-    const { connection } = this.#stream;
+    const connection = readAhead(this.#stream.connection);
     const length = new Uint8Array(LENGTH_BYTES);
     try {
       while (await readFully(connection, length) === LENGTH_BYTES) {

@@ -2,10 +2,13 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { isPathMessage, readBetweenWorkers } from "../../../lib/protocol/link/link_message.ts";
+import { DirectPort } from "../../../lib/runtime/path/direct_port.ts";
+import { systemClock } from "../../../lib/runtime/system/clock.ts";
 import { ServerRelay } from "../../../lib/runtime/path/server_relay.ts";
 import { LinkHub } from "../../../lib/runtime/network/link_hub.ts";
 import type { HelloSelf } from "../../../lib/rtc/hello.ts";
-import { linkOf } from "../../rtc/hello_self.ts";
+import { linkOf, selfOf } from "../../rtc/hello_self.ts";
 import { MemoryBackend, settled } from "../../rtc/memory_backend.ts";
 import { until } from "../condition.ts";
 import { CLIENT, WORKER } from "../linked_peers.ts";
@@ -18,10 +21,14 @@ class Hub {
   readonly told: string[] = [];
   readonly hub: LinkHub;
 
-  constructor(backend: MemoryBackend, self: HelloSelf, server = "http://127.0.0.1:1") {
+  constructor(
+    backend: MemoryBackend,
+    self: HelloSelf,
+    { server = "http://127.0.0.1:1", port }: { server?: string; port?: DirectPort } = {},
+  ) {
     this.hub = new LinkHub(backend, {
       self,
-      port: undefined,
+      port,
       relay: new ServerRelay({ server }, () => false),
       carriersTo: () => [],
       iceServers: [],
@@ -29,7 +36,12 @@ class Hub {
       handlers: {
         signal: () => {},
         opened: (link, hello) => this.told.push(`${link.id} opened by ${hello.role}`),
-        message: (link, _hello, text) => this.told.push(`${link.id} said ${text}`),
+        message: (link, _hello, text) => {
+          const heard = readBetweenWorkers(text);
+          if (heard.is === "message" && isPathMessage(heard.message)) {
+            this.hub.hearOfPath(link, heard.message);
+          } else this.told.push(`${link.id} said ${text}`);
+        },
         data: (link, _hello, stream, offset, bytes) =>
           this.told.push(`${link.id} sent ${stream} ${offset} ${bytes.length}`),
         closed: (link, _peerId, hello, reason) =>
@@ -99,9 +111,28 @@ Deno.test("link hub: the server may carry a link before the other end's first wo
     return new Response(null, { status: 403 });
   });
   const url = `http://127.0.0.1:${server.addr.port}`;
-  const { hub } = new Hub(new MemoryBackend(), WORKER, url);
+  const { hub } = new Hub(new MemoryBackend(), WORKER, { server: url });
   hub.relayed(ONE, "ticket");
   hub.begin("answerer", ONE, CLIENT.peerId, LIMIT_MS);
   await until("the worker at the server", () => came === "Bearer ticket");
   await hub.close("The test is over");
+});
+
+Deno.test("link hub: a link between workers moves to TLS, unless one of them has no port", async () => {
+  const backend = new MemoryBackend();
+  const options = { port: 0, clock: systemClock, log: SILENT_LOG };
+  using port = await DirectPort.open(options);
+  using otherPort = await DirectPort.open(options);
+  const [ann, bob, two] = [selfOf("ann", "c"), selfOf("bob", "d"), linkOf("two")];
+  const answerer = new Hub(backend, WORKER, { port });
+  const [portless, other] = [new Hub(backend, ann), new Hub(backend, bob, { port: otherPort })];
+  for (const [{ hub }, linkId, { peerId }] of [[portless, ONE, ann], [other, two, bob]] as const) {
+    hub.begin("offerer", linkId, WORKER.peerId, LIMIT_MS);
+    answerer.hub.begin("answerer", linkId, peerId, LIMIT_MS);
+  }
+  await until("the move", () => answerer.hub.get(two)?.backend === "tls");
+  other.hub.get(two)?.sendMessage("hello");
+  await until("the message", () => answerer.told.includes("two said hello"));
+  equal(portless.hub.get(ONE)?.backend, backend.name);
+  for (const { hub } of [answerer, portless, other]) await hub.close("The test is over");
 });

@@ -1,0 +1,26 @@
+/** Reads a connection so that small pieces share a call to the system. Knows nothing of what they are. */
+
+/** Higher: more of each large frame is copied twice; lower: more messages take two calls. */
+const AHEAD_BYTES = 4 * 1024;
+
+type Reader = Pick<Deno.Conn, "read">;
+
+/** Gives the bytes of `source`, which nobody else may read from now on. One read at a time. */
+export function readAhead(source: Reader): Reader {
+  const buffer = new Uint8Array(AHEAD_BYTES);
+  let [start, end] = [0, 0];
+  return {
+    async read(into) {
+      if (start === end) {
+        if (into.length >= AHEAD_BYTES) return await source.read(into);
+        const read = await source.read(buffer);
+        if (read === null) return null;
+        [start, end] = [0, read];
+      }
+      const bytes = Math.min(into.length, end - start);
+      into.set(buffer.subarray(start, start + bytes));
+      start += bytes;
+      return bytes;
+    },
+  };
+}
