@@ -9,10 +9,18 @@ import { isStaying, type SeenWorker } from "./job_survey.ts";
 /** Copies that one worker keeps. Higher: more of its disk, and a longer entry in the room state. */
 export const COPIES_MAX = 32;
 
+/** A worker that may be asked to keep a copy. */
+export interface KeeperCandidate extends SeenWorker {
+  /** The name on the invite that it has proven to us; null for the room's own key, absent without proof. */
+  readonly invite?: string | null | undefined;
+}
+
 /** What the choice goes by. */
 export interface KeeperFacts {
   /** The worker that runs the job. */
   readonly self: PeerId;
+  /** The name on the invite of the job's owner, if that is not the room's own key. */
+  readonly ownerInvite: string | undefined;
   readonly current: PeerId | null;
   /** Those that have a copy already. */
   readonly holders: readonly PeerId[];
@@ -20,14 +28,20 @@ export interface KeeperFacts {
   readonly passedOver: readonly PeerId[];
 }
 
-/** The best keeper; `undefined` where no worker can be one. */
+/**
+ * The best keeper; `undefined` where no worker can be one. Anybody can start a worker and say anything of it, so
+ * only those count that were invited as this worker or the job's owner was, or have the room's key (decision 057).
+ */
 export function chooseKeeper(
-  workers: readonly SeenWorker[],
-  { self, current, holders, passedOver }: KeeperFacts,
+  workers: readonly KeeperCandidate[],
+  { self, ownerInvite, current, holders, passedOver }: KeeperFacts,
 ): PeerId | undefined {
+  const trusted = [null, ownerInvite, workers.find(({ peer_id }) => peer_id === self)?.invite];
   const ranked = workers.flatMap((worker) => {
-    const { peer_id: id, metadata } = worker;
+    const { peer_id: id, metadata, invite } = worker;
     if (id === self || !isStaying(worker) || !isCapable(metadata, "copies")) return [];
+    // The present keeper has given its proof, and stays while its link is made anew.
+    if (invite === undefined ? id !== current : !trusted.includes(invite)) return [];
     // The most important first. A pool's login node outlives the workers that it starts.
     const merits = [
       !passedOver.includes(id),

@@ -4,12 +4,13 @@
  *
  * Invariants
  *  1. A run that sees a newer one is ended, and its results are withheld for good.
- *  2. A running training has a keeper if any other worker can be one, on another machine if possible.
+ *  2. A running training has a keeper if any trusted worker can be one, on another machine if possible.
  *  3. A keeper that does not get its copy is passed over.
  */
 
 import type { PeerId } from "../../base/id.ts";
 import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import type { Mandate } from "../../protocol/job/run.ts";
 import {
   type ClaimKey,
   type RunClaim,
@@ -18,8 +19,8 @@ import {
   tagOf,
 } from "../../protocol/job/run_claim.ts";
 import type { JobEvent } from "../../protocol/link/job_message.ts";
-import { isNewerRun, type SeenWorker, surveyJob } from "./job_survey.ts";
-import { chooseKeeper, isApart } from "./keeper_choice.ts";
+import { isNewerRun, surveyJob } from "./job_survey.ts";
+import { chooseKeeper, isApart, type KeeperCandidate } from "./keeper_choice.ts";
 
 /** From a run's start until it is copied. Lower: jobs that fail at once are copied for nothing. */
 export const COPY_AFTER_MS = 3 * SECOND_MS;
@@ -40,7 +41,7 @@ export interface RunMemory {
 /** Who has which run. */
 export interface RunGuardOptions {
   readonly self: PeerId;
-  readonly mandate: ClaimKey;
+  readonly mandate: ClaimKey & Pick<Mandate, "pass">;
   /** Whether the job has checkpoints, which make it worth a copy. */
   readonly wantsKeeper: boolean;
   readonly memory: RunMemory;
@@ -54,6 +55,7 @@ export class RunGuard {
   #firstSeenAt: Instant | undefined;
   #keeperIdleSince: Instant | undefined;
   #isKept = false;
+  #lacksKeeper = false;
 
   constructor(options: RunGuardOptions) {
     this.#options = options;
@@ -79,6 +81,11 @@ export class RunGuard {
     return this.#isKept;
   }
 
+  /** Whether no worker could be its keeper when one was last looked for. */
+  get lacksKeeper(): boolean {
+    return this.#lacksKeeper;
+  }
+
   /** Takes in what the worker has said of the run. */
   hear(event: JobEvent): void {
     if (this.#memory.state !== "running") return;
@@ -98,7 +105,7 @@ export class RunGuard {
    *
    * @param isCopying Whether files are on their way to the keeper.
    */
-  step(workers: readonly SeenWorker[], isCopying: boolean, now: Instant): string | undefined {
+  step(workers: readonly KeeperCandidate[], isCopying: boolean, now: Instant): string | undefined {
     const { state, run: own } = this.#memory;
     if (state === "closed" || state === "moved") return undefined;
     const { run, holders, isClosed } = surveyJob(workers, this.#options.mandate, own);
@@ -120,7 +127,7 @@ export class RunGuard {
   }
 
   #appoint(
-    workers: readonly SeenWorker[],
+    workers: readonly KeeperCandidate[],
     { holders, isCopying }: { holders: readonly PeerId[]; isCopying: boolean },
     now: Instant,
   ): void {
@@ -136,10 +143,12 @@ export class RunGuard {
     const passedOver = [...this.#passedOver.keys()];
     const keeper = chooseKeeper(workers, {
       self: this.#options.self,
+      ownerInvite: this.#options.mandate.pass?.name,
       current,
       holders,
       passedOver,
     });
+    this.#lacksKeeper = keeper === undefined;
     if (keeper === undefined) return;
     if (keeper === current) {
       if (this.#passedOver.get(keeper) !== now) return;

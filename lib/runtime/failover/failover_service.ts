@@ -5,7 +5,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { SeenWorker } from "../../job/failover/job_survey.ts";
+import type { KeeperCandidate } from "../../job/failover/keeper_choice.ts";
 import { refusalMessage } from "../../job/slot/refusal.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
 import { isMandated } from "../../protocol/job/mandate.ts";
@@ -29,6 +29,8 @@ import type { PassHolder } from "../../protocol/member/removal.ts";
 const LOOK_EVERY_MS = SECOND_MS;
 /** As many as a property can list. */
 const CLAIMS_MAX = 64;
+const NO_KEEPER = "No worker keeps a copy of the job: that takes a second one, invited under the " +
+  "same name as this worker or the job's owner";
 
 /** What the service works with. */
 export interface FailoverOptions extends CopyHost {
@@ -38,7 +40,7 @@ export interface FailoverOptions extends CopyHost {
   changed(): void;
 }
 
-type Room = Pick<MeshPeer, "view" | "entries" | "membership">;
+type Room = Pick<MeshPeer, "view" | "entries" | "membership" | "invites">;
 
 /** The failover service of one worker. */
 export class FailoverService {
@@ -171,9 +173,15 @@ export class FailoverService {
     if (this.#stopped.signal.aborted) return;
     const { workers, isCutOff } = this.#see();
     for (const run of this.#runs.all) {
-      const before = run.guard.memory.state;
+      const { memory: { state: before }, lacksKeeper } = run.guard;
       const reason = run.guard.step(workers, this.#source.isCopying(run), systemClock.now());
       if (reason !== undefined) this.#options.jobService.supersede(run.folder.jobId, reason);
+      if (run.guard.lacksKeeper && !lacksKeeper) {
+        this.#options.log.write("info", NO_KEEPER, {
+          event: "no_keeper",
+          job_id: run.folder.jobId,
+        });
+      }
       if (before === "moved" || run.guard.memory.state !== "moved") continue;
       const fields = { event: "run_replaced", job_id: run.folder.jobId };
       this.#options.log.write("info", "The job has gone on elsewhere", fields);
@@ -182,13 +190,14 @@ export class FailoverService {
     this.#publish();
   }
 
-  #see(): { workers: SeenWorker[]; isCutOff: boolean } {
+  #see(): { workers: KeeperCandidate[]; isCutOff: boolean } {
     if (this.#room === undefined) return { workers: [], isCutOff: true };
     const { self, entries, liveness, partitioned, hasServer } = this.#room.view;
+    const { invites } = this.#room;
     const workers = [...entries.values()].map((entry) => {
       const life = entry.peer_id === self ? "alive" : liveness.get(entry.peer_id);
       const alive = entry.status !== "left" && (life === "alive" || life === "suspect");
-      return { ...entry, alive };
+      return { ...entry, alive, invite: invites.get(entry.peer_id) };
     });
     // A minority acts too, if it has the server: most of a room may be preempted at once.
     return { workers, isCutOff: partitioned && !hasServer };

@@ -184,6 +184,15 @@ export class MeshPeer {
     return this.#membership;
   }
 
+  /** The name on the invite of this worker, and of each peer with an open link; null for the room's own key. */
+  get invites(): ReadonlyMap<PeerId, string | null> {
+    const invites = new Map([[this.#options.peerId, this.#membership.inviteName]]);
+    for (const { hello } of this.#hub.all) {
+      if (hello !== undefined) invites.set(hello.peer_id, hello.pass?.name ?? null);
+    }
+    return invites;
+  }
+
   /** What this worker knows of its room. */
   get view(): MeshView {
     return this.#node.view(systemClock.now());

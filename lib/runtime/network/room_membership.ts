@@ -39,6 +39,7 @@ export class RoomMembership implements MemberProof {
   readonly #ownKey: RoomKey;
   readonly #removals = new Map<string, Removal>();
   #pass: Pass | undefined;
+  #inviteName: string | null = null;
 
   constructor({ roomId, token, roomKey }: Pick<RoomAccess, "roomId" | "token" | "roomKey">) {
     this.#roomId = roomId;
@@ -49,6 +50,11 @@ export class RoomMembership implements MemberProof {
 
   get pass(): Pass | undefined {
     return this.#pass;
+  }
+
+  /** The name that the room's key has put on our invite; null where the server has shown none. */
+  get inviteName(): string | null {
+    return this.#inviteName;
   }
 
   /** The public half of the room's own key. */
@@ -81,6 +87,8 @@ export class RoomMembership implements MemberProof {
   entered({ pass, room_key: roomKey }: ServerEntry): void {
     this.#pass = pass;
     if (!this.#isKeyGiven && pass !== undefined) this.#roomKey = roomKey ?? this.#roomKey;
+    const isOurs = pass?.key === this.#ownKey.publicKey && isPassOf(this.#roomKey, pass);
+    this.#inviteName = isOurs ? pass.name : null;
   }
 
   /** Takes in what somebody tells, until something is not signed by the room's key. Gives what was new. */

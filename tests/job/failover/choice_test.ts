@@ -1,22 +1,29 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { isNewerRun, type SeenWorker } from "../../../lib/job/failover/job_survey.ts";
-import { chooseKeeper } from "../../../lib/job/failover/keeper_choice.ts";
+import { isNewerRun } from "../../../lib/job/failover/job_survey.ts";
+import { chooseKeeper, type KeeperCandidate } from "../../../lib/job/failover/keeper_choice.ts";
 import { resumptionText } from "../../../lib/job/failover/resumption_text.ts";
 import { chooseSources } from "../../../lib/job/failover/source_choice.ts";
 import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { sha256Of } from "../../../lib/runtime/transfer/file_digest.ts";
 import { ADA, ADA_AGAIN, BOB } from "../slot/slot_scene.ts";
 
-function worker(peer_id: typeof ADA, machine: string): SeenWorker {
+function worker(peer_id: typeof ADA, machine: string): KeeperCandidate {
   const properties = { ...capabilityProperties(), machine };
-  return { peer_id, alive: true, status: "busy", metadata: { tags: [], properties } };
+  return {
+    peer_id,
+    invite: "gpus",
+    alive: true,
+    status: "busy",
+    metadata: { tags: [], properties },
+  };
 }
 
 Deno.test("a keeper on another machine goes first, unless it cannot be one", () => {
   const far = worker(BOB, "there");
-  const choose = (other: SeenWorker) =>
+  const choose = (other: KeeperCandidate) =>
     chooseKeeper([worker(ADA, "here"), worker(ADA_AGAIN, "here"), other], {
       self: ADA,
+      ownerInvite: undefined,
       current: ADA_AGAIN,
       holders: [ADA_AGAIN],
       passedOver: [],
@@ -25,6 +32,17 @@ Deno.test("a keeper on another machine goes first, unless it cannot be one", () 
   equal(choose({ ...far, alive: false }), ADA_AGAIN);
   equal(choose({ ...far, status: "draining" }), ADA_AGAIN);
   equal(choose({ ...far, metadata: { tags: [], properties: { machine: "there" } } }), ADA_AGAIN);
+});
+
+Deno.test("a keeper has the invite of the job's worker or owner, or the room's key", () => {
+  const facts = { self: ADA, ownerInvite: "ann", current: null, holders: [BOB], passedOver: [] };
+  const room = (
+    invite?: string | null,
+  ) => [worker(ADA, "here"), { ...worker(BOB, "there"), invite }];
+  for (const invite of ["gpus", "ann", null]) equal(chooseKeeper(room(invite), facts), BOB);
+  for (const invite of ["eve", "everyone"]) equal(chooseKeeper(room(invite), facts), undefined);
+  equal(chooseKeeper(room(), { ...facts, ownerInvite: undefined }), undefined);
+  equal(chooseKeeper(room(), { ...facts, current: BOB }), BOB);
 });
 
 Deno.test("of two runs with one number exactly one is the newer", () => {

@@ -1,6 +1,7 @@
 /** What a process believes of who is out of its room. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { signPass } from "../../../lib/protocol/member/pass.ts";
 import { signRemoval } from "../../../lib/protocol/member/removal.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { RoomMembership } from "../../../lib/runtime/network/room_membership.ts";
@@ -28,4 +29,15 @@ Deno.test("removals: what the room's key has signed is believed once, and nothin
   deepEqual(membership.learn([first, first, second, ...lies]), [first, second]);
   equal(looks, 1);
   deepEqual(membership.learn([second, first]), []);
+});
+
+Deno.test("the server cannot put another name on our invite", () => {
+  const [room, own, other] = [roomKeyOf("room"), roomKeyOf(ROOM.token), roomKeyOf("other")];
+  const membership = new RoomMembership({ ...ROOM, roomKey: room.publicKey });
+  const facts = { room_id: ROOM.roomId, name: "eve", uses: null, expires_at: null, made_at: 0 };
+  const cases = [[own, room, "eve"], [other, room, null], [own, other, null]] as const;
+  for (const [invite, signer, name] of cases) {
+    membership.entered({ pass: signPass({ ...facts, key: invite.publicKey }, signer) });
+    equal(membership.inviteName, name);
+  }
 });

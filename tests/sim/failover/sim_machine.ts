@@ -1,7 +1,7 @@
 /** A worker's machine in the simulation of failover: its runs, its copy, and what it last heard of the others. */
 
 import { isJobId, isPeerId, type PeerId } from "../../../lib/base/id.ts";
-import type { SeenWorker } from "../../../lib/job/failover/job_survey.ts";
+import type { KeeperCandidate } from "../../../lib/job/failover/keeper_choice.ts";
 import type { RunGuard } from "../../../lib/job/failover/run_guard.ts";
 import type { Standby } from "../../../lib/job/failover/standby.ts";
 import {
@@ -46,7 +46,7 @@ export class SimMachine {
   readonly tag: string;
   readonly runs: SimRun[] = [];
   /** What it last heard of each worker. */
-  readonly seen = new Map<PeerId, SeenWorker>();
+  readonly seen = new Map<PeerId, KeeperCandidate>();
   copy: SimCopy | undefined;
   isUp = true;
   /** Machines reach those on the same side. The server and the laptop are on side 0. */
@@ -66,7 +66,7 @@ export class SimMachine {
   }
 
   /** Its entry in the room state. */
-  get entry(): SeenWorker {
+  get entry(): KeeperCandidate {
     const claim = (state: RunClaim["state"], run: RunRef) => ({
       jobId: MANDATE.job_id,
       state,
@@ -81,6 +81,7 @@ export class SimMachine {
       lines.push(claimLine(this.id, forged, { ...MANDATE, signature: "guessed" }));
     }
     const properties = { ...capabilityProperties(), machine: this.id, [CLAIMS]: lines };
-    return { peer_id: this.id, alive: true, status: "busy", metadata: { tags: [], properties } };
+    const metadata = { tags: [], properties };
+    return { peer_id: this.id, invite: "gpus", alive: true, status: "busy", metadata };
   }
 }
