@@ -18,6 +18,7 @@ import {
   pathExists,
   runFolder,
   said,
+  secondRunFolder,
   STEP_MS,
 } from "./stage/failover_scene.ts";
 import { slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
@@ -69,7 +70,7 @@ proof("preempted: the keeper queues the job, and `train` goes along", async (sta
     STEP_MS,
   );
   const why = await endsWith(onLaptop(stage, "why", jobId), 0, STEP_MS);
-  assert.match(why.stdout, /run2","standing":"wait/);
+  assert.match(why.stdout, /run2[a-z]+","standing":"wait/);
   await letEnd();
   const { resumed } = await cameHome(train);
   assert.deepEqual(resumed, { run: 2, epochs: 10, epochs_lost: 2, is_exact: true });
@@ -161,7 +162,7 @@ proof("back: the old worker returns with results, which do not count", async (st
   await copied(copyFolder(stage, jobId, second), 10);
   // Its trainer lives on, and finishes.
   first.program.signal("SIGKILL");
-  await pathExists(join(runFolder(stage, second, `${jobId}run2`), "events.jsonl"), true);
+  await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
   await letEnd();
   const back = await startWorker(stage, "a");
   await said(back.program, "run_replaced");
@@ -183,7 +184,7 @@ proof("frozen: the old worker wakes up, and ends its trainer", async (stage) => 
   const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
   await copied(copyFolder(stage, jobId, second), 10);
   first.program.signal("SIGSTOP");
-  await pathExists(join(runFolder(stage, second, `${jobId}run2`), "events.jsonl"), true);
+  await pathExists(join(await secondRunFolder(stage, second, jobId), "events.jsonl"), true);
   first.program.signal("SIGCONT");
   await pathExists(join(runFolder(stage, first, jobId), "verdict.json"), true);
   await letEnd();

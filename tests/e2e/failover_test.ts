@@ -11,7 +11,7 @@ import {
   killMachine,
   onLaptop,
   pathExists,
-  runFolder,
+  secondRunFolder,
   STEP_MS,
 } from "./stage/failover_scene.ts";
 import { endsWith, onStage } from "./stage/stage.ts";
@@ -25,7 +25,7 @@ Deno.test("e2e: the machine dies while the laptop is closed, and the job is fini
     await copied(copyFolder(stage, jobId, second), 10);
     killMachine(stage, first);
     await letEnd();
-    await pathExists(join(runFolder(stage, second, `${jobId}run2`), "verdict.json"), true);
+    await pathExists(join(await secondRunFolder(stage, second, jobId), "verdict.json"), true);
 
     const job = await cameHome(onLaptop(stage, "follow", jobId));
     assert.deepEqual([job.worker, job.epochs, job.first_loss], [second.peerId, 12, 0.9]);

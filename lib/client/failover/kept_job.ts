@@ -70,10 +70,10 @@ export class KeptJob {
 
   /** `client` has got the results of that run. */
   delivered(client: PeerId, runId: JobId): void {
-    const { job_id, client_id } = this.#copy.mandate;
+    const { mandate } = this.#copy;
     const { run, is_done } = this.#standby.memory;
-    const isFinal = is_done && runId === runIdOf(job_id, run.number);
-    if (isFinal && haveOneKey(client, client_id)) this.#drop();
+    const isFinal = is_done && runId === runIdOf(mandate, run.number);
+    if (isFinal && haveOneKey(client, mandate.client_id)) this.#drop();
   }
 
   /** Drops the copy if its owner has been put out of the room. */
@@ -103,7 +103,7 @@ export class KeptJob {
   async #perform(action: StandbyAction, signal: AbortSignal): Promise<void> {
     if (action.type !== "copy" && action.type !== "restart") return;
     const { number } = action;
-    const runId = runIdOf(this.#copy.mandate.job_id, number);
+    const runId = runIdOf(this.#copy.mandate, number);
     await using parts = await openHostSession(this.#host, signal);
     if (action.type === "copy") {
       await using link = await CopyLink.open(action.from, parts);

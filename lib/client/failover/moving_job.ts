@@ -78,7 +78,7 @@ export async function endMovingJob(
     await using linked = await LinkedSession.open(options);
     const reach = { session: linked.session, backend: linked.backend, options };
     for (const keeper of holders) await tellKeeper(keeper, { job_id, wish: "cancel" }, reach);
-    cancelledBy ??= await withdrawJob(runIdOf(job_id, run.number + 1), linked, options);
+    cancelledBy ??= await withdrawJob(runIdOf(job.copy.mandate, run.number + 1), linked, options);
     await job.copy.remove();
     if (cancelledBy !== undefined) {
       options.records.save({ ...record, standing: "cancelled" });
@@ -102,5 +102,5 @@ async function locate(jobId: JobId, options: AttachOptions) {
   const survey = job.survey(list.workers, record);
   if (survey.movedTo === undefined) return { runId: record.job_id, job, record, survey };
   job.move(record, survey.run.number, survey.movedTo);
-  return { runId: runIdOf(job.copy.mandate.job_id, survey.run.number), job, record, survey };
+  return { runId: runIdOf(job.copy.mandate, survey.run.number), job, record, survey };
 }

@@ -88,7 +88,7 @@ export class OwnedJob {
 
   /** Remembers that the run of that number, on `worker`, is the one that counts now. */
   move({ home: _home, ...record }: JobRecord, number: number, worker: PeerId): void {
-    const job_id = runIdOf(this.copy.mandate.job_id, number);
+    const job_id = runIdOf(this.copy.mandate, number);
     this.#records.save({ ...record, job_id, worker, standing: "running", heard: NOTHING_HEARD });
   }
 }

@@ -49,7 +49,7 @@ export async function restartJob(
   const { files, resumption: resumed, facts } = copy;
   const spec = { ...facts.spec, run: { ...facts.spec.run, number, resumed } };
   const request = { ...restartRequest(copy), spec };
-  const jobId = runIdOf(copy.mandate.job_id, number);
+  const jobId = runIdOf(copy.mandate, number);
   const inputs = files.manifest;
   const candidates = await findWorkers(parts.session, request, parts.options.signal);
   const { worker } = await placeJob<{ worker: PeerId }>(candidates, inputs, {
@@ -90,7 +90,7 @@ async function salvage(
   { from, number }: { from: PeerId; number: number },
   parts: RestartParts,
 ): Promise<void> {
-  const runId = runIdOf(copy.mandate.job_id, number);
+  const runId = runIdOf(copy.mandate, number);
   try {
     await using link = await CopyLink.open(from, parts);
     await mirrorCheckpoints(link, copy, { runId });

@@ -7,7 +7,7 @@ import type { SeenWorker } from "../../job/failover/job_survey.ts";
 import { COPIES_MAX } from "../../job/failover/keeper_choice.ts";
 import { withoutCheckpoints } from "../../protocol/job/checkpoint.ts";
 import { isMandated } from "../../protocol/job/mandate.ts";
-import { jobOfRunId, runIdOf } from "../../protocol/job/run.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { tagOf, uncheckedClaims } from "../../protocol/job/run_claim.ts";
 import type { CopyHost, CopyKeeper } from "../../runtime/failover/copy_client.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
@@ -27,6 +27,7 @@ const AWAY_MS_MAX = DAY_MS;
 
 interface Appointment {
   readonly jobId: JobId;
+  readonly runId: JobId;
   readonly number: number;
   readonly by: PeerId;
 }
@@ -113,7 +114,9 @@ export class WorkerKeeper implements CopyKeeper {
         uncheckedClaims(worker)
           .filter(({ state, keeper }) => state === "running" && keeper === own)
           .filter(({ jobId }) => !this.#kept.has(jobId))
-          .map(({ jobId, run: { number } }) => [jobId, { jobId, number, by: worker.peer_id }])
+          .map(({ jobId, runId = jobId, run: { number } }) => {
+            return [jobId, { jobId, runId, number, by: worker.peer_id }];
+          })
       ),
     );
   }
@@ -130,10 +133,12 @@ export class WorkerKeeper implements CopyKeeper {
     task.set(JSON.stringify(appointment), (signal) => this.#fetch(appointment, signal));
   }
 
-  async #fetch({ jobId, number, by }: Appointment, signal: AbortSignal): Promise<void> {
+  async #fetch(
+    { jobId, runId: job_id, number, by }: Appointment,
+    signal: AbortSignal,
+  ): Promise<void> {
     if (this.#kept.has(jobId)) return;
     const { cache, mounts, log } = this.#host;
-    const job_id = runIdOf(jobId, number);
     await using parts = await openHostSession(this.#host, signal);
     await using link = await CopyLink.open(by, parts);
     const order = await link.ask({ type: "copy_watch", job_id }, "copy_order");

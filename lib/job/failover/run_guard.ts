@@ -10,7 +10,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
-import type { Mandate } from "../../protocol/job/run.ts";
+import { type Mandate, runIdOf } from "../../protocol/job/run.ts";
 import {
   type ClaimKey,
   type RunClaim,
@@ -72,8 +72,15 @@ export class RunGuard {
     const { state, run, keeper } = this.#memory;
     const isOver = state === "closed" || state === "ended";
     if (isOver && run.number === 1 && keeper === null) return undefined;
-    const { job_id: jobId } = this.#options.mandate;
-    return { jobId, state, run, keeper: keeper === null ? "" : tagOf(keeper) };
+    const { mandate } = this.#options;
+    const claim = {
+      jobId: mandate.job_id,
+      state,
+      run,
+      keeper: keeper === null ? "" : tagOf(keeper),
+    };
+    if (state !== "running" || run.number === 1) return claim;
+    return { ...claim, runId: runIdOf(mandate, run.number) };
   }
 
   /** Whether a worker on another machine had a copy at the last step. */

@@ -32,7 +32,7 @@ export function isMandated(runId: JobId, job: Job, members: MemberCheck): boolea
   if (job.spec.run === undefined) return false;
   const { mandate, number } = job.spec.run;
   const bytes = signedBytes(mandate, job);
-  return runId === runIdOf(mandate.job_id, number) &&
+  return runId === runIdOf(mandate, number) &&
     ownsPeerId(mandate.public_key, mandate.client_id) &&
     isSignedBy(mandate.public_key, bytes, mandate.signature) &&
     members.admits(mandate.public_key, mandate.pass, bytes, mandate.member_signature);

@@ -3,6 +3,7 @@
  * others start them. Knows nothing of when that happens.
  */
 
+import { createHmac } from "node:crypto";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
@@ -18,7 +19,7 @@ export const epochCountSchema = z.int().min(0).max(10_000_000);
 
 /** The owner's permission to run exactly this job in their name. Secret: whoever has it can use it. */
 export const mandateSchema = z.object({
-  job_id: jobIdSchema.refine((id) => id.length <= 28, "Expected a job id with room for a run"),
+  job_id: jobIdSchema.refine((id) => id.length <= 25, "Expected a job id with room for a run"),
   client_id: peerIdSchema,
   public_key: publicKeySchema,
   pass: passSchema.exactOptional(),
@@ -58,12 +59,18 @@ export const runOrderSchema = z.object({
 export type RunOrder = z.infer<typeof runOrderSchema>;
 
 /**
- * The id under which a run is queued, run and stored. The first run has the job's own.
+ * The id under which a run is queued, run and stored. The first run has the job's own. Later ones end in six
+ * letters that only the mandate yields, so that no other member can take the id beforehand.
  *
  * @throws {Error} Where the job's id is too long to take a number.
  */
-export function runIdOf(jobId: JobId, number: number): JobId {
-  const id = number === 1 ? jobId : `${jobId}run${number}`;
+export function runIdOf(
+  { job_id: jobId, signature }: Pick<Mandate, "job_id" | "signature">,
+  number: number,
+): JobId {
+  if (number === 1) return jobId;
+  const mac = createHmac("sha256", signature).update(`run${number}`).digest().subarray(0, 6);
+  const id = `${jobId}run${number}${String.fromCharCode(...mac.map((byte) => 97 + byte % 26))}`;
   if (isJobId(id)) return id;
   throw new Error(`Expected a job id with room for a run, got ${jobId}`);
 }
@@ -71,11 +78,11 @@ export function runIdOf(jobId: JobId, number: number): JobId {
 /** The job that a run's id belongs to. */
 export function jobOfRunId(runId: JobId): JobId {
   // Ids are drawn with twelve characters, which may end in "run2" by chance.
-  const id = runId.replace(/(?<=^job-.{12,})run\d+$/, "");
+  const id = runId.replace(/(?<=^job-.{12,})run\d+[a-z]*$/, "");
   return isJobId(id) ? id : runId;
 }
 
 /** The number of the run with that id. */
 export function runNumberOf(runId: JobId): number {
-  return Number(runId.slice(`${jobOfRunId(runId)}run`.length) || 1);
+  return parseInt(runId.slice(`${jobOfRunId(runId)}run`.length) || "1");
 }

@@ -53,6 +53,8 @@ export interface RunClaim {
   readonly run: RunRef;
   /** The tag of the worker that is asked to keep a copy; empty for none. */
   readonly keeper: string;
+  /** The id of a later run while it runs: a new keeper has no mandate yet to work it out from. */
+  readonly runId?: JobId;
 }
 
 type Claimant = Pick<WorkerEntry, "peer_id" | "metadata">;
@@ -66,6 +68,7 @@ const wordsSchema = z.tuple([
   z.string().length(8),
   z.string().max(8),
   z.string(),
+  jobIdSchema.optional(),
 ]);
 
 /** Eight characters that stand for a worker: lists of workers have to stay short. */
@@ -77,7 +80,7 @@ export function tagOf(worker: PeerId): string {
 export function claimLine(worker: PeerId, claim: RunClaim, { signature }: ClaimKey): string {
   const text = [claim.jobId, claim.state, claim.run.number, claim.run.tag, claim.keeper].join(" ");
   const mac = createHmac("sha256", signature).update(`${worker} ${text}`).digest("base64url");
-  return `${text} ${mac.slice(0, 12)}`;
+  return [text, mac.slice(0, 12)].concat(claim.runId ?? []).join(" ");
 }
 
 /** The authentic claims of `worker` about one job. */
@@ -108,6 +111,6 @@ function linesOf({ metadata }: Claimant): readonly string[] {
 function parse(line: string): RunClaim[] {
   const { data } = wordsSchema.safeParse(line.split(" "));
   if (data === undefined) return [];
-  const [jobId, state, number, tag, keeper] = data;
-  return [{ jobId, state, run: { number, tag }, keeper }];
+  const [jobId, state, number, tag, keeper, _mac, runId] = data;
+  return [{ jobId, state, run: { number, tag }, keeper, ...(runId && { runId }) }];
 }

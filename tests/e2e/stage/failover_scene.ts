@@ -7,7 +7,7 @@ import { z } from "zod";
 import { JobCopy } from "../../../lib/client/failover/job_copy.ts";
 import type { LabWorker } from "../../../lib/lab/lab.ts";
 import type { Program } from "../../../lib/lab/program.ts";
-import { resumptionSchema } from "../../../lib/protocol/job/run.ts";
+import { resumptionSchema, runIdOf } from "../../../lib/protocol/job/run.ts";
 import { eventually } from "./condition.ts";
 import { processesOf } from "./process_table.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./slow_trainer.ts";
@@ -82,6 +82,13 @@ export async function pathExists(path: string, exists: boolean): Promise<void> {
 /** The folder of a run on `worker`. */
 export function runFolder(stage: Stage, worker: LabWorker, runId: string): string {
   return join(stage.folder, "home", "workers", worker.peerId, "jobs", runId);
+}
+
+/** The folder of a job's second run on `worker`. */
+export async function secondRunFolder(stage: Stage, worker: LabWorker, jobId: string): Promise<string> {
+  const copy = await JobCopy.load(copyFolder(stage, jobId));
+  assert.ok(copy !== undefined);
+  return runFolder(stage, worker, runIdOf(copy.mandate, 2));
 }
 
 /** Pulls the plug: the worker, its supervisors and its trainers die at once. */

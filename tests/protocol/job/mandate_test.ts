@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import { asShownTo } from "../../../lib/job/failover/shown_mandate.ts";
 import { epochsSaved, newestCheckpoints } from "../../../lib/protocol/job/checkpoint.ts";
 import { isMandated } from "../../../lib/protocol/job/mandate.ts";
@@ -18,7 +18,7 @@ const withFile = (path: string) => ({
 Deno.test("a mandate covers later runs with checkpoints", () => {
   const second = { ...spec, run: { ...spec.run, number: 2 } };
   ok(
-    isMandated(runIdOf(ONE, 2), {
+    isMandated(runIdOf(mandate, 2), {
       spec: second,
       inputs: withFile("sleap-rtc-checkpoints/m.3.ckpt"),
     }, MEMBERS),
@@ -52,6 +52,7 @@ Deno.test("a claim cannot be forged, changed or repeated by another worker", () 
     state: "running",
     run: { number: 2, tag: tagOf(ADA) },
     keeper: "",
+    runId: runIdOf(mandate, 2),
   } as const;
   const line = claimLine(ADA, claim, mandate);
   const read = (peer_id: typeof ADA, ...runs: string[]) =>
@@ -65,9 +66,14 @@ Deno.test("a claim cannot be forged, changed or repeated by another worker", () 
 Deno.test("a run's id names its job and number, also where the job's id looks like one", () => {
   const jobId = jobIdSchema.parse("job-abcdefghrun2");
   for (const number of [1, 2, 30]) {
-    const runId = runIdOf(jobId, number);
+    const runId = runIdOf({ ...mandate, job_id: jobId }, number);
     deepEqual([jobOfRunId(runId), runNumberOf(runId)], [jobId, number]);
   }
+});
+
+Deno.test("the id of the next run cannot be guessed without the mandate", () => {
+  notEqual(runIdOf(mandate, 2), runIdOf({ ...mandate, signature: "guessed" }, 2));
+  notEqual(runIdOf(mandate, 2).slice(-6), runIdOf(mandate, 3).slice(-6));
 });
 
 Deno.test("of each model the newest checkpoint counts", () => {
