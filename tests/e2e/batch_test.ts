@@ -30,7 +30,7 @@ Deno.test("e2e: seven videos are spread over three workers, one is killed, one v
       ["gpu-a", "gpu-b", "gpu-c"].map((name) => ({ name, trainer })),
     );
     const videos = join(stage.folder, "videos");
-    const batch = track(stage, videos, model, []);
+    const batch = track(stage, videos, model, ["--failover-after", "2"]);
     const isStarted = ({ event, video }: Line) =>
       event === "started" && String(video).endsWith("trial3.mp4");
     await batch.line(isStarted, "that the third video is predicted on", SOON_MS);

@@ -48,6 +48,12 @@ export async function sendBatch(
   io: Io,
   prepare: Prepare,
 ): Promise<number> {
+  if (given.worker !== undefined && given.failoverAfter !== undefined) {
+    // The next video would wait for the lost worker, and hold up the one that is to move.
+    throw new Mistake(
+      "Expected --worker or --failover-after for several videos, got both; leave one out",
+    );
+  }
   const settings = await submissionSettings(given, io);
   return await withJobs(given, io, async (options) => {
     const videos = await look(files, resultStems(files, given.output), options, io);
@@ -194,6 +200,7 @@ async function predict(
   try {
     await runBatch(batch, {
       ...options,
+      noFailover: given.noFailover === true,
       watch: (event) => screen.watch({ ...event, video: placeOf(event.video) }),
     });
     screen.close();

@@ -34,6 +34,8 @@ export interface BatchVideo {
 
 /** With what, and for whom. */
 export interface BatchOptions extends Omit<SubmissionOptions, "watch"> {
+  /** Whether a video whose worker is lost fails, instead of being sent again. */
+  readonly noFailover: boolean;
   watch(event: BatchEvent): void;
 }
 
@@ -127,7 +129,9 @@ class Batch {
   /** The results of its job; `undefined` where one ran, was gone back to, and came to nothing. */
   async #result(index: number, video: BatchVideo): Promise<JobResult | undefined> {
     await using prepared = await video.prepare();
-    const { request } = prepared;
+    // The video is sent again as soon as its worker is no longer looked for.
+    const reattachMs = Math.max(prepared.request.reattachMs, prepared.request.failoverMs ?? 0);
+    const request = { ...prepared.request, reattachMs };
     const options = {
       ...this.#options,
       watch: (event: Parameters<SubmissionOptions["watch"]>[0]) => {
@@ -142,7 +146,7 @@ class Batch {
     const jobId = this.#begun[index];
     if (jobId !== undefined) {
       const asked = requestDigest(request, await describeInputs(request));
-      const { outputFolder, reattachMs } = request;
+      const { outputFolder } = request;
       const again = { jobId, outputFolder, reattachMs, isFromStart: true };
       const result = await resultOfBegun(again, asked, options);
       if (result !== undefined) return result;
@@ -170,6 +174,7 @@ class Batch {
       tries: this.#tries[index] ?? 0,
       absences: this.#absences,
       hasBegun: this.#hasBegun,
+      mustStay: this.#options.noFailover && this.#standings[index] === "runs",
     });
     switch (decision) {
       case "again":

@@ -51,6 +51,8 @@ export interface Attempt {
   readonly absences: number;
   /** Whether a worker has begun with any video of the batch: then the room and the models are right. */
   readonly hasBegun: boolean;
+  /** Whether a worker has begun with this video, and no other may take over. */
+  readonly mustStay: boolean;
 }
 
 /**
@@ -59,10 +61,11 @@ export interface Attempt {
  */
 export function decideRetry(
   kind: FailureKind | undefined,
-  { tries, absences, hasBegun }: Attempt,
+  { tries, absences, hasBegun, mustStay }: Attempt,
 ): RetryDecision {
   switch (kind) {
     case "worker_lost":
+      return tries < TRIES_MAX && !mustStay ? "again" : "failed";
     case "corrupt":
       return tries < TRIES_MAX ? "again" : "failed";
     case "no_worker":

@@ -20,6 +20,8 @@ const factsSchema = z.object({
   inputs: manifestSchema,
   /** On the owner's machine the inputs stay where they are. */
   local_paths: z.array(z.string()).exactOptional(),
+  /** Time that a run's worker must have left. Only jobs without checkpoints need it, and they have no keeper. */
+  duration_ms: z.number().optional(),
   checkpoints: z.array(fileEntrySchema),
   /** Epochs that the job was last known to have finished. */
   epochs: z.int().min(0),

@@ -13,7 +13,7 @@ import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
 import type { JobRecord, JobRecords } from "../job/job_records.ts";
-import { inputFiles } from "../job/job_request.ts";
+import { inputFiles, wishOf } from "../job/job_request.ts";
 import type { PreparedSubmission, SubmissionOptions } from "../job/submission.ts";
 import { JobCopy } from "./job_copy.ts";
 
@@ -52,6 +52,7 @@ export class OwnedJob {
         run: { number: 1, mandate, min_gpu_memory_mb, ...(priority && { priority }) },
       },
       inputs,
+      duration_ms: wishOf(request).durationMs,
       local_paths: inputFiles(request).map(({ local }) => resolve(local)),
     });
     await removeForgotten(records.copiesFolder);

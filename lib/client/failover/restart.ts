@@ -24,9 +24,10 @@ const REATTACH_MS = 10 * SECOND_MS;
 export type RestartParts = Pick<Placement<object>, "session" | "backend" | "options">;
 
 /** What the next run of a job asks of its worker. */
-function restartRequest({ facts: { spec } }: JobCopy): Placement<object>["request"] {
+function restartRequest({ facts }: JobCopy): Placement<object>["request"] {
+  const { spec, duration_ms: durationMs } = facts;
   const { min_gpu_memory_mb: minGpuMemoryMb, priority } = spec.run;
-  return { spec, minGpuMemoryMb, ...(priority && { priority }), mayWait: true };
+  return { spec, minGpuMemoryMb, durationMs, ...(priority && { priority }), mayWait: true };
 }
 
 /** Whether a worker of `list` could run the job once it is free, or a pool could start one. */

@@ -26,11 +26,12 @@ Deno.test("one video at a time is on its way, in the order in which they were na
 });
 
 Deno.test("a lost worker costs a try, an empty room a while, and a bad video only itself", () => {
-  const fresh = { tries: 1, absences: 0, hasBegun: true };
+  const fresh = { tries: 1, absences: 0, hasBegun: true, mustStay: false };
   const cases: [FailureKind | undefined, Partial<typeof fresh>, RetryDecision][] = [
     ["worker_lost", {}, "again"],
     ["corrupt", {}, "again"],
     ["worker_lost", { tries: TRIES_MAX }, "failed"],
+    ["worker_lost", { mustStay: true }, "failed"],
     ["job_failed", {}, "failed"],
     ["job_cancelled", {}, "failed"],
     ["job_refused", {}, "failed"],
