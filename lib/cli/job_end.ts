@@ -41,6 +41,9 @@ const EXITS: readonly ExitName[] = [
   "terminated",
 ];
 
+const BETWEEN_RUNS =
+  "The job is between two runs; this command stops the next one, so keep it running";
+
 /** `sleap-rtc cancel`. */
 export const cancelCommand = endingCommand(
   "cancel",
@@ -61,7 +64,11 @@ function endingCommand(how: JobEnding, purpose: string): Command {
       const jobId = await jobOf(given.job, io);
       return await withJobs(given, io, async (options) => {
         const { endMovingJob } = await import("../client/failover/moving_job.ts");
-        const { worker, ending } = await endMovingJob(jobId, how, { ...options, watch: () => {} });
+        const { stopMovingJob } = await import("../client/failover/job_stop.ts");
+        const quiet = { ...options, watch: () => {} };
+        const { worker, ending } = how === "stop"
+          ? await stopMovingJob(jobId, quiet, () => io.err(BETWEEN_RUNS))
+          : await endMovingJob(jobId, how, quiet);
         const report = endingReport({ jobId, worker, ending }, given.json);
         io.out(given.json ? report : withRoomFlags(report, given));
         return EXIT.ok;

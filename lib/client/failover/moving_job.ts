@@ -1,6 +1,7 @@
 /** What commands do with a job, wherever it has moved: send it, follow it, end it, fetch its results. */
 
 import type { JobId } from "../../base/id.ts";
+import { isBetweenRuns } from "../../job/failover/job_survey.ts";
 import { runIdOf } from "../../protocol/job/run.ts";
 import type { JobResult } from "../job/following.ts";
 import {
@@ -71,9 +72,9 @@ export async function endMovingJob(
 ): ReturnType<typeof endJob> {
   const { runId, job, record, survey } = await locate(jobId, options);
   if (how === "stop" || survey === undefined) return await endJob(runId, how, options);
-  const { worker, claim, holders, run } = survey;
+  const { holders, run } = survey;
   let cancelledBy = holders[0];
-  if (worker === undefined || claim?.state === "lost" || (claim === undefined && cancelledBy)) {
+  if (isBetweenRuns(survey)) {
     const { job_id } = job.copy.mandate;
     await using linked = await LinkedSession.open(options);
     const reach = { session: linked.session, backend: linked.backend, options };

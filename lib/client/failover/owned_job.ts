@@ -87,10 +87,12 @@ export class OwnedJob {
     return movedTo === undefined ? survey : { ...survey, movedTo };
   }
 
-  /** Remembers that the run of that number, on `worker`, is the one that counts now. */
-  move({ home: _home, ...record }: JobRecord, number: number, worker: PeerId): void {
+  /** Remembers that the run of that number, on `worker`, is the one that counts now. Gives its record. */
+  move({ home: _home, ...record }: JobRecord, number: number, worker: PeerId): JobRecord {
     const job_id = runIdOf(this.copy.mandate, number);
-    this.#records.save({ ...record, job_id, worker, standing: "running", heard: NOTHING_HEARD });
+    const moved = { ...record, job_id, worker, standing: "running", heard: NOTHING_HEARD } as const;
+    this.#records.save(moved);
+    return moved;
   }
 }
 

@@ -60,7 +60,7 @@ export async function relocate(
     const found = await discoverPatiently(linked.session, options.signal);
     const list = failure.kind === "worker_lost" ? listAfterLoss(found, record.worker) : found.list;
     const { movedTo, run, worker, isClosed } = job.survey(list.workers, record);
-    if (movedTo !== undefined) return job.move(record, run.number, movedTo);
+    if (movedTo !== undefined) return void job.move(record, run.number, movedTo);
     const isReplaced = isNewerRun(run, runOf(record));
     if (!isLost && !isReplaced && failure.kind !== "worker_lost") throw failure;
     // An older worker claims nothing: for all we know it has the job.
@@ -92,7 +92,8 @@ export async function relocate(
     // The new run is followed from its first word.
     const watch = (event: SubmissionEvent) => event.type === "started" || options.watch(event);
     const next = await restartJob(copy, action, { ...reach, options: { ...options, watch } });
-    return job.move(record, action.number, next);
+    job.move(record, action.number, next);
+    return;
   }
 }
 
@@ -135,7 +136,7 @@ export function listAfterLoss({ list, via }: Discovery, worker: PeerId): WorkerL
 }
 
 /** The wait for a free worker may take hours, and must outlast a restart of the server. */
-async function discoverPatiently(session: Session, signal: AbortSignal): Promise<Discovery> {
+export async function discoverPatiently(session: Session, signal: AbortSignal): Promise<Discovery> {
   const until = systemClock.now() + SERVER_PATIENCE_MS;
   for (;; await delay(LOOK_EVERY_MS, signal)) {
     try {

@@ -61,3 +61,9 @@ export function surveyJob(workers: readonly SeenWorker[], key: ClaimKey, known: 
   const isClosed = said.some(({ claim }) => claim.state === "closed");
   return { run, worker: worker?.alive === true ? worker : undefined, claim, holders, isClosed };
 }
+
+/** Whether the newest run is lost or out of reach, so that its worker cannot be asked to end it. */
+export function isBetweenRuns({ worker, claim, holders }: JobSurvey): boolean {
+  if (worker === undefined) return true;
+  return claim === undefined ? holders.length > 0 : claim.state === "lost";
+}

@@ -85,7 +85,11 @@ export function runFolder(stage: Stage, worker: LabWorker, runId: string): strin
 }
 
 /** The folder of a job's second run on `worker`. */
-export async function secondRunFolder(stage: Stage, worker: LabWorker, jobId: string): Promise<string> {
+export async function secondRunFolder(
+  stage: Stage,
+  worker: LabWorker,
+  jobId: string,
+): Promise<string> {
   const copy = await JobCopy.load(copyFolder(stage, jobId));
   assert.ok(copy !== undefined);
   return runFolder(stage, worker, runIdOf(copy.mandate, 2));
