@@ -9,6 +9,7 @@ import {
 } from "../../protocol/job/checkpoint.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
+import { removeTree } from "../../runtime/system/folder_content.ts";
 import type { CopyLink, RunProgress } from "./copy_link.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { withinOr } from "../../runtime/system/deadline.ts";
@@ -59,16 +60,31 @@ export async function mirrorCheckpoints(
 /**
  * Copies the checkpoints that the run has now.
  *
- * @throws {Error} Where the worker refuses or is lost, or the disk fails.
+ * @throws {Error} Where the worker refuses or is lost, they exceed the quota, or the disk fails.
  */
-export async function fetchCheckpoints(link: CopyLink, copy: JobCopy, runId: JobId): Promise<void> {
-  const { files } = await link.fetch({ type: "copy_fetch", job_id: runId, files: "checkpoints" }, {
-    ...copy.placeOf("checkpoints"),
-    // Those of finished models do not change. They are found by a link, which Windows lets few people make.
-    ...(Deno.build.os !== "windows" && { locate: ({ sha256 }) => copy.heldPath(sha256) }),
-    accepts: areCheckpoints,
-  });
-  if (epochsSaved(files.map(({ path }) => path)) >= copy.resumption.epochs) await copy.hold(files);
+export async function fetchCheckpoints(
+  link: Pick<CopyLink, "fetch">,
+  copy: JobCopy,
+  runId: JobId,
+): Promise<void> {
+  const place = copy.placeOf("checkpoints");
+  const request = { type: "copy_fetch", job_id: runId, files: "checkpoints" } as const;
+  using space = copy.quota.reserve("checkpoints");
+  try {
+    const { files } = await link.fetch(request, {
+      ...place,
+      // Those of finished models do not change. They are found by a link, which Windows lets few people make.
+      ...(Deno.build.os !== "windows" && { locate: ({ sha256 }) => copy.heldPath(sha256) }),
+      accepts: areCheckpoints,
+      admit: space.admit,
+    });
+    if (epochsSaved(files.map(({ path }) => path)) >= copy.resumption.epochs) {
+      await copy.hold(files);
+    }
+  } finally {
+    // What was cut off or is outdated would use up the quota.
+    for (const folder of Object.values(place)) await removeTree(folder);
+  }
 }
 
 /** A run that had to start from an older copy has nothing better to offer until it has caught up. */

@@ -1,6 +1,6 @@
 /** All that it takes to restart a job, in a folder of its keeper: what it is, its inputs, its last checkpoints. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { z } from "zod";
 import { writeWhole } from "../../disk/whole_file.ts";
 import { CHECKPOINT_FOLDER, epochsSaved } from "../../protocol/job/checkpoint.ts";
@@ -11,6 +11,7 @@ import { runRefSchema } from "../../protocol/job/run_claim.ts";
 import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
 import { readJsonFile } from "../../runtime/system/json_file.ts";
 import type { SentInputs } from "../job/worker_session.ts";
+import { CopyQuota } from "./copy_quota.ts";
 
 /** By how much the two clocks may part without the machine having slept. */
 const CLOCK_DRIFT_MS = 5_000;
@@ -36,13 +37,19 @@ export type CopyFacts = z.infer<typeof factsSchema>;
 /** The copy of one job. It exists on disk from its first `save` on. */
 export class JobCopy {
   readonly folder: string;
+  readonly quota: CopyQuota;
   #facts: CopyFacts;
   /** {@linkcode sleptMs} when this process last saw how far the job is. */
   #sleptMs = -Infinity;
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(folder: string, facts: Pick<CopyFacts, "spec" | "inputs"> & Partial<CopyFacts>) {
+  constructor(
+    folder: string,
+    facts: Pick<CopyFacts, "spec" | "inputs"> & Partial<CopyFacts>,
+    quota = new CopyQuota(dirname(folder)),
+  ) {
     this.folder = folder;
+    this.quota = quota;
     this.#facts = { checkpoints: [], epochs: 0, saved_at_ms: Date.now(), ...facts };
   }
 
@@ -51,11 +58,11 @@ export class JobCopy {
    *
    * @throws {Error} Where it cannot be read.
    */
-  static async load(folder: string): Promise<JobCopy | undefined> {
+  static async load(folder: string, quota?: CopyQuota): Promise<JobCopy | undefined> {
     const path = join(folder, FACTS_NAME);
     const expected = `a job's copy in ${path} (remove its folder if it is damaged)`;
     const facts = await readJsonFile(path, factsSchema, expected);
-    return facts && new JobCopy(folder, facts);
+    return facts && new JobCopy(folder, facts, quota);
   }
 
   get facts(): CopyFacts {
@@ -122,7 +129,7 @@ export class JobCopy {
    * @throws {Error} Where the disk fails.
    */
   async hold(checkpoints: CopyFacts["checkpoints"]): Promise<void> {
-    const { folder: arrived, partsFolder } = this.placeOf("checkpoints");
+    const { folder: arrived } = this.placeOf("checkpoints");
     const held = join(this.folder, "held");
     await Deno.mkdir(held, { recursive: true, mode: 0o700 });
     for (const { path, sha256 } of checkpoints) {
@@ -133,7 +140,6 @@ export class JobCopy {
     for (const name of await namesIn(held)) {
       if (!checkpoints.some(({ sha256 }) => sha256 === name)) await Deno.remove(join(held, name));
     }
-    for (const folder of [arrived, partsFolder]) await removeTree(folder);
   }
 
   /** Where the checkpoint of that digest is, if it is here. */

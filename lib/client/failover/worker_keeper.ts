@@ -14,12 +14,11 @@ import { systemClock } from "../../runtime/system/clock.ts";
 import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
 import { fetchCheckpoints } from "./checkpoint_mirror.ts";
 import { CopyLink } from "./copy_link.ts";
+import { CopyQuota } from "./copy_quota.ts";
 import { CurrentTask } from "./current_task.ts";
 import { openHostSession } from "./host_session.ts";
 import { JobCopy } from "./job_copy.ts";
 import { KeptJob } from "./kept_job.ts";
-import { freeBytes } from "../../runtime/system/disk_room.ts";
-import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
 
 /** A worker that was away longer may have missed the end of a job, and must not bring it back to life. */
@@ -36,6 +35,7 @@ interface Appointment {
 export class WorkerKeeper implements CopyKeeper {
   readonly #host: CopyHost;
   readonly #folder: string;
+  readonly #quota: CopyQuota;
   readonly #kept = new Map<JobId, KeptJob>();
   /** Copies that are not whole yet. */
   readonly #coming = new Map<JobId, CurrentTask>();
@@ -43,6 +43,7 @@ export class WorkerKeeper implements CopyKeeper {
   private constructor(host: CopyHost) {
     this.#host = host;
     this.#folder = join(host.folder, "copies");
+    this.#quota = new CopyQuota(this.#folder, host.inputsBytesMax);
   }
 
   /**
@@ -54,7 +55,7 @@ export class WorkerKeeper implements CopyKeeper {
     const keeper = new WorkerKeeper(host);
     for (const name of await namesIn(keeper.#folder)) {
       const folder = join(keeper.#folder, name);
-      const copy = await JobCopy.load(folder).catch((error: unknown) => {
+      const copy = await JobCopy.load(folder, keeper.#quota).catch((error: unknown) => {
         host.log.write("warning", `A job's copy is removed: ${String(error)}`);
         return undefined;
       });
@@ -147,15 +148,10 @@ export class WorkerKeeper implements CopyKeeper {
       throw new Error("Expected a job that a member of the room has signed, got another");
     }
     const inputs = withoutCheckpoints(order.inputs);
-    await requireRoomFor(inputs, this.#host);
-    const copy = new JobCopy(join(this.#folder, jobId), { spec: { ...order.spec, run }, inputs });
+    const spec = { ...order.spec, run };
+    const copy = new JobCopy(join(this.#folder, jobId), { spec, inputs }, this.#quota);
     await Deno.mkdir(copy.folder, { recursive: true, mode: 0o700 });
-    await link.fetch({ type: "copy_fetch", job_id, files: "inputs" }, {
-      ...copy.placeOf("inputs"),
-      cache,
-      locate: async ({ shared }) => shared && await mounts.locate(shared),
-      accepts: ({ files }) => JSON.stringify(files) === JSON.stringify(inputs.files),
-    });
+    await fetchInputs(link, copy, { runId: job_id, cache, mounts });
     await fetchCheckpoints(link, copy, job_id);
     const memory = { run: { number, tag: tagOf(by) }, is_done: false };
     copy.saw(link.progress?.epochs ?? 0);
@@ -165,17 +161,22 @@ export class WorkerKeeper implements CopyKeeper {
   }
 }
 
-/** Others' jobs must leave the worker room for its own. */
-async function requireRoomFor({ files }: Manifest, host: CopyHost): Promise<void> {
-  const { mounts, folder, inputsBytesMax = Infinity } = host;
-  let bytes = 0;
-  for (const file of files) {
-    // That a file is on a mount is the sender's word: one that is not would be copied.
-    const place = file.shared && await mounts.locate(file.shared);
-    if (place === undefined || (await Deno.stat(place)).size !== file.bytes) bytes += file.bytes;
-  }
-  const bytesMax = Math.min(inputsBytesMax, Math.floor(await freeBytes(folder) / 4));
-  if (bytes <= bytesMax) return;
-  const limit = "--inputs-max, or a quarter of the free disk";
-  throw new Error(`Expected inputs of at most ${bytesMax} bytes (${limit}), got ${bytes}`);
+/**
+ * Copies the inputs of a run. Those on a mount are linked to, and cost no quota once their digests match.
+ *
+ * @throws {Error} Where the worker refuses or is lost, they exceed the quota, or the disk fails.
+ */
+export async function fetchInputs(
+  link: Pick<CopyLink, "fetch">,
+  copy: JobCopy,
+  { runId, cache, mounts }: Pick<CopyHost, "cache" | "mounts"> & { runId: JobId },
+): Promise<void> {
+  using space = copy.quota.reserve("inputs");
+  await link.fetch({ type: "copy_fetch", job_id: runId, files: "inputs" }, {
+    ...copy.placeOf("inputs"),
+    cache,
+    locate: async ({ shared }) => shared && await mounts.locate(shared),
+    accepts: ({ files }) => JSON.stringify(files) === JSON.stringify(copy.facts.inputs.files),
+    admit: space.admit,
+  });
 }

@@ -30,6 +30,8 @@ export interface FileDestinationOptions {
   readonly locate?: (entry: FileEntry) => Promise<string | undefined>;
   /** Bytes that the disk must have left afterwards; none where left out. */
   readonly reserveBytes?: number;
+  /** Asked before bytes are written that were found nowhere here. Refuses them by throwing. */
+  readonly admit?: (bytes: number) => Promise<void>;
   /** How a full disk is told; as a worker's where left out. */
   readonly diskWords?: DiskWords;
 }
@@ -90,6 +92,7 @@ export class FileDestination {
    */
   async requireRoom(bytes: number): Promise<void> {
     const { cache, folder, reserveBytes = 0, diskWords: words } = this.#options;
+    await this.#options.admit?.(bytes);
     if (bytes > 0) {
       await cache?.makeRoom(bytes + reserveBytes);
       await this.#giveUpWholes(bytes + reserveBytes);

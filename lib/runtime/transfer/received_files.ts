@@ -33,6 +33,7 @@ export class ReceivedFiles {
   readonly #sent: FileEntry[] = [];
   /** The part that is open. */
   #part: PartFile | undefined;
+  #hasRoomForAll = false;
 
   constructor({ manifest, destination, state, beat }: ReceivedFilesOptions) {
     this.#manifest = manifest;
@@ -54,6 +55,7 @@ export class ReceivedFiles {
     await this.#look(isOver, (index, entry) => this.#resume(index, entry));
     if (isOver()) return;
     await this.#destination.requireRoom(this.#state.bytesMax - this.#state.bytes);
+    this.#hasRoomForAll = true;
     await this.#look(isOver, (_index, entry) => this.#destination.borrow(entry, this.#beat));
   }
 
@@ -129,6 +131,8 @@ export class ReceivedFiles {
     this.#state.placed(index);
     for (const twin of this.#state.twinsOf(index)) {
       const entry = this.#manifest.files[twin];
+      // A file that was found here takes no room, but each repetition of it does.
+      if (!this.#hasRoomForAll) await this.#destination.requireRoom(file.bytes);
       if (entry !== undefined) await this.#destination.repeat(entry, file, this.#beat);
       this.#state.placed(twin);
     }

@@ -1,0 +1,74 @@
+/** How much of a disk the copies of jobs may take together, on a worker or a laptop. */
+
+import { join } from "node:path";
+import { diskAmount, freeBytes } from "../../runtime/system/disk_room.ts";
+import { namesIn } from "../../runtime/system/folder_content.ts";
+
+/**
+ * Up to which part of the space that would be free without copies these files are taken. Inputs get less, so that
+ * new jobs leave room for the checkpoints of those that are kept already.
+ */
+const SHARES = { inputs: 0.25, checkpoints: 0.5 };
+
+/** The space of one transfer. Once that is disposed of, only what it has written counts. */
+export interface Reservation extends Disposable {
+  /** Adds bytes that are about to be written. @throws {Error} Where they exceed the quota. */
+  admit(bytes: number): Promise<void>;
+}
+
+/** The quota of one folder of copies. */
+export class CopyQuota {
+  readonly #folder: string;
+  readonly #transferBytesMax: number;
+  readonly #freeBytes: typeof freeBytes;
+  #reservedBytes = 0;
+
+  /** @param transferBytesMax Limits the inputs of one job, and likewise its checkpoints. */
+  constructor(folder: string, transferBytesMax = Infinity, free = freeBytes) {
+    this.#folder = folder;
+    this.#transferBytesMax = transferBytesMax;
+    this.#freeBytes = free;
+  }
+
+  /** An empty reservation for a transfer of such files. */
+  reserve(files: keyof typeof SHARES): Reservation {
+    let ownBytes = 0;
+    return {
+      admit: async (bytes) => {
+        if (bytes === 0) return;
+        const used = await bytesIn(this.#folder);
+        const share = SHARES[files] * (used + await this.#freeBytes(this.#folder));
+        const left = Math.min(
+          share - used - this.#reservedBytes,
+          this.#transferBytesMax - ownBytes,
+        );
+        if (bytes > left) {
+          throw new Error(
+            `Expected ${files} within --inputs-max, and all copies within ${
+              100 * SHARES[files]
+            } % ` +
+              `of the free disk, got ${diskAmount(ownBytes + bytes)} more; make room on it`,
+          );
+        }
+        ownBytes += bytes;
+        this.#reservedBytes += bytes;
+      },
+      [Symbol.dispose]: () => void (this.#reservedBytes -= ownBytes),
+    };
+  }
+}
+
+/** Bytes of the files at or below `path`. Links count as nothing. */
+async function bytesIn(path: string): Promise<number> {
+  try {
+    const { isDirectory, isFile, size } = await Deno.lstat(path);
+    if (!isDirectory) return isFile ? size : 0;
+  } catch (error) {
+    // Other copies come and go meanwhile.
+    if (error instanceof Deno.errors.NotFound) return 0;
+    throw error;
+  }
+  let bytes = 0;
+  for (const name of await namesIn(path)) bytes += await bytesIn(join(path, name));
+  return bytes;
+}
