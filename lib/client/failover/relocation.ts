@@ -22,6 +22,8 @@ import type { Discovery, Session } from "../room/session.ts";
 
 const LOOK_EVERY_MS = SECOND_MS;
 const SERVER_PATIENCE_MS = 60 * SECOND_MS;
+/** For a new keeper's claim to reach the room. Lower: the laptop may start over although a worker has checkpoints. */
+const CLAIMS_SETTLE_MS = 3 * SECOND_MS;
 /** Looks for which the room may still list a run that its worker has told us is lost. */
 const STALE_LOOKS_MAX = 30;
 
@@ -49,7 +51,7 @@ export async function relocate(
   await using linked = await LinkedSession.open(options);
   const reach = { session: linked.session, backend: linked.backend, options };
   const isLost = record.standing === "lost";
-  const grace_ms = isLost ? 0 : Math.max(0, copy.mandate.grace_ms - soughtMs);
+  const grace_ms = isLost ? 0 : Math.max(CLAIMS_SETTLE_MS, copy.mandate.grace_ms - soughtMs);
   const memory = { run: runOf(record), is_done: false };
   const standby = new Standby({ self: undefined, mandate: { ...copy.mandate, grace_ms }, memory });
   standby.want();
