@@ -11,7 +11,7 @@ import { namesIn } from "../../runtime/system/folder_content.ts";
 const SHARES = { inputs: 0.25, checkpoints: 0.5 };
 
 /** The space of one transfer. Once that is disposed of, only what it has written counts. */
-export interface Reservation extends Disposable {
+export interface DiskReservation extends Disposable {
   /** Adds bytes that are about to be written. @throws {Error} Where they exceed the quota. */
   admit(bytes: number): Promise<void>;
 }
@@ -31,7 +31,7 @@ export class CopyQuota {
   }
 
   /** An empty reservation for a transfer of such files. */
-  reserve(files: keyof typeof SHARES): Reservation {
+  reserve(files: keyof typeof SHARES): DiskReservation {
     let ownBytes = 0;
     return {
       admit: async (bytes) => {
