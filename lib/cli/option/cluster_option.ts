@@ -70,7 +70,15 @@ export function clusterOf(
     );
   }
   const password = env("SLEAP_RTC_REDIS_PASSWORD");
-  if (password !== undefined) url.password = encodeURIComponent(password);
+  if (password) url.password = encodeURIComponent(password);
+  try {
+    decodeURIComponent(`${url.username}:${url.password}`);
+  } catch (cause) {
+    throw new Mistake(
+      "Expected a percent-encoded user and password in --cluster, got a stray %; put the password into SLEAP_RTC_REDIS_PASSWORD",
+      { cause },
+    );
+  }
   const leaseMs = (leaseSeconds ?? LEASE_SECONDS) * SECOND_MS;
   return { url: url.href, hostname, port: port ?? 0, leaseMs };
 }

@@ -10,6 +10,7 @@ const NONE = {
 
 Deno.test("a cluster takes its password from the environment", () => {
   equal(clusterOf(NONE, () => undefined), undefined);
+  equal(clusterOf({ ...NONE, cluster: "redis://:own@db" }, () => "")?.url, "redis://:own@db");
   deepEqual(clusterOf({ ...NONE, cluster: "rediss://db/2" }, () => "p@ss%"), {
     url: "rediss://:p%40ss%25@db/2",
     hostname: undefined,
@@ -22,6 +23,7 @@ Deno.test("options that make no cluster are refused", () => {
   const cases = [
     [{ cluster: "db:6379" }, /Expected redis:\/\/HOST/],
     [{ cluster: "redis://:secret@db/rooms" }, /got something else$/],
+    [{ cluster: "redis://:100%sure@db" }, /^(?!.*sure).*SLEAP_RTC_REDIS_PASSWORD/],
     [{ clusterPort: 9 }, /Expected --cluster/],
     [{ cluster: "redis://db", clusterHost: "0.0.0.0" }, /other servers can dial/],
   ] as const;
