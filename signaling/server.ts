@@ -53,6 +53,8 @@ export interface SignalingOptions {
   readonly iceServers?: LinkHelp["ice_servers"];
   /** Limits that differ from the usual ones. */
   readonly limits?: Partial<SignalingLimits>;
+  /** Ends the wait to join a cluster. */
+  readonly signal?: AbortSignal;
 }
 
 /** A running server. */
@@ -160,7 +162,7 @@ export async function startSignaling(
     metricsToken: options.metricsToken,
   });
   const upgrades = new Upgrades(hub, relay, limits, isProxied, options.publicUrl);
-  await member?.rooms.join();
+  await member?.rooms.join(options.signal);
 
   const connectionsMax = connectionsWithin(await openFilesMax(), limits.connectionsMax);
   if (connectionsMax < limits.connectionsMax) {

@@ -108,7 +108,8 @@ export const signalCommand = defineCommand({
     const { log, stop } = await openLog(given, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
     try {
-      const server = await startSignaling({ hostname: host, port, dataFolder, ...options }, log)
+      const place = { hostname: host, port, dataFolder };
+      const server = await startSignaling({ ...place, ...options, signal: interruption }, log)
         .catch((error: unknown) => {
           if (error instanceof SetupError) throw new Mistake(error.message, { cause: error });
           if (error instanceof StoreUnavailable) {

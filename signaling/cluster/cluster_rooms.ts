@@ -1,5 +1,6 @@
 /** The live rooms as a server of a cluster has them: one session after the other, for as long as it runs. */
 
+import { addAbortListener } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hex } from "@scure/base";
 import { z } from "zod";
@@ -58,9 +59,10 @@ export class ClusterRooms implements RoomDriver {
   /**
    * Joins the cluster, and does so again whenever the lease is lost.
    *
-   * @throws {StoreUnavailable} Where the first attempt fails.
+   * @throws {StoreUnavailable} Where the first attempt fails, or `signal` ends it.
    */
-  async join(): Promise<void> {
+  async join(signal?: AbortSignal): Promise<void> {
+    using _listener = signal && addAbortListener(signal, () => void this.#session.leave());
     const failure = await this.#session.join();
     if (failure !== undefined) {
       const text = `The server could not join its cluster: ${failure}`;
@@ -199,9 +201,14 @@ export class ClusterRooms implements RoomDriver {
     try {
       const now = Math.floor(clock.wallMs() / SECOND_MS);
       const stored = await gate.store.findRoom(room.room_id, now);
-      const isIn = stored !== undefined &&
-        !isOut(registration.public_key, room.pass, readMembers(stored.members).removals);
-      if (isIn) return;
+      const { removals } = readMembers(stored?.members ?? "");
+      if (stored !== undefined && !isOut(registration.public_key, room.pass, removals)) {
+        const missed = removals.slice(room.removals?.length ?? 0);
+        if (missed.length > 0) {
+          sockets.get(socket)?.send({ type: "members_removed", removals: missed });
+        }
+        return;
+      }
     } catch (error) {
       log.write("warning", "A registration could not be confirmed", { error: String(error) });
     }

@@ -22,6 +22,8 @@ export class Expiry {
 
   /** The stored room ends at `expiresAt`, which is `restMs` after `now`; null for never. */
   date(expiresAt: number | null, restMs: number | null, now: Instant): void {
+    // A stored room's end only moves forward: an earlier one was read before an extension.
+    if ((expiresAt ?? Infinity) < (this.#expiresAt ?? 0)) return;
     const endsAt = restMs === null ? undefined : now + restMs;
     const wasMoved = expiresAt !== this.#expiresAt;
     this.#expiresAt = expiresAt;

@@ -7,10 +7,20 @@ import { once } from "node:events";
 // @ts-types="@types/ws"
 import { WebSocket } from "ws";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { signRemoval } from "../../../lib/protocol/member/removal.ts";
+import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { Chatter } from "../../../scripts/proof/cluster/chatter.ts";
 import { startSignaling } from "../../../signaling/server.ts";
-import { createRoom, enter, eventually, LabSocket, PeerKey, registration } from "../lab_peer.ts";
+import {
+  createRoom,
+  enter,
+  eventually,
+  LabSocket,
+  type OpenRoom,
+  PeerKey,
+  registration,
+} from "../lab_peer.ts";
 
 const [ADA, BOB] = [new PeerKey("ada"), new PeerKey("bob")];
 
@@ -62,21 +72,37 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
     },
   );
 
-  await t.step("a registration that a deletion overtakes does not stay", async () => {
-    await using met = await meet();
-    const { room_id } = met.room;
+  /** Registers at the third server, and does `overtake` while that is on its way to the owner. */
+  const overtaken = async (room: OpenRoom, overtake: (key: string) => Promise<unknown>) => {
+    const { room_id } = room;
     const [owners, held] = ["sleap-rtc:bus:owners", `sleap-rtc:bus:held:${room_id}`];
     const grant = String(await redis.ask("HGET", owners, room_id));
     await redis.ask("HSET", owners, room_id, `${grant} frozen`);
     const late = new LabSocket(c.url);
-    late.say(registration(new PeerKey("late"), met.room, (await late.next("challenge")).nonce));
+    late.say(registration(new PeerKey("late"), room, (await late.next("challenge")).nonce));
     const isHeld = async () => String(await redis.ask("LRANGE", held, "0", "-1")).includes("late-");
     await eventually("the registration on its way", async () => await isHeld() || undefined);
-    await redis.ask("DEL", `sleap-rtc:room:${room_id}`);
+    await overtake(`sleap-rtc:room:${room_id}`);
     await redis.ask("HSET", owners, room_id, grant);
     const events = `[${await redis.ask("LRANGE", held, "0", "-1")}]`;
     await redis.ask("PUBLISH", `sleap-rtc:inbox:${grant.split(" ")[0]}`, events);
+    return late;
+  };
+
+  await t.step("a registration that a deletion overtakes does not stay", async () => {
+    await using met = await meet();
+    const late = await overtaken(met.room, (key) => redis.ask("DEL", key));
     assert.equal(await late.ended(), 1013);
+  });
+
+  await t.step("a peer hears of a removal that overtakes its registration", async () => {
+    await using met = await meet();
+    const { room_id, token } = met.room;
+    const removals = [signRemoval({ room_id, key: null, at: 0, staying: [] }, roomKeyOf(token))];
+    const members = JSON.stringify({ passes: [], removals });
+    const late = await overtaken(met.room, (key) => redis.ask("HSET", key, "members", members));
+    assert.deepEqual((await late.next("members_removed")).removals, removals);
+    await late.close();
   });
 
   await t.step("the ends of a relayed link meet, whichever servers they land on", async () => {
@@ -151,4 +177,21 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
       ]);
     },
   );
+});
+
+Deno.test("cluster: Ctrl-C ends the wait for a new Redis", { ignore: !HAS_REDIS }, async () => {
+  await using redis = await RedisLab.start();
+  const { url } = redis;
+  const interruption = new AbortController();
+  const starting = startSignaling({
+    hostname: "127.0.0.1",
+    port: 0,
+    dataFolder: "unused",
+    store: { kind: "redis", url },
+    cluster: { url, port: 0, leaseMs: 20_000 },
+    signal: interruption.signal,
+  }, SILENT_LOG);
+  await eventually("its first try", async () => await redis.ask("DBSIZE") || undefined);
+  interruption.abort();
+  await assert.rejects(starting, /could not join its cluster: it stops/);
 });

@@ -158,6 +158,8 @@ Deno.test("rooms: a room without workers warns ten minutes ahead, ends in time, 
   assert.deepEqual(types(21), ["ping"], "a warning comes once");
   // Somebody extends the room: the next warning belongs to the new end.
   date(20, 2_460);
+  // A registration that read the old end arrives late, by way of another server.
+  date(9, 1_800);
   assert.deepEqual(types(30), ["ping"]);
   assert.deepEqual(types(31), ["ping", "room_expiring"]);
   // A worker keeps it, however late it is.
