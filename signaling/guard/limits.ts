@@ -1,6 +1,6 @@
 /** The limits of the signaling server, with what raising and lowering each costs. Knows no one who holds them. */
 
-import { ROOMS_PER_OWNER_MAX } from "../../lib/base/limits.ts";
+import { CLIENTS_MAX, ROOMS_PER_OWNER_MAX, WORKERS_MAX } from "../../lib/base/limits.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
 import type { AuthThrottleLimits } from "./auth_throttle.ts";
 import type { BucketLimits } from "../../lib/base/bucket.ts";
@@ -88,6 +88,11 @@ export interface SignalingLimits extends AuthThrottleLimits, RelayLimits {
   readonly stopMs: number;
   /** For all peers to move to other servers. Higher: one that sleeps holds up an update for longer. */
   readonly handOverMs: number;
+  /**
+   * Bytes sent to other servers and not yet read; one room gets half at most. Higher: a flood delays other
+   * rooms and the lease; lower: a large room whose workers all join at once must try twice.
+   */
+  readonly busBytesMax: number;
 }
 
 /** The limits of a server that is told nothing else. */
@@ -111,7 +116,7 @@ export const SIGNALING_LIMITS: SignalingLimits = {
   authFailuresPerAddress: { capacity: 200, perSecond: 2 },
   bodyBytesMax: 64 * 1024,
   requestMs: 10 * SECOND_MS,
-  connectionsMax: 12_000,
+  connectionsMax: 15_000,
   pendingPerAddressMax: 500,
   probeMs: 10 * SECOND_MS,
   readyMs: 2 * SECOND_MS,
@@ -126,15 +131,19 @@ export const SIGNALING_LIMITS: SignalingLimits = {
   closeMs: 2 * SECOND_MS,
   stopMs: 2 * SECOND_MS,
   handOverMs: 15 * SECOND_MS,
+  busBytesMax: 8 * 1024 * 1024,
   relayOpenMs: 10 * SECOND_MS,
   relayIdleMs: 60 * SECOND_MS,
-  relaysPerRoomMax: 150,
-  relaysPerAddressMax: 300,
-  relaysMax: 1_000,
+  // A full mesh, and two links for each client: 696.
+  relaysPerRoomMax: WORKERS_MAX * (WORKERS_MAX - 1) / 2 + 2 * CLIENTS_MAX,
+  relaysPerAddressMax: 800,
+  relaysMax: 2_500,
   relayBufferedBytesMax: 256 * 1024,
   relayFrameBytesMin: 16 * 1024,
   relayWaitingBytesMax: 32 * 1024 * 1024,
+  relayWaitingBytesTotalMax: 256 * 1024 * 1024,
   relayBytesPerSecond: 1_000_000_000,
+  relayFramesPerSecond: 60_000,
 };
 
 /**

@@ -17,6 +17,10 @@ const removals = removalsSchema.readonly();
 /** Names a question, and comes back with its answer. */
 const id = z.int();
 
+const probeSchema = z.object({ kind: z.literal("probe"), id });
+/** Asks whichever server reads it for an `ack`. */
+export type Probe = z.infer<typeof probeSchema>;
+
 /** For a room's owner. Sockets have the numbers that the sender gave them. */
 export const ownerInputSchema = z.discriminatedUnion("kind", [
   z.object({
@@ -55,9 +59,10 @@ export const ownerInputSchema = z.discriminatedUnion("kind", [
   }),
   z.object({ kind: z.literal("list_workers"), room_id, id, filters: filtersSchema }),
   z.object({ kind: z.literal("list_members"), room_id, id }),
+  probeSchema,
 ]);
 /** For a room's owner. */
-export type OwnerInput = z.infer<typeof ownerInputSchema>;
+export type OwnerInput = Exclude<z.infer<typeof ownerInputSchema>, Probe>;
 /** A registration whose credentials are good. */
 export type Admitted = Extract<OwnerInput, { kind: "admitted" }>;
 
@@ -82,6 +87,8 @@ export const mailSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("answer"), id, answer: z.unknown() }),
   /** From a new owner to itself: all that it sent to the room before has arrived. */
   z.object({ kind: z.literal("caught_up"), room_id }),
+  probeSchema,
+  z.object({ kind: z.literal("ack"), id }),
 ]);
 /** For any server. */
 export type Mail = z.infer<typeof mailSchema>;

@@ -6,7 +6,8 @@
 import type { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import type { Instant } from "../../lib/base/time.ts";
-import { decode } from "../../lib/protocol/name/decode.ts";
+import { utf8Length } from "../../lib/base/utf8.ts";
+import { decode, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
 import type { Rooms } from "../rooms/rooms.ts";
 import {
   handOverSchema,
@@ -17,11 +18,15 @@ import {
   type OwnerMail,
 } from "./body.ts";
 import type { BusCommand, BusEvent, ClusterServer, Grant, ServerId } from "./bus.ts";
+import { BusWindow } from "./bus_window.ts";
 import { Lease } from "./lease.ts";
-import { SEAT_LOST } from "./output.ts";
+import { CONGESTED, SEAT_LOST } from "./output.ts";
 import { OwnedRoom } from "./owned_room.ts";
 import { SocketTable } from "./socket_table.ts";
 import type { ClusterEffect, ClusterInput, ClusterNodeOptions, Emit } from "./step.ts";
+
+const compiledInput = lazilyCompiled(ownerInputSchema);
+const compiledMail = lazilyCompiled(mailSchema);
 
 interface Holding {
   readonly grant: Grant;
@@ -41,6 +46,7 @@ interface Holding {
 export class ClusterNode {
   readonly #options: ClusterNodeOptions;
   readonly #lease: Lease;
+  readonly #window: BusWindow;
   readonly #holdings = new Map<RoomId, Holding>();
   readonly #effects: ClusterEffect[] = [];
   readonly #emit: Emit = (effect) => void this.#effects.push(effect);
@@ -50,6 +56,7 @@ export class ClusterNode {
   constructor(options: ClusterNodeOptions) {
     this.#options = options;
     this.#lease = new Lease(options.leaseMs);
+    this.#window = new BusWindow(options.limits.busBytesMax);
   }
 
   /** The servers of the cluster, this one among them. */
@@ -104,6 +111,7 @@ export class ClusterNode {
     if (!this.#lease.isHeld(now)) return;
     switch (input.kind) {
       case "tick":
+        this.#window.tick(this.#options.leaseMs, now);
         for (const { room } of this.#holdings.values()) room.tick(this.#servers, now);
         return this.#reconcile();
       case "drain":
@@ -124,9 +132,32 @@ export class ClusterNode {
     const room = this.#sockets.take(input);
     if (room === undefined) return;
     const holding = this.#holdings.get(room);
-    if (holding === undefined) this.#command({ kind: "input", room, body: input });
+    if (holding === undefined) this.#forward(room, input);
     else if (holding.state.kind === "catching_up") holding.state.waiting.push(input);
     else holding.room.take(input, this.#options.id, now);
+  }
+
+  #forward(room: RoomId, input: OwnerInput): void {
+    if (this.#window.isCongested(room)) {
+      // Questions time out. What ends or dates something is short, and must arrive.
+      if ("id" in input) return;
+      if (input.kind === "admitted" || input.kind === "received") {
+        return this.#emit({ kind: "output", socket: input.socket, output: CONGESTED });
+      }
+    }
+    this.#command({ kind: "input", room, body: input });
+    const probe = this.#window.sent(room, "owner", utf8Length(JSON.stringify(input)));
+    this.#command(probe && { kind: "input", room, body: probe });
+  }
+
+  #post({ room, epoch }: Grant, server: ServerId, mail: OwnerMail): void {
+    if (server === this.#options.id) return this.#deliver(mail);
+    this.#command({ kind: "output", room, epoch, server, body: mail });
+    const text = mail.kind === "output" && mail.output.kind === "frame"
+      ? mail.output.text
+      : JSON.stringify(mail);
+    const probe = this.#window.sent(room, server, utf8Length(text));
+    this.#command(probe && { kind: "mail", server, body: probe });
   }
 
   #hear(event: BusEvent, now: Instant): void {
@@ -149,11 +180,12 @@ export class ClusterNode {
       case "frozen":
         return this.#handOver(event.room, now);
       case "input": {
-        const input = this.#read(event.body, ownerInputSchema);
+        const input = this.#read(event.body, compiledInput());
+        if (input?.kind === "probe") return this.#open(input, event.from, now);
         return input && this.#holdings.get(event.room)?.room.take(input, event.from, now);
       }
       case "mail": {
-        const mail = this.#read(event.body, mailSchema);
+        const mail = this.#read(event.body, compiledMail());
         return mail && this.#open(mail, event.from, now);
       }
     }
@@ -170,6 +202,10 @@ export class ClusterNode {
         const body: Mail = { kind: "answer", id: mail.id, answer };
         return this.#command({ kind: "mail", server: from, body });
       }
+      case "probe":
+        return this.#command({ kind: "mail", server: from, body: { ...mail, kind: "ack" } });
+      case "ack":
+        return this.#window.acked(mail.id);
       case "caught_up": {
         const holding = this.#holdings.get(mail.room_id);
         if (holding?.state.kind !== "catching_up") return;
@@ -188,12 +224,13 @@ export class ClusterNode {
 
   #own(grant: Grant, body: unknown, now: Instant): void {
     const options = this.#options;
-    const post = (server: ServerId, mail: OwnerMail) => {
-      if (server === options.id) this.#deliver(mail);
-      else this.#command({ kind: "output", ...grant, server, body: mail });
-    };
     const handOver = this.#read(body, handOverSchema) ?? null;
-    const room = new OwnedRoom(grant.room, handOver, { options, emit: this.#emit, post }, now);
+    const room = new OwnedRoom(grant.room, handOver, {
+      options,
+      emit: this.#emit,
+      post: (server, mail) => this.#post(grant, server, mail),
+      isCongested: () => this.#window.isCongested(grant.room),
+    }, now);
     this.#holdings.set(grant.room, { grant, room, state: { kind: "catching_up", waiting: [] } });
     const caughtUp: Mail = { kind: "caught_up", room_id: grant.room };
     this.#command({ kind: "mail", server: options.id, body: caughtUp });

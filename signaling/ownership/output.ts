@@ -3,6 +3,7 @@
 import type { LegacyRelay } from "../../lib/protocol/signal/legacy_relay.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { MOVE_CODE } from "../../lib/protocol/signal/move.ts";
+import { CLOSE_CODE } from "../rooms/room_event.ts";
 import type { SocketOutput } from "./body.ts";
 
 /** Ends a socket whose room does not know it. The peer registers again. */
@@ -10,6 +11,13 @@ export const SEAT_LOST: SocketOutput = {
   kind: "close",
   code: MOVE_CODE.seatLost,
   reason: "The cluster has lost this registration",
+};
+
+/** Ends a socket whose room has too much on the bus. The peer registers again. */
+export const CONGESTED: SocketOutput = {
+  kind: "close",
+  code: CLOSE_CODE.tryLater,
+  reason: "The room sends more than the cluster can carry",
 };
 
 /** `message`, ready to be written. */

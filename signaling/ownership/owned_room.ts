@@ -8,7 +8,7 @@ import { CLOSE_CODE, refusal, type RoomsEffect, type RoomsInput } from "../rooms
 import { Rooms } from "../rooms/rooms.ts";
 import type { Admitted, HandOver, OwnerInput, OwnerMail, SeatRecord } from "./body.ts";
 import type { ServerId } from "./bus.ts";
-import { frameOutput, SEAT_LOST } from "./output.ts";
+import { CONGESTED, frameOutput, SEAT_LOST } from "./output.ts";
 import { SeatTable } from "./seat_table.ts";
 import type { ClusterNodeOptions, Emit } from "./step.ts";
 
@@ -17,6 +17,8 @@ export interface OwnedRoomPorts {
   readonly options: ClusterNodeOptions;
   readonly emit: Emit;
   readonly post: (server: ServerId, mail: OwnerMail) => void;
+  /** Whether the room has too much on the bus to send more. */
+  readonly isCongested: () => boolean;
 }
 
 type Sent = { frames: number; bytes: number };
@@ -47,14 +49,19 @@ export class OwnedRoom {
   /** Takes what happened at the server `from`. */
   take(input: OwnerInput, from: ServerId, now: Instant): void {
     const { post } = this.#ports;
+    const isCongested = this.#ports.isCongested();
+    // The question times out.
+    if (isCongested && "id" in input) return;
     switch (input.kind) {
       case "admitted":
-        return this.#admit(input, from, now);
+        if (!isCongested) return this.#admit(input, from, now);
+        return post(from, { kind: "output", socket: input.socket, output: CONGESTED });
       case "received": {
         const { socket, message } = input;
         const seat = this.seats.at(from, socket);
         if (seat === undefined || message.type === "register") return;
         if (message.type === "moving") return this.seats.park(seat);
+        if (isCongested) return this.#shed([seat], now);
         const sent = this.#step({ kind: "received", socket: seat.id, message }, now);
         return this.#charge(seat, sent, now);
       }
@@ -66,8 +73,11 @@ export class OwnedRoom {
       }
       case "list_members":
         return post(from, { kind: "answer", id: input.id, answer: this.rooms.presentIn(this.#id) });
-      case "peer_removed":
       case "members_removed":
+        // Nobody may miss a removal: peers hear of it when they register again.
+        if (isCongested) return this.#shed(this.seats.all, now);
+        return void this.#step(input, now);
+      case "peer_removed":
       case "room_removed":
       case "dated":
         return void this.#step(input, now);
@@ -95,6 +105,11 @@ export class OwnedRoom {
     }
     this.#step({ ...admitted, socket: this.seats.add(from, admitted) }, now);
     this.#vacate(old, now);
+  }
+
+  #shed(seats: readonly SeatRecord[], now: Instant): void {
+    for (const { id } of seats) this.seats.send(id, CONGESTED);
+    for (const seat of seats) this.#vacate(seat, now);
   }
 
   #vacate(seat: SeatRecord | undefined, now: Instant): void {

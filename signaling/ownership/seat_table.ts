@@ -69,6 +69,11 @@ export class SeatTable {
     } else if (place !== undefined && place.bytes <= this.#backlogBytesMax) {
       place.backlog.push(output);
       if (output.kind === "frame") place.bytes += output.text.length;
+      // One limit for the room, since all backlogs travel in its hand-over.
+      if (this.#backlogBytes <= this.#backlogBytesMax) return;
+      place.backlog = [];
+      // It has missed something now, and cannot be resumed.
+      place.bytes = Number.MAX_SAFE_INTEGER;
     }
   }
 
@@ -103,5 +108,14 @@ export class SeatTable {
   countOn(server: ServerId): number {
     return this.all.filter(({ place }) => place.kind === "socket" && place.server === server)
       .length;
+  }
+
+  /** Of the seats that can still be resumed. */
+  get #backlogBytes(): number {
+    return this.all.reduce(
+      (sum, { place }) =>
+        place.kind === "moving" && place.backlog.length > 0 ? sum + place.bytes : sum,
+      0,
+    );
   }
 }

@@ -16,8 +16,10 @@ export interface ClusterNodeOptions {
     /** What one peer may have the room send. */
     readonly frames: BucketLimits;
     readonly bytes: BucketLimits;
-    /** What may wait for a peer that moves. */
+    /** What may wait for the peers of one room that move. */
     readonly bufferedBytesMax: number;
+    /** What this server may have on the bus, unread. */
+    readonly busBytesMax: number;
     /** After which delay peers that cannot move may come back. */
     readonly retryAfterMs: number;
   };

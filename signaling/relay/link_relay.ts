@@ -30,13 +30,13 @@ export interface RelayLimits {
   readonly relaysPerRoomMax: number;
   /** Links at once that one address has asked for. Higher: a stranger with many rooms takes more of them. */
   readonly relaysPerAddressMax: number;
-  /** Links at once. Higher: more memory, up to twice the bytes below for each. */
+  /** Links at once. Higher: more memory, for two connections and a partly read frame on each. */
   readonly relaysMax: number;
   /** Bytes on their way to one end. Higher: more memory; lower: long ways are slower. */
   readonly relayBufferedBytesMax: number;
   /**
-   * What a frame counts for at least, whatever is in it. Higher: links that say many small things are
-   * slower; lower: a flood of such frames takes more memory and processor time.
+   * What a waiting frame counts for at least, whatever is in it. Higher: links that say many small things are
+   * slower; lower: a flood of such frames takes more memory.
    */
   readonly relayFrameBytesMin: number;
   /**
@@ -44,8 +44,12 @@ export interface RelayLimits {
    * Higher: a flood of small frames takes more memory; lower: who says many small things at once is cut off.
    */
   readonly relayWaitingBytesMax: number;
+  /** The same for all links together. Higher: more memory; lower: fewer slow transfers at once. */
+  readonly relayWaitingBytesTotalMax: number;
   /** For all links together, shared by the rooms that use it. */
   readonly relayBytesPerSecond: number;
+  /** The same in frames. Higher: tiny ones take more processor time; lower: heartbeats wait. */
+  readonly relayFramesPerSecond: number;
 }
 
 /** The transport of one end. None of its methods throws, also when the transport is gone. */
@@ -77,6 +81,8 @@ interface RelayedLink {
   readonly tickets: readonly [string, string];
   readonly wires: RelayWire[];
   heardAt: Instant;
+  /** Of both flows. */
+  waitingBytes: number;
 }
 
 /** Hears of the transport of one end. */
@@ -101,6 +107,7 @@ export class LinkRelay {
   readonly #share: RelayShare;
   readonly #links = new Set<RelayedLink>();
   readonly #tickets = new Map<string, RelayedLink>();
+  #waitingBytes = 0;
 
   constructor(ports: RelayPorts) {
     this.#ports = ports;
@@ -128,7 +135,14 @@ export class LinkRelay {
     if (isFull) return undefined;
     const ticket = () => prefix + base64urlnopad.encode(randomBytes(TICKET_BYTES));
     const tickets = [ticket(), ticket()] as const;
-    const link: RelayedLink = { roomId, address, tickets, wires: [], heardAt: clock.now() };
+    const link: RelayedLink = {
+      roomId,
+      address,
+      tickets,
+      wires: [],
+      heardAt: clock.now(),
+      waitingBytes: 0,
+    };
     this.#links.add(link);
     for (const each of tickets) this.#tickets.set(each, link);
     return tickets;
@@ -188,12 +202,15 @@ export class LinkRelay {
     if (flow.waitingBytes > limits.relayWaitingBytesMax) {
       return this.#close(link, CLOSE_CODE.policy, "Expected fewer frames at once");
     }
+    this.#countWaiting(link, bytes);
     to.send(frame, () => {
       const wasFree = isFree();
       flow.waitingBytes -= bytes;
+      this.#countWaiting(link, -bytes);
       if (!wasFree && isFree()) from.resume();
     });
-    const waitMs = this.#share.take(link.roomId, bytes, now);
+    const costMin = limits.relayBytesPerSecond / limits.relayFramesPerSecond;
+    const waitMs = this.#share.take(link.roomId, Math.max(frame.length, costMin), now);
     if (waitMs > 0 && !flow.isThrottled) {
       flow.isThrottled = true;
       after(waitMs, () => {
@@ -202,10 +219,29 @@ export class LinkRelay {
       });
     }
     if (!isFree()) from.pause();
+    while (this.#waitingBytes > limits.relayWaitingBytesTotalMax) this.#evict();
+  }
+
+  #countWaiting(link: RelayedLink, bytes: number): void {
+    if (!this.#links.has(link)) return;
+    link.waitingBytes += bytes;
+    this.#waitingBytes += bytes;
+  }
+
+  /** Closes the fullest link of the address with the most waiting: an honest transfer fills its link, too. */
+  #evict(): void {
+    const bytesOf = (links: RelayedLink[]) =>
+      links.reduce((sum, link) => sum + link.waitingBytes, 0);
+    const { links } = Map.groupBy(this.#links, ({ address }) => address).values()
+      .map((links) => ({ links, bytes: bytesOf(links) }))
+      .reduce((a, b) => b.bytes > a.bytes ? b : a);
+    const fullest = links.reduce((a, b) => b.waitingBytes > a.waitingBytes ? b : a);
+    this.#close(fullest, CLOSE_CODE.policy, "Reads too slowly");
   }
 
   #close(link: RelayedLink, code: number, reason: string): void {
     if (!this.#links.delete(link)) return;
+    this.#waitingBytes -= link.waitingBytes;
     for (const ticket of link.tickets) this.#tickets.delete(ticket);
     for (const wire of link.wires) wire.close(code, reason);
   }

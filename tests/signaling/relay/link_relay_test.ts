@@ -1,6 +1,7 @@
 /** Links that go through the server: who gets in, what passes, and when it ends. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { CLIENTS_MAX, WORKERS_MAX } from "../../../lib/base/limits.ts";
 import { SILENT_METER } from "../../../signaling/metrics/fact.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import { LinkRelay, type RelayWire } from "../../../signaling/relay/link_relay.ts";
@@ -57,8 +58,8 @@ class World {
   }
 
   /** Both ends of a new link. */
-  pair() {
-    const tickets = this.relay.open(ROOM, HERE);
+  pair(address = HERE) {
+    const tickets = this.relay.open(ROOM, address);
     if (tickets === undefined) throw new Error("Expected tickets, got none");
     const [a, b] = [new Wire(), new Wire()];
     const [fromA, fromB] = [this.relay.enter(tickets[0], a), this.relay.enter(tickets[1], b)];
@@ -107,7 +108,7 @@ Deno.test("frames with nothing in them are held back like others", () => {
   equal(a.isPaused, true);
   b.sent[0]?.();
   equal(a.isPaused, false);
-  const hurried = new World({ relayBytesPerSecond: 10 }).pair();
+  const hurried = new World({ relayFramesPerSecond: 1 }).pair();
   hurried.fromA.received(new Uint8Array(0));
   equal(hurried.a.isPaused, true);
 });
@@ -167,4 +168,32 @@ Deno.test("one address has only so many links, in however many rooms", () => {
     [1, 2, 3, 4].map((room) => relay.open(roomOf(`room1234${room}`), address) !== undefined);
   deepEqual(opened(HERE), [true, true, true, false]);
   deepEqual(opened("192.0.2.2"), [true, true, true, false]);
+});
+
+Deno.test("the largest room fits from one address, and its heartbeats fit the lowest rate", () => {
+  const world = new World({ ...SIGNALING_LIMITS, relayBytesPerSecond: 1e6 });
+  for (let link = 0; link < WORKERS_MAX * (WORKERS_MAX - 1) / 2 + CLIENTS_MAX; link++) {
+    const { fromA, fromB } = world.pair();
+    for (const end of [fromA, fromB]) end.received(new Uint8Array(100));
+  }
+  equal(world.waits.length, 0);
+});
+
+Deno.test("where too much waits in all, the address with the most loses its fullest link", () => {
+  const world = new World({ relaysPerRoomMax: 9, relayWaitingBytesTotalMax: 200 });
+  const fill = (bytes: number, address?: string) => {
+    const { b, fromA } = world.pair(address);
+    fromA.received(new Uint8Array(bytes));
+    return b;
+  };
+  fill(100).sent[0]?.();
+  const readers = [fill(50), fill(70), fill(90, "192.0.2.2")];
+  const closed = () => readers.map(({ heard }) => heard.includes("closed 1008"));
+  deepEqual(closed(), [false, true, false]);
+  // The bytes of a closed link are given back once.
+  readers[1]?.sent[0]?.();
+  readers.push(fill(60));
+  deepEqual(closed(), [false, true, false, false]);
+  fill(10);
+  deepEqual(closed(), [false, true, false, true]);
 });

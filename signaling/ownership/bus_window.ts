@@ -1,0 +1,77 @@
+/**
+ * How many bytes each room has put on the bus that no server has read yet. Pub/sub has no backpressure: without
+ * this, one room's flood delays lease renewals and overflows Redis's output buffers (decision 058).
+ */
+
+import type { RoomId } from "../../lib/base/id.ts";
+import type { Instant } from "../../lib/base/time.ts";
+import type { Probe } from "./body.ts";
+import type { ServerId } from "./bus.ts";
+
+/** Between two probes. Higher: more bytes go uncounted; lower: more messages. */
+const PROBE_BYTES = 32 * 1024;
+/** What a room may always hold. Higher: many hostile rooms overfill the window; lower: they hurt others. */
+const ROOM_BYTES_MIN = 64 * 1024;
+/** Roughly what the bus adds to each message. */
+const ENVELOPE_BYTES = 128;
+
+/** One server's bytes in flight. A probe follows them on the bus, and its `ack` says that they were read. */
+export class BusWindow {
+  readonly #bytesMax: number;
+  /** Since the last probe or tick, by room and receiver. */
+  readonly #unprobed = new Map<RoomId, Map<ServerId, number>>();
+  readonly #probes = new Map<number, { room: RoomId; bytes: number; endsAt?: Instant }>();
+  readonly #bytesByRoom = new Map<RoomId, number>();
+  #bytes = 0;
+  #lastId = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /**
+   * Whether `room` holds more of the window than is free, so that the heaviest rooms are stopped first (Choudhury
+   * and Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998).
+   */
+  isCongested(room: RoomId): boolean {
+    return (this.#bytesByRoom.get(room) ?? 0) >
+      Math.max(ROOM_BYTES_MIN, this.#bytesMax - this.#bytes);
+  }
+
+  /** Counts a message, and gives the probe that must follow it the same way, if one is due. */
+  sent(room: RoomId, to: ServerId | "owner", bodyBytes: number): Probe | undefined {
+    const unprobed = this.#unprobed.get(room) ?? new Map<ServerId, number>();
+    const bytes = (unprobed.get(to) ?? 0) + bodyBytes + ENVELOPE_BYTES;
+    const isDue = bytes >= PROBE_BYTES;
+    this.#unprobed.set(room, unprobed.set(to, isDue ? 0 : bytes));
+    if (!isDue) return undefined;
+    const id = ++this.#lastId;
+    this.#probes.set(id, { room, bytes });
+    this.#count(room, bytes);
+    return { kind: "probe", id };
+  }
+
+  /** All that was sent before that probe has been read. */
+  acked(id: number): void {
+    const probe = this.#probes.get(id);
+    if (probe === undefined) return;
+    this.#probes.delete(id);
+    this.#count(probe.room, -probe.bytes);
+  }
+
+  /** Forgets trickles, and probes older than `leaseMs`: a dead server acks nothing. */
+  tick(leaseMs: number, now: Instant): void {
+    this.#unprobed.clear();
+    for (const [id, probe] of this.#probes) {
+      probe.endsAt ??= now + leaseMs;
+      if (now >= probe.endsAt) this.acked(id);
+    }
+  }
+
+  #count(room: RoomId, bytes: number): void {
+    const held = (this.#bytesByRoom.get(room) ?? 0) + bytes;
+    if (held > 0) this.#bytesByRoom.set(room, held);
+    else this.#bytesByRoom.delete(room);
+    this.#bytes += bytes;
+  }
+}
