@@ -1,7 +1,7 @@
 /** One session's line to the bus in Redis. It never reconnects: what was published meanwhile would be missing. */
 
 import { z } from "zod";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
 import { type BusCommand, type BusEvent, busEventSchema, type ServerId } from "../ownership/bus.ts";
 import { RedisConnection } from "../store/redis_connection.ts";
 import { BUS_SCRIPT, INBOX_PREFIX, scriptArguments } from "./bus_script.ts";
@@ -9,7 +9,7 @@ import { BUS_SCRIPT, INBOX_PREFIX, scriptArguments } from "./bus_script.ts";
 /** Characters in one run of the script. Higher: Redis keeps others waiting; lower: more round trips. */
 const BATCH_LENGTH_MAX = 512 * 1024;
 
-const eventsSchema = z.array(busEventSchema);
+const eventsSchema = lazilyCompiled(z.array(busEventSchema));
 
 /** Whose line it is. */
 export interface RedisBusOptions {
@@ -45,7 +45,7 @@ export class RedisBus {
   async open(): Promise<void> {
     const { id, address, leaseMs, heard, failed } = this.#options;
     await this.#reader.subscribe(`${INBOX_PREFIX}${id}`, (text) => {
-      const events = decodeJson(text, eventsSchema);
+      const events = decodeJson(text, eventsSchema());
       if (events.ok) events.value.forEach((event) => heard(event));
       else failed(`Redis sent what is no event: ${events.reason}`);
     });

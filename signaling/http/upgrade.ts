@@ -5,6 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
+import { nextTick } from "node:process";
 import type { Duplex } from "node:stream";
 // @ts-types="@types/ws"
 import { type WebSocket, WebSocketServer } from "ws";
@@ -23,6 +24,8 @@ import type { SocketHub, SocketRefusal } from "../socket/socket_hub.ts";
 const CLOSE_REASON_BYTES_MAX = 123;
 /** Fragments of one frame that are waiting for the rest of it. */
 const FRAGMENTS_MAX = 64;
+/** Bytes that wait for the end of a task. Higher: a fast reader looks like a slow one. */
+const COALESCED_BYTES_MAX = 16 * 1024;
 const PATHS: ReadonlySet<string> = new Set(["/", "/ws"]);
 
 /** Where the ends of links come whose frames go through the server. */
@@ -87,7 +90,7 @@ export class Upgrades {
     const objection = this.#hub.objection(caller.address);
     if (objection !== undefined) return refuseUpgrade(connection, this.#refusal(objection));
     this.#server.handleUpgrade(incoming, connection, head, (transport) => {
-      const socket = this.#hub.open(wireOf(transport), caller);
+      const socket = this.#hub.open(coalescing(wireOf(transport), connection), caller);
       this.#keep(transport, connection, () => socket.closed());
       transport.on("message", (data, isBinary) => {
         socket.received(isBinary ? data : textOf(data));
@@ -183,6 +186,22 @@ function relayWireOf(transport: WebSocket): RelayWire {
     },
     pause: () => transport.pause(),
     resume: () => transport.resume(),
+  };
+}
+
+/** Frames of one task leave in one system call: a batch from another server often has several for a socket. */
+function coalescing(wire: Wire, connection: Duplex): Wire {
+  const flush = () => connection.uncork();
+  return {
+    ...wire,
+    send: (text) => {
+      if (connection.writableCorked === 0) {
+        connection.cork();
+        nextTick(flush);
+      }
+      wire.send(text);
+      if (connection.writableLength >= COALESCED_BYTES_MAX) flush();
+    },
   };
 }
 

@@ -1,16 +1,17 @@
 /** How a peer's frame becomes a message, or a refusal that says why not. Knows no socket and no room. */
 
-import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decode, decodeJson, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
 import { requestIdSchema } from "../../lib/protocol/name/name.ts";
 import { type ToServer, toServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { z } from "zod";
 import { type Refusal, refusal } from "../rooms/room_event.ts";
 
-/** Nesting of a frame's JSON. The decoder is recursive: deeper frames could exhaust its stack. */
+/** Nesting of a frame's JSON. `JSON.stringify` is recursive: deeper frames could exhaust its stack. */
 const DEPTH_MAX = 32;
 
 // Made once: zod compiles a schema, which takes longer than all the rest of a frame.
 const anything = z.unknown();
+const messageSchema = lazilyCompiled(toServerSchema);
 const envelopeSchema = z.looseObject({ type: z.string() });
 
 const KNOWN_TYPES: ReadonlySet<string> = new Set(
@@ -30,7 +31,7 @@ export function readFrame(text: string): DecodedFrame {
     const reason = `Expected JSON of at most ${DEPTH_MAX} levels, got more`;
     return { ok: false, refusal: refusal("INVALID_MESSAGE", reason) };
   }
-  const message = decode(json.value, toServerSchema);
+  const message = decode(json.value, messageSchema());
   if (message.ok) return { ok: true, message: message.value };
   // Why it is none, in the sender's terms, is worked out only now.
   const envelope = decode(json.value, envelopeSchema);

@@ -70,7 +70,8 @@ export const toServerSchema = z.discriminatedUnion("type", [
     type: z.literal("peer_message"),
     ...asked,
     to_peer_id: peerIdSchema,
-    payload: z.record(z.string().max(128), z.json()),
+    // It is parsed JSON already. `z.json()` would copy it, and keep this schema from being compiled.
+    payload: z.record(z.string().max(128), z.unknown()),
   }),
   z.object({
     type: z.literal("mesh_connect"),
@@ -202,7 +203,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     type: z.literal("peer_message"),
     from_peer_id: peerIdSchema,
     to_peer_id: peerIdSchema,
-    payload: z.record(z.string(), z.json()),
+    payload: z.record(z.string(), z.unknown()),
   }),
   z.object({
     type: z.literal("mesh_offer"),
