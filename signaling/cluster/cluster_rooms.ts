@@ -78,7 +78,7 @@ export class ClusterRooms implements RoomDriver {
     const before = { rooms: this.counts().rooms, sockets: sockets.size };
     const startedAt = clock.now();
     // Sockets that have yet to register are waited for: to a command, losing one means no server.
-    const isDone = () => !node.hasHeirs || (node.isDrained && sockets.size === 0);
+    const isDone = () => node.isLast || (node.isDrained && sockets.size === 0);
     while (!isDone() && clock.now() - startedAt < limits.handOverMs) {
       this.#session.step({ kind: "drain" });
       await sleep(DRAIN_STEP_MS);

@@ -69,9 +69,9 @@ export class ClusterNode {
     return [...this.#holdings.values()].map(({ room }) => room.rooms);
   }
 
-  /** Whether another server could take rooms and peers. */
-  get hasHeirs(): boolean {
-    return this.#heirs.length > 0;
+  /** Whether no server can take over. One may just have joined, until the bus has confirmed the drain. */
+  get isLast(): boolean {
+    return this.#servers.size === 0 || (this.#isDraining && this.#heirs.length === 0);
   }
 
   /** Whether the server drains, and has nothing left to hand over. */
@@ -116,7 +116,7 @@ export class ClusterNode {
         return this.#reconcile();
       case "drain":
         if (!this.#isDraining) return this.#command({ kind: "drain" });
-        if (this.hasHeirs) this.#sockets.askToMove(this.#options.limits.retryAfterMs);
+        if (!this.isLast) this.#sockets.askToMove(this.#options.limits.retryAfterMs);
         return this.#reconcile();
       case "find_peer":
         for (const server of this.#servers.keys()) {

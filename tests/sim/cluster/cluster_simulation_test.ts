@@ -14,6 +14,10 @@ Deno.test("cluster: thirty seeds hold, and a seed runs alike twice", () => {
   assert.deepEqual(simulateCluster({ seed: 1 }), simulateCluster({ seed: 1 }));
 });
 
+Deno.test("cluster: a server that stops hands over to one that has only just joined", () => {
+  assert.equal(simulateCluster({ seed: 8062 }).violation, undefined);
+});
+
 for (const { name, replacements, report } of PLANTED_IN_CLUSTERS) {
   Deno.test(`cluster: planted fault found within ${SEEDS.length} seeds: ${name}`, async () => {
     const seed = await withPlantedCluster(

@@ -101,7 +101,7 @@ export class SimServer {
     life.isDraining = true;
     this.#every(life, 50, () => {
       const isDone = life.node.isDrained && life.sockets.size === 0;
-      const goesOn = !isDone && life.node.hasHeirs && world.timeline.now < deadline;
+      const goesOn = !isDone && !life.node.isLast && world.timeline.now < deadline;
       if (goesOn) return this.#step(life, { kind: "drain" });
       if (!isDone && world.isGentle) world.violate(`${this.name} did not finish draining`);
       life.send({ kind: "leave", server: life.id });
