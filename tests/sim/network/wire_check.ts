@@ -16,8 +16,8 @@ import { Digest } from "../base/digest.ts";
 
 const MESH = z.compile(meshMessageSchema);
 const LINK = z.compile(linkMessageSchema);
-const TO_SERVER = compiledByType<ToServer>(toServerSchema.options);
-const FROM_SERVER = compiledByType<FromServer>(fromServerSchema.options);
+const TO_SERVER = z.compile(toServerSchema);
+const FROM_SERVER = z.compile(fromServerSchema);
 
 /** Encodes and decodes messages. One that goes to many is decoded once. */
 export class WireCheck {
@@ -52,16 +52,12 @@ export class WireCheck {
 
   /** What the server hears. */
   toServer(message: ToServer): ToServer {
-    return this.#pass(
-      message,
-      TO_SERVER.get(message.type) ?? toServerSchema,
-      SIGNAL_FRAME_BYTES_MAX,
-    );
+    return this.#pass(message, TO_SERVER, SIGNAL_FRAME_BYTES_MAX);
   }
 
   /** What a peer hears of the server. */
   fromServer(message: FromServer): FromServer {
-    return this.#pass(message, FROM_SERVER.get(message.type) ?? fromServerSchema);
+    return this.#pass(message, FROM_SERVER);
   }
 
   #pass<T extends { type: string }>(message: T, schema: z.ZodType<T>, bytesMax = Infinity): T {
@@ -76,13 +72,4 @@ export class WireCheck {
     );
     return schema.parse(JSON.parse(text));
   }
-}
-
-/** One recursive option keeps zod from compiling a union, but not its other options. */
-function compiledByType<T>(options: readonly z.ZodType<T>[]): ReadonlyMap<unknown, z.ZodType<T>> {
-  return new Map(
-    options.flatMap((option) =>
-      [...option._zod.propValues?.["type"] ?? []].map((type) => [type, z.compile(option)] as const)
-    ),
-  );
 }
