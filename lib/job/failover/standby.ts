@@ -47,6 +47,9 @@ export interface StandbyOptions {
 /** How long a former keeper holds on to its copy. Lower: it may trust an outdated claim; higher: more disk. */
 export const HANDOVER_MS = 30 * SECOND_MS;
 
+/** Between a laptop's looks at the room. Higher: its sleep counts as grace time; lower: slow looks never do. */
+const LOOK_GAP_MS_MAX = 15 * SECOND_MS;
+
 const WAIT = { type: "wait" } as const;
 
 /** One keeper's decisions about one job. */
@@ -57,6 +60,7 @@ export class Standby {
   /** The appointed keeper, if it has a copy, and since when that has been so. */
   #relief: { readonly by: PeerId; readonly since: Instant } | undefined;
   #isWanted = false;
+  #lookedAt: Instant = -Infinity;
 
   constructor(options: StandbyOptions) {
     this.#options = options;
@@ -83,11 +87,14 @@ export class Standby {
 
   /** Decides from the room as it looks at `now`; `undefined` where the keeper is cut off from it. */
   step(workers: readonly SeenWorker[] | undefined, now: Instant): StandbyAction {
-    if (workers === undefined) {
+    // A worker says when it is cut off. A laptop that is closed, or without its server, just stops looking.
+    const wasAway = this.#options.self === undefined && now - this.#lookedAt > LOOK_GAP_MS_MAX;
+    if (workers === undefined || wasAway) {
       this.#missingSince = undefined;
       this.#relief = undefined;
-      return WAIT;
     }
+    this.#lookedAt = now;
+    if (workers === undefined) return WAIT;
     const survey = surveyJob(workers, this.#options.mandate, this.#memory.run);
     const state = survey.claim?.state;
     this.learn(survey.run);

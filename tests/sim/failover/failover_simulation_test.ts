@@ -62,3 +62,7 @@ for (const [file, faults] of Object.entries(PLANTED)) {
 Deno.test("failover: where every worker has failed as keeper once, each is asked again", () => {
   assert.equal(simulateFailover(5097), undefined);
 });
+
+Deno.test("failover: the time that a laptop was closed is no part of a run's grace time", () => {
+  assert.equal(simulateFailover(7778), undefined);
+});
