@@ -23,6 +23,8 @@ const TROUBLE_MS = 20_000;
 const QUIET_MS = 15_000;
 /** For both ends to know of a link's end. */
 const PARTING_MS = 3_000;
+/** For an end that never opened, and so cannot be told: its last path times out, then its wait for another. */
+const GIVING_UP_MS = 20_000;
 /** For a message to arrive by the slowest path, behind what may stand in the link, and a move. Stalls come on top. */
 const MESSAGE_MS = 1_000;
 /** A stall that every link outlives, with all that waits for it. */
@@ -246,8 +248,9 @@ class LinkSimulation {
   async #end(): Promise<void> {
     this.#note("the end");
     this.#stalls.push({ from: 0, until: Infinity });
+    const isOpening = this.#ends.some((end) => !end.isOpen && end.closedBecause === undefined);
     pick(this.#ends, this.#random)?.link.close("Over");
-    await this.#pass(PARTING_MS);
+    await this.#pass(PARTING_MS + (isOpening ? GIVING_UP_MS - QUIET_MS : 0));
     for (const { closedBecause, timers } of this.#ends) {
       if (closedBecause === undefined) {
         throw new Violation("an end does not know of the link's end");
