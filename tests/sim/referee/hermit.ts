@@ -1,4 +1,4 @@
-/** The one leader that may lead beside another. Knows what workers believe, not how the network is. */
+/** The leaders that may lead beside another. Knows what workers believe, not how the network is. */
 
 import type { WorkerLife } from "../world/worker_life.ts";
 
@@ -12,4 +12,14 @@ import type { WorkerLife } from "../world/worker_life.ts";
 export function isHermit(life: WorkerLife, lives: readonly WorkerLife[]): boolean {
   const isFollowed = lives.some((other) => other !== life && other.view.admin === life.peerId);
   return life.view.liveness.size === 0 && !isFollowed;
+}
+
+/**
+ * Whether `life` knows of this life of `other`, and has had no goodbye from it. A worker that starts again
+ * remembers nobody: to it, those that the server has given up look the same whether they are dead or cut off.
+ */
+export function knowsOf({ view }: WorkerLife, other: WorkerLife): boolean {
+  const { incarnation } = view.entries.get(other.peerId) ?? other;
+  return incarnation === other.incarnation &&
+    !["left", undefined].includes(view.liveness.get(other.peerId));
 }

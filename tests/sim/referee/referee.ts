@@ -35,7 +35,7 @@ import { excessOf } from "./bounds.ts";
 import { shownBy, statusesOf } from "./convergence.ts";
 import { ElectionWatch } from "./election_watch.ts";
 import { givenUp, hearsWell, PATIENCE_MS } from "./hearing.ts";
-import { isHermit } from "./hermit.ts";
+import { isHermit, knowsOf } from "./hermit.ts";
 import { Violation } from "./violation.ts";
 
 /**
@@ -264,9 +264,7 @@ export class Referee {
     const ripe = leaders.filter((life) => timeline.now - life.unsettledAt > PATIENCE_MS);
     const rulers = ripe.filter((life) => !isHermit(life, lives));
     // Two that never met each lead a room of their own, and so do one that said goodbye and another.
-    const met = rulers.some(({ view }) =>
-      rulers.some((other) => !["left", undefined].includes(view.liveness.get(other.peerId)))
-    );
+    const met = rulers.some((life) => rulers.some((other) => knowsOf(life, other)));
     if (!met) {
       this.#rivalsSince = undefined;
       return;

@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { automergeReady } from "../base/automerge.ts";
+import { SERVER } from "../network/signal_server.ts";
 import { pending } from "../referee/convergence.ts";
 import { World } from "../world/world.ts";
-import { Lab } from "./story_lab.ts";
+import { between, Lab } from "./story_lab.ts";
 
 await automergeReady();
 
@@ -27,6 +28,18 @@ Deno.test("a worker that comes back with its clock set back is let in again", ()
   assert.ok(machine);
   lab.world.start(machine, true);
   lab.until(() => pending(lab.world) === undefined, 30_000);
+});
+
+Deno.test("workers that restart behind a long cut lead a room of their own, until it heals", () => {
+  using lab = new Lab(5);
+  lab.world.trouble(between(["w0", "w1", "w2"], ["w3", "w4", SERVER]), 80_000);
+  for (const name of ["w3", "w4"]) lab.worker(name).kill();
+  for (const name of ["w3", "w4"]) lab.start(name);
+  lab.pass(20_000);
+  assert.equal(lab.admins("w0", "w3", "w4"), "w0 (-) (-)");
+  lab.until(() => lab.admins("w0", "w3", "w4") === "w0 w3 w3", 60_000);
+  lab.until(() => pending(lab.world) === undefined, 60_000);
+  assert.equal(lab.admins("w0", "w3", "w4"), "w0 w0 w0");
 });
 
 Deno.test("ten workers form a mesh of 45 links within three seconds", () => {
