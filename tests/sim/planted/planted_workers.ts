@@ -84,8 +84,8 @@ export const PLANTED_IN_BUSY_WORKERS: readonly PlantedFault[] = [
     name: "a GPU that fails while the machine is looked at is given to a job",
     replacements: [{
       file: "worker/job_inquiries.ts",
-      sound: "if (isWanted) slots.reserve(client, question, conditions, now);",
-      faulty: "if (isWanted) slots.reserve(client, question, {}, now);",
+      sound: "  slots.reserve(client, question, conditions, now);",
+      faulty: "  slots.reserve(client, question, {}, now);",
     }],
     report: /which it cannot run: its GPU has failed/,
   },
