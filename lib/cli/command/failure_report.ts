@@ -1,6 +1,8 @@
 /** What an error means to the person and the script: a sentence and an exit code. */
 
 import { Failure } from "../../base/failure.ts";
+import { hideSecrets } from "../../base/text.ts";
+import { TextFileError } from "../../disk/text_file.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
@@ -21,11 +23,12 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
   if (!(error instanceof Error)) {
     return { exitCode: EXIT.fault, kind: "fault", message: cleanText(String(error)) };
   }
-  const message = storyOf(error);
+  const message = hideSecrets(storyOf(error));
   if (error instanceof Failure) {
     return { exitCode: exitCodeOf(error.kind), kind: error.kind, message };
   }
   if (error instanceof Mistake) return { exitCode: error.exitCode, kind: "mistake", message };
+  if (error instanceof TextFileError) return { exitCode: EXIT.usage, kind: "mistake", message };
   const { ConfigError } = await import("../../runtime/config/config.ts");
   if (error instanceof ConfigError) return { exitCode: EXIT.usage, kind: "settings", message };
   const { IdentityError } = await import("../../runtime/config/credentials.ts");

@@ -16,6 +16,7 @@ const PREFIX = "sleap1.";
 const INVITE_LENGTH_MAX = 2_048;
 const LENGTH_BYTES = 2;
 const CHECKSUM_BYTES = 4;
+const COPY_AGAIN = "Copy it again, or ask the room's owner for a new one.";
 
 function isServerUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
@@ -71,51 +72,47 @@ export function encodeInvite(invite: Invite): string {
 }
 
 /**
- * Reads an invite, whatever white space is in it. Never throws, and no reason repeats any of its text: an invite is a secret.
+ * Finds the invite in a text: alone, in quotes, or wrapped inside a mail or a reply. Never throws,
+ * and no reason repeats any of the text.
  */
 export function decodeInvite(text: string): Decoded<Invite> {
-  const again = "copy it again, or ask whoever runs the room for its invite";
-  // A terminal breaks it into lines, and a mail program may, too.
-  const given = text.replace(/\s+/g, "");
-  const version = /^sleap(\d{1,4})\./.exec(given)?.[1];
-  if (version === undefined) {
-    return refused(
-      `Expected an invite that begins with \`${PREFIX}\`, got something else; ${again}`,
-    );
+  // Mail programs add line breaks, reply marks, invisible characters and `=` before a soft break.
+  const joined = text.replace(/[\s\p{Cf}>|=]+/gu, "");
+  // Every invite begins with its length and `{"`, which tells it from a mention of "sleap1.4".
+  const starts = joined.matchAll(/[Ss]leap1\.(?=A[\w-]{2}7I)/g);
+  let found: Invite | undefined;
+  for (const { index } of starts) {
+    const decoded = decodePayload(joined.slice(index + PREFIX.length, index + INVITE_LENGTH_MAX));
+    if (!decoded.ok) return decoded;
+    if (found !== undefined && JSON.stringify(found) !== JSON.stringify(decoded.value)) {
+      return refused("The text contains several different invites. Keep only the one you want.");
+    }
+    found = decoded.value;
   }
-  if (`sleap${version}.` !== PREFIX) {
-    return refused(`Expected an invite of version 1, got version ${version}; update sleap-rtc`);
-  }
-  if (given.length > INVITE_LENGTH_MAX) {
-    return refused(
-      `Expected an invite of at most ${INVITE_LENGTH_MAX} characters, got ${given.length}; ${again}`,
-    );
-  }
-  const encoded = given.slice(PREFIX.length);
-  const stranger = /[^A-Za-z0-9_-]/.exec(encoded);
-  if (stranger !== null) {
-    const position = PREFIX.length + stranger.index + 1;
-    return refused(
-      `Expected an invite of letters, digits, - and _, got another character at position ${position}; ${again}`,
-    );
-  }
+  if (found !== undefined) return { ok: true, value: found };
+  if (joined.startsWith(PREFIX)) return decodePayload(joined.slice(PREFIX.length));
+  const version = /sleap(?!1\.)(\d{1,4})\.[\w-]{100}/.exec(joined)?.[1];
+  return refused(
+    version === undefined
+      ? `No invite found. An invite starts with "${PREFIX}". ${COPY_AGAIN}`
+      : `The invite has version ${version}, which this release cannot read. Update sleap-rtc.`,
+  );
+}
+
+/** Decodes the text after the prefix. The length field says where the invite ends. */
+function decodePayload(text: string): Decoded<Invite> {
+  const head = Buffer.from(text.slice(0, 4), "base64url");
+  const jsonBytes = head.length < LENGTH_BYTES ? 0 : head.readUInt16BE();
+  const length = Math.ceil((LENGTH_BYTES + jsonBytes + CHECKSUM_BYTES) * 4 / 3);
+  if (text.length < length) return refused(`The invite's end is missing. ${COPY_AGAIN}`);
+  const encoded = text.slice(0, length);
   const bytes = Buffer.from(encoded, "base64url");
-  const lengthMin = LENGTH_BYTES + CHECKSUM_BYTES;
-  const bytesWanted = bytes.length < lengthMin ? lengthMin : lengthMin + bytes.readUInt16BE();
-  if (bytes.length < bytesWanted || bytes.length !== Math.floor(encoded.length * 3 / 4)) {
-    return refused(`Expected a whole invite, got one whose end is missing; ${again}`);
-  }
-  if (bytes.length > bytesWanted) {
-    return refused(`Expected nothing behind the invite, got more characters; ${again}`);
-  }
-  const body = bytes.subarray(0, bytes.length - CHECKSUM_BYTES);
-  const isWhole = checksumOf(body).equals(bytes.subarray(bytes.length - CHECKSUM_BYTES)) &&
+  const body = bytes.subarray(0, -CHECKSUM_BYTES);
+  const isIntact = checksumOf(body).equals(bytes.subarray(-CHECKSUM_BYTES)) &&
     bytes.toString("base64url") === encoded;
-  if (!isWhole) return refused(`Expected an invite as it was made, got a mistyped one; ${again}`);
+  if (!isIntact) return refused(`The invite is mistyped or incomplete. ${COPY_AGAIN}`);
   const decoded = decodeJson(body.subarray(LENGTH_BYTES).toString("utf8"), inviteSchema);
-  return decoded.ok
-    ? decoded
-    : refused("Expected server, room, token and secret in the invite, got something else");
+  return decoded.ok ? decoded : refused(`The invite does not describe a room. ${COPY_AGAIN}`);
 }
 
 function refused(reason: string): Decoded<Invite> {

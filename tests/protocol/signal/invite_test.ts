@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import fc from "fast-check";
+import { hideSecrets } from "../../../lib/base/text.ts";
 import { decodeInvite, encodeInvite, type Invite } from "../../../lib/protocol/signal/invite.ts";
 import { isRoomId } from "../../../lib/base/id.ts";
 
@@ -53,6 +54,24 @@ Deno.test("an invite may be broken into lines, as terminals and mails do", () =>
   deepEqual(decodeInvite(`sle\nap1.${invite.slice(7)}`), { ok: true, value: EXAMPLE });
 });
 
+Deno.test("an invite is found in quotes, mails and replies, and hidden in messages", () => {
+  fc.assert(fc.property(invites, (value) => {
+    const invite = encodeInvite(value);
+    const texts = [
+      `"${invite}"`,
+      `“${invite}”.`,
+      `export SLEAP_RTC_INVITE='${invite}'`,
+      `Hi,\r\nwe left sleap1.4 behind. Use\r\n${invite}\r\nBest wishes`,
+      `Thanks\n\n> > ${invite.replace(/.{60}/g, "$&\n> > ")}\n> Bye`,
+      invite.replace(/.{75}/g, "$&=\r\n"),
+      invite.replace(/.{30}/g, "$&\u200b"),
+      `${invite}\n${invite}`,
+    ];
+    for (const text of texts) deepEqual(decodeInvite(text), { ok: true, value });
+    equal(hideSecrets(`No file ${invite}.`), "No file [invite].");
+  }));
+});
+
 Deno.test("one changed character is found, wherever it stands", () => {
   const invite = encodeInvite(EXAMPLE);
   for (let index = 0; index < invite.length; index++) {
@@ -65,15 +84,15 @@ Deno.test("a refusal says what is wrong with it", () => {
   const invite = encodeInvite(EXAMPLE);
   const swapped = `${invite.slice(0, 60)}${invite[60] === "x" ? "y" : "x"}${invite.slice(61)}`;
   const cases: [string, RegExp][] = [
-    ["", /begins with `sleap1\.`, got something else/],
-    ["http://127.0.0.1", /begins with `sleap1\.`/],
-    [invite.replace("sleap1", "sleap2"), /version 1, got version 2; update sleap-rtc/],
-    ["sleap1.", /whose end is missing/],
+    ["", /No invite found/],
+    ["http://127.0.0.1", /starts with "sleap1\."/],
+    [invite.replace("sleap1", "sleap2"), /version 2.*Update sleap-rtc/],
+    ["sleap1.", /end is missing/],
     [swapped, /mistyped/],
-    [`${invite}AAAA`, /nothing behind/],
-    [`${invite.slice(0, 20)}!${invite.slice(20)}`, /another character at position 21; copy it/],
-    [invite.slice(0, -4), /copy it again, or ask whoever runs the room for its invite$/],
-    [`sleap1.${"A".repeat(4_000)}`, /at most 2048 characters, got 4007/],
+    [`${invite.slice(0, 20)}!${invite.slice(20)}`, /mistyped/],
+    [`sleap1.${"A".repeat(4_000)}`, /mistyped/],
+    [`${invite}\n${encodeInvite({ ...EXAMPLE, token: "other" })}`, /several different invites/],
+    [`The new one: ${swapped}\n> The old one: ${invite}`, /mistyped/],
   ];
   for (const [text, reason] of cases) match(reasonOf(text), reason);
   for (let length = 8; length < invite.length; length++) {
