@@ -15,11 +15,11 @@ import { Mistake } from "./terminal/mistake.ts";
 const parser = merge(
   object({
     server: argument(string({ metavar: "URL" }), {
-      description: message`The server, such as http://127.0.0.1:8080`,
+      description: message`Server URL, such as http://127.0.0.1:8080`,
     }),
     rooms: withDefault(
       option("--rooms", integer({ min: 1, max: 1_000, metavar: "N" }), {
-        description: message`Rooms to make`,
+        description: message`Number of rooms to create`,
       }),
       100,
     ),
@@ -31,20 +31,20 @@ const parser = merge(
     ),
     seconds: withDefault(
       option("--seconds", integer({ min: 1, max: 86_400, metavar: "N" }), {
-        description: message`How long they talk, once all have joined`,
+        description: message`Test duration after all workers have joined`,
       }),
       30,
     ),
     churnPercent: withDefault(
       option("--churn", float({ min: 0, max: 20, metavar: "PERCENT" }), {
         description:
-          message`Of 100 workers, how many leave each second; as many come, half of them for the first time`,
+          message`Percentage of workers replaced each second (half of the replacements are new workers)`,
       }),
       1,
     ),
     isOwn: withDefault(
       flag("--yes-i-own-this-server", {
-        description: message`Needed for a server that is not on this machine`,
+        description: message`Required if the server is not on this computer`,
       }),
       false,
     ),
@@ -56,7 +56,7 @@ const parser = merge(
 /** `sleap-rtc bench-server`. */
 export const benchServerCommand = defineCommand({
   name: "bench-server",
-  purpose: "Put a load on a signaling server and measure how it copes",
+  purpose: "Load-test a signaling server",
   examples: [
     "sleap-rtc bench-server http://127.0.0.1:8080",
     "sleap-rtc bench-server http://127.0.0.1:8080 --rooms 20 --seconds 10 --json",

@@ -27,18 +27,18 @@ const parser = merge(
   object({
     olderThan: withDefault(
       option("--older-than", string({ metavar: "TIME" }), {
-        description: message`Delete users that were not used for this long, at least 1h`,
+        description: message`Delete users that have been inactive for this long (at least 1h)`,
       }),
       "24h",
     ),
     dryRun: withDefault(
-      flag("--dry-run", { description: message`Delete nothing; say what would be deleted` }),
+      flag("--dry-run", { description: message`Show what would be deleted, without deleting it` }),
       false,
     ),
     takesUuids: withDefault(
       flag("--uuid-names", {
         description:
-          message`Also delete users without an address whose name is a UUID, as the Python server made them`,
+          message`Also delete users created by the Python server (UUID as name, no email address)`,
       }),
       false,
     ),
@@ -50,7 +50,7 @@ const parser = merge(
 /** `sleap-rtc cleanup-cognito`. */
 export const cleanupCognitoCommand = defineCommand({
   name: "cleanup-cognito",
-  purpose: "Delete the users that anonymous sign-in left in Amazon Cognito",
+  purpose: "Delete inactive anonymous users from Amazon Cognito",
   examples: [
     "sleap-rtc cleanup-cognito --user-pool-id eu-west-1_AbCdEfGhI --dry-run",
     "COGNITO_USER_POOL_ID=… sleap-rtc cleanup-cognito --older-than 24h --json",

@@ -40,167 +40,188 @@ function entry(name: string, purpose: string, load: () => Promise<Command>): Com
   return { name, purpose, isHidden: false, keepsRights: KEEP_RIGHTS.includes(name), load };
 }
 
-/** All commands, in the order in which the overview shows them. */
+/** The commands that the overview lists, by heading, with everyday tasks first. */
+const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
+  "Get started": [
+    entry(
+      "demo",
+      "Try a server, workers and a training job on this computer",
+      async () => (await import("./demo.ts")).demoCommand,
+    ),
+  ],
+  "Train and track": [
+    entry(
+      "train",
+      "Train a model on a worker and download the results",
+      async () => (await import("./train.ts")).trainCommand,
+    ),
+    entry(
+      "track",
+      "Track animals in videos with a trained model",
+      async () => (await import("./track.ts")).trackCommand,
+    ),
+    entry(
+      "run",
+      "Run one of a worker's custom commands on your files",
+      async () => (await import("./run.ts")).runCommand,
+    ),
+  ],
+  "Manage jobs": [
+    entry(
+      "jobs",
+      "List the room's jobs and those submitted from this computer",
+      async () => (await import("./jobs.ts")).jobsCommand,
+    ),
+    entry(
+      "follow",
+      "Show a job's progress and download its results",
+      async () => (await import("./follow.ts")).followCommand,
+    ),
+    entry(
+      "results",
+      "Download a job's results, or the files from a failed job",
+      async () => (await import("./results.ts")).resultsCommand,
+    ),
+    entry(
+      "why",
+      "Show a job's status, or why it is still queued",
+      async () => (await import("./why.ts")).whyCommand,
+    ),
+    entry(
+      "stop",
+      "Stop a job early and keep its results",
+      async () => (await import("./job_end.ts")).stopCommand,
+    ),
+    entry(
+      "cancel",
+      "Cancel a queued or running job and discard its results",
+      async () => (await import("./job_end.ts")).cancelCommand,
+    ),
+  ],
+  "See and share the GPUs": [
+    entry(
+      "top",
+      "Watch workers, jobs and connections live",
+      async () => (await import("./top.ts")).topCommand,
+    ),
+    entry(
+      "discover",
+      "List the workers in a room",
+      async () => (await import("./discover.ts")).discoverCommand,
+    ),
+    entry(
+      "hold",
+      "Reserve a worker for your own jobs",
+      async () => (await import("./hold.ts")).holdCommand,
+    ),
+    entry(
+      "history",
+      "List past jobs and who submitted them",
+      async () => (await import("./history.ts")).historyCommand,
+    ),
+    entry(
+      "usage",
+      "Show GPU hours by person and week",
+      async () => (await import("./usage.ts")).usageCommand,
+    ),
+  ],
+  "Set up a lab": [
+    entry(
+      "signal",
+      "Run a signaling server",
+      async () => (await import("./signal.ts")).signalCommand,
+    ),
+    entry(
+      "create-room",
+      "Create a room and its invite",
+      async () => (await import("./create_room.ts")).createRoomCommand,
+    ),
+    entry(
+      "invite",
+      "Create a personal invite to a room",
+      async () => (await import("./invite.ts")).inviteCommand,
+    ),
+    entry(
+      "worker",
+      "Share this computer's GPUs with a room",
+      async () => (await import("./worker.ts")).workerCommand,
+    ),
+    entry(
+      "pool",
+      "Start workers on a Slurm cluster when jobs are queued",
+      async () => (await import("./pool.ts")).poolCommand,
+    ),
+  ],
+  "Maintain a lab": [
+    entry(
+      "room",
+      "Manage a room and its members",
+      async () => (await import("./room.ts")).roomCommand,
+    ),
+    entry(
+      "extend-room",
+      "Extend the time until a room expires",
+      async () => (await import("./extend_room.ts")).extendRoomCommand,
+    ),
+    entry(
+      "limits",
+      "Show or set weekly limits on high priority and holds",
+      async () => (await import("./limits.ts")).limitsCommand,
+    ),
+    entry(
+      "drain",
+      "Stop a worker on this computer from accepting new jobs",
+      async () => (await import("./drain.ts")).drainCommand,
+    ),
+    entry(
+      "bench-server",
+      "Load-test a signaling server",
+      async () => (await import("./bench_server.ts")).benchServerCommand,
+    ),
+    entry(
+      "cleanup-cognito",
+      "Delete inactive anonymous users from Amazon Cognito",
+      async () => (await import("./cleanup_cognito.ts")).cleanupCognitoCommand,
+    ),
+  ],
+  "Troubleshoot": [
+    entry(
+      "doctor",
+      "Diagnose failed or slow connections to workers",
+      async () => (await import("./doctor.ts")).doctorCommand,
+    ),
+    entry(
+      "timeline",
+      "Show the workers' event logs in time order",
+      async () => (await import("./timeline.ts")).timelineCommand,
+    ),
+    entry(
+      "support-bundle",
+      "Collect diagnostics for a bug report, without secrets",
+      async () => (await import("./support_bundle.ts")).supportBundleCommand,
+    ),
+  ],
+  "Other": [
+    entry(
+      "version",
+      "Show version and system information",
+      async () => (await import("./version.ts")).versionCommand,
+    ),
+    entry(
+      "completion",
+      "Print a shell completion script",
+      async () => (await import("./completion.ts")).completionCommand(COMMANDS),
+    ),
+  ],
+};
+
+/** All commands: those of the overview in its order, then the hidden ones. */
 export const COMMANDS: readonly CommandEntry[] = [
-  entry(
-    "demo",
-    "Show a server, workers and a training on this computer",
-    async () => (await import("./demo.ts")).demoCommand,
-  ),
-  entry(
-    "signal",
-    "Run a signaling server",
-    async () => (await import("./signal.ts")).signalCommand,
-  ),
-  entry(
-    "create-room",
-    "Make a room and the invite to it",
-    async () => (await import("./create_room.ts")).createRoomCommand,
-  ),
-  entry(
-    "extend-room",
-    "Let a room live longer",
-    async () => (await import("./extend_room.ts")).extendRoomCommand,
-  ),
-  entry(
-    "worker",
-    "Offer this machine's GPUs to a room",
-    async () => (await import("./worker.ts")).workerCommand,
-  ),
-  entry(
-    "pool",
-    "Start workers in Slurm when jobs wait for them",
-    async () => (await import("./pool.ts")).poolCommand,
-  ),
-  entry(
-    "drain",
-    "Have a worker of this machine take no more jobs",
-    async () => (await import("./drain.ts")).drainCommand,
-  ),
-  entry(
-    "invite",
-    "Let somebody into a room by an invite of their own",
-    async () => (await import("./invite.ts")).inviteCommand,
-  ),
-  entry(
-    "room",
-    "See who may come into a room, and put people and lost workers out",
-    async () => (await import("./room.ts")).roomCommand,
-  ),
-  entry(
-    "discover",
-    "List the workers of a room",
-    async () => (await import("./discover.ts")).discoverCommand,
-  ),
-  entry(
-    "top",
-    "Show a room live: workers, queue and links",
-    async () => (await import("./top.ts")).topCommand,
-  ),
-  entry(
-    "train",
-    "Train on a worker of a room and bring the results back",
-    async () => (await import("./train.ts")).trainCommand,
-  ),
-  entry(
-    "track",
-    "Predict with trained models on workers of a room",
-    async () => (await import("./track.ts")).trackCommand,
-  ),
-  entry(
-    "run",
-    "Run a program that the owner of a worker offers on files",
-    async () => (await import("./run.ts")).runCommand,
-  ),
-  entry(
-    "jobs",
-    "List the jobs of a room, and those that were sent from here",
-    async () => (await import("./jobs.ts")).jobsCommand,
-  ),
-  entry(
-    "why",
-    "Say why a job waits, or where it is",
-    async () => (await import("./why.ts")).whyCommand,
-  ),
-  entry(
-    "follow",
-    "Follow a running job, and bring its results back",
-    async () => (await import("./follow.ts")).followCommand,
-  ),
-  entry(
-    "stop",
-    "End a running job soon, and keep its results",
-    async () => (await import("./job_end.ts")).stopCommand,
-  ),
-  entry(
-    "cancel",
-    "End a job that runs or waits; it has no results then",
-    async () => (await import("./job_end.ts")).cancelCommand,
-  ),
-  entry(
-    "results",
-    "Fetch the results of a job, or what a failed one has written",
-    async () => (await import("./results.ts")).resultsCommand,
-  ),
-  entry(
-    "history",
-    "List the jobs that have run in a room, and whose they were",
-    async () => (await import("./history.ts")).historyCommand,
-  ),
-  entry(
-    "usage",
-    "Show GPU hours by person and week",
-    async () => (await import("./usage.ts")).usageCommand,
-  ),
-  entry(
-    "hold",
-    "Have a worker take only your jobs for a while",
-    async () => (await import("./hold.ts")).holdCommand,
-  ),
-  entry(
-    "limits",
-    "Show or set each person's hours of high priority and of holds",
-    async () => (await import("./limits.ts")).limitsCommand,
-  ),
-  entry(
-    "cleanup-cognito",
-    "Delete the users that anonymous sign-in left in Amazon Cognito",
-    async () => (await import("./cleanup_cognito.ts")).cleanupCognitoCommand,
-  ),
-  entry(
-    "bench-server",
-    "Put a load on a signaling server and measure how it copes",
-    async () => (await import("./bench_server.ts")).benchServerCommand,
-  ),
-  entry(
-    "doctor",
-    "Find out what keeps this computer from a worker, or makes it slow",
-    async () => (await import("./doctor.ts")).doctorCommand,
-  ),
-  entry(
-    "timeline",
-    "Show what workers recorded, in one order",
-    async () => (await import("./timeline.ts")).timelineCommand,
-  ),
-  entry(
-    "support-bundle",
-    "Collect what a bug report needs in one file, without secrets",
-    async () => (await import("./support_bundle.ts")).supportBundleCommand,
-  ),
-  entry(
-    "version",
-    "Say which version this is and what it runs on",
-    async () => (await import("./version.ts")).versionCommand,
-  ),
-  entry(
-    "completion",
-    "Write the completion script of a shell",
-    async () => (await import("./completion.ts")).completionCommand(COMMANDS),
-  ),
+  ...Object.values(GROUPS).flat(),
   {
     ...entry(
       "demo-trainer",
-      "Learn a package's labels with a small linear model, for trying things out",
+      "Train a small linear model for the demo",
       async () => (await import("./subprocess/demo_trainer.ts")).demoTrainerCommand,
     ),
     isHidden: true,
@@ -208,7 +229,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     ...entry(
       "trainer-supervisor",
-      "Start a job's trainer and write down how it ends; workers use it",
+      "Start a job's trainer and record its exit status (used by workers)",
       async () => (await import("./subprocess/trainer_supervisor.ts")).trainerSupervisorCommand,
     ),
     isHidden: true,
@@ -216,7 +237,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     ...entry(
       "demo-tracker",
-      "Predict keypoints with the demo trainer's model, for trying things out",
+      "Predict keypoints with a model from the demo trainer",
       async () => (await import("./subprocess/demo_tracker.ts")).demoTrackerCommand,
     ),
     isHidden: true,
@@ -224,7 +245,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     ...entry(
       "notifier",
-      "Send the notification on the standard input; --notify uses it",
+      "Send a notification read from standard input (used by --notify)",
       async () => (await import("./subprocess/notifier.ts")).notifierCommand,
     ),
     isHidden: true,
@@ -232,7 +253,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     ...entry(
       "job-stages",
-      "Run the stages of a job one after the other",
+      "Run the stages of a job in order",
       async () => (await import("./subprocess/job_stages.ts")).jobStagesCommand,
     ),
     isHidden: true,
@@ -274,25 +295,29 @@ export function overviewLines(): string[] {
   const shown = COMMANDS.filter(({ isHidden }) => !isHidden);
   const width = Math.max(...shown.map(({ name }) => name.length));
   return [
-    "Train SLEAP models on your lab's GPU machines from your laptop, peer to peer.",
+    "Train SLEAP models and track animals on your lab's GPUs, from your laptop.",
     "",
     "Usage: sleap-rtc COMMAND [OPTION]...",
     "",
-    "Commands:",
-    ...shown.map(({ name, purpose }) => `  ${name.padEnd(width)}  ${purpose}`),
-    "",
+    ...Object.entries(GROUPS).flatMap(([heading, commands]) => [
+      `${heading}:`,
+      ...commands.map(({ name, purpose }) => `  ${name.padEnd(width)}  ${purpose}`),
+      "",
+    ]),
     "Examples:",
     "  sleap-rtc signal --port 8080",
     "  sleap-rtc create-room --server http://gpu-box:8080 --invite-file lab.invite",
     "  sleap-rtc worker --invite-file lab.invite",
     "  sleap-rtc train labels.pkg.slp --config fly.yaml --invite-file lab.invite",
     "",
-    "Settings come from options, else SLEAP_RTC_SERVER, SLEAP_RTC_INVITE (or SLEAP_RTC_ROOM_ID,",
-    "SLEAP_RTC_ROOM_TOKEN, SLEAP_RTC_ROOM_SECRET), else the TOML file that SLEAP_RTC_CONFIG names",
-    "(otherwise sleap-rtc.toml here, or config.toml in ~/.config/sleap-rtc on Linux).",
+    "Settings, from highest to lowest priority:",
+    "  1. Command-line options",
+    "  2. Environment variables, such as SLEAP_RTC_INVITE and SLEAP_RTC_SERVER",
+    "  3. A TOML file: SLEAP_RTC_CONFIG, ./sleap-rtc.toml, or your config.toml",
+    "     (in ~/.config/sleap-rtc on Linux)",
     "",
-    "Through a link named sleap-nn or sleap, it runs their command lines in the room.",
+    "A symlink to sleap-rtc named sleap-nn or sleap runs their commands on a worker.",
     "",
-    "`sleap-rtc COMMAND --help` says more, with examples and exit codes.",
+    "Run `sleap-rtc COMMAND --help` for options, examples and exit codes.",
   ];
 }

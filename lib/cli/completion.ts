@@ -12,7 +12,7 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
 const NAME = "completion";
-const PURPOSE = "Write the completion script of a shell";
+const PURPOSE = "Print a shell completion script";
 
 /**
  * `sleap-rtc completion bash|zsh|fish|nu|pwsh`. The script calls the same command with the words

@@ -20,23 +20,23 @@ const parser = merge(
   object("Room", { server: serverOption, ca: caOption }),
   object({
     name: optional(option("--name", string({ metavar: "NAME" }), {
-      description: message`What people call the room`,
+      description: message`Room name`,
     })),
     ttl: optional(option("--ttl", string({ metavar: "TIME" }), {
-      description:
-        message`How long the room stays while nobody is in it: 2h, 30d, or never (the server's default is 2h)`,
+      description: message`How long an empty room is kept: 2h, 30d or never (server default: 2h)`,
     })),
     maxWorkers: optional(
       option("--max-workers", integer({ metavar: "N", min: 1, max: WORKERS_MAX }), {
         description: [
           text(
-            `How many workers may be in the room at once: ${WORKERS_DEFAULT} by default, up to ${WORKERS_MAX}`,
+            `Maximum number of workers in the room (default: ${WORKERS_DEFAULT}, at most ` +
+              `${WORKERS_MAX})`,
           ),
         ],
       }),
     ),
     inviteFile: optional(option("--invite-file", path({ metavar: "FILE" }), {
-      description: message`Put the invite into this new file, which only you can read`,
+      description: message`Save the invite to a new file that only you can read`,
     })),
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
@@ -45,7 +45,7 @@ const parser = merge(
 /** `sleap-rtc create-room`. */
 export const createRoomCommand = defineCommand({
   name: "create-room",
-  purpose: "Make a room and the invite to it",
+  purpose: "Create a room and its invite",
   examples: [
     "sleap-rtc create-room --server http://127.0.0.1:8080 --invite-file lab.invite",
     "sleap-rtc create-room --name 'Behaviour lab' --ttl never --max-workers 32",

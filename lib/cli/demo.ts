@@ -13,21 +13,21 @@ import { Mistake } from "./terminal/mistake.ts";
 
 const parser = object({
   file: optional(argument(path({ metavar: "FILE" }), {
-    description: message`A training package of yours (by default the demo makes one)`,
+    description: message`Your own training package (default: a generated sample)`,
   })),
   sample: optional(option("--sample", path({ metavar: "FILE" }), {
-    description: message`Only write the package that the demo makes, to try train with it`,
+    description: message`Only write the sample package, so that you can try the train command`,
   })),
   rtc: rtcOption,
   verbose: withDefault(
     flag("-v", "--verbose", {
-      description: message`Also tell each epoch and the trainer's own lines`,
+      description: message`Also show each epoch and the trainer's output`,
     }),
     false,
   ),
   json: withDefault(
     flag("--json", {
-      description: message`Print one JSON object, and the story on the standard error`,
+      description: message`Print one JSON object; progress goes to standard error`,
     }),
     false,
   ),
@@ -36,7 +36,7 @@ const parser = object({
 /** `sleap-rtc demo`. */
 export const demoCommand = defineCommand({
   name: "demo",
-  purpose: "Show a server, workers and a training on this computer",
+  purpose: "Try a server, workers and a training job on this computer",
   examples: [
     "sleap-rtc demo",
     "sleap-rtc demo labels.pkg.slp --rtc werift",

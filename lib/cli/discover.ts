@@ -27,7 +27,7 @@ const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "l
 const parser = merge(
   object("Filters", {
     status: optional(option("--status", choice(STATUSES, { metavar: "STATUS" }), {
-      description: message`Only workers of this status`,
+      description: message`Only workers with this status`,
     })),
     minGpuMemory: optional(
       option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
@@ -45,7 +45,7 @@ const parser = merge(
   object({
     from: optional(option("--from", nameValue("WORKER"), {
       description:
-        message`Ask this worker over a link, admin or not (by default the admin, by the server)`,
+        message`Ask this worker directly (default: ask the admin worker through the server)`,
     })),
     watch: withDefault(
       flag("-w", "--watch", { description: message`Show changes until Ctrl-C` }),
@@ -53,7 +53,7 @@ const parser = merge(
     ),
     rtc: rtcOption,
     json: withDefault(
-      flag("--json", { description: message`Print one JSON object; with --watch one a change` }),
+      flag("--json", { description: message`Print one JSON object (one per change with --watch)` }),
       false,
     ),
   }),
@@ -64,7 +64,7 @@ const parser = merge(
 /** `sleap-rtc discover`. */
 export const discoverCommand = defineCommand({
   name: "discover",
-  purpose: "List the workers of a room",
+  purpose: "List the workers in a room",
   examples: [
     "sleap-rtc discover",
     "sleap-rtc discover --status available --min-gpu-memory 16000",

@@ -23,11 +23,11 @@ const STYLES = { ok: "green", warning: "yellow", error: "red" } as const;
 const parser = merge(
   object("Check", {
     worker: optional(argument(nameValue("WORKER"), {
-      description: message`The worker to reach (by default one that is there)`,
+      description: message`Worker to test (default: any connected worker)`,
     })),
     rtc: rtcOption,
     json: withDefault(
-      flag("--json", { description: message`Print one JSON object for each finding` }),
+      flag("--json", { description: message`Print one JSON object per check` }),
       false,
     ),
   }),
@@ -38,7 +38,7 @@ const parser = merge(
 /** `sleap-rtc doctor`. */
 export const doctorCommand = defineCommand({
   name: "doctor",
-  purpose: "Find out what keeps this computer from a worker, or makes it slow",
+  purpose: "Diagnose failed or slow connections to workers",
   examples: ["sleap-rtc doctor", "sleap-rtc doctor gpu-box", "sleap-rtc doctor --json"],
   exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
   parser,

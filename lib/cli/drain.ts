@@ -18,22 +18,23 @@ import { jsonText } from "./terminal/terminal_text.ts";
 
 const parser = object("Drain", {
   name: optional(option("--name", string({ metavar: "NAME" }), {
-    description: message`The worker's name, as it was given to it (by default this machine's)`,
+    description:
+      message`The --name that the worker was started with (default: this computer's name)`,
   })),
   folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
-    description: message`The worker's folder, as it was given to it`,
+    description: message`The --folder that the worker was started with`,
   })),
   gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
-    description: message`The worker's GPUs, as they were given to it; may be repeated`,
+    description: message`The --gpu that the worker was started with; may be repeated`,
   })),
   reason: withDefault(
     option("--reason", string({ metavar: "TEXT" }), {
-      description: message`The reason given to clients whose jobs are refused meanwhile`,
+      description: message`Reason to show to people whose jobs are rejected`,
     }),
     "The worker is to be maintained",
   ),
   end: withDefault(
-    flag("--end", { description: message`End the maintenance: the worker takes jobs again` }),
+    flag("--end", { description: message`End maintenance and accept jobs again` }),
     false,
   ),
   json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
@@ -42,7 +43,7 @@ const parser = object("Drain", {
 /** `sleap-rtc drain`. */
 export const drainCommand = defineCommand({
   name: "drain",
-  purpose: "Have a worker of this machine take no more jobs",
+  purpose: "Stop a worker on this computer from accepting new jobs",
   examples: [
     "sleap-rtc drain --reason 'A new driver on Friday'",
     "sleap-rtc drain --end",

@@ -16,7 +16,7 @@ const parser = merge(
   object({
     by: withDefault(
       option("--by", string({ metavar: "TIME" }), {
-        description: message`How much longer, such as 2h or 30d`,
+        description: message`Time to add, such as 2h or 30d`,
       }),
       "2h",
     ),

@@ -30,14 +30,14 @@ const parser = merge(
     output: outputOption,
     fromStart: withDefault(
       flag("--from-start", {
-        description: message`Tell everything again (by default what no command here has heard yet)`,
+        description: message`Replay all output (default: only new output)`,
       }),
       false,
     ),
     reattach: reattachOption,
     rtc: rtcOption,
     json: withDefault(
-      flag("--json", { description: message`Print one JSON object a line` }),
+      flag("--json", { description: message`Print one JSON object per line` }),
       false,
     ),
   }),
@@ -49,7 +49,7 @@ const parser = merge(
 /** `sleap-rtc follow`. */
 export const followCommand = defineCommand({
   name: "follow",
-  purpose: "Follow a running job, and bring its results back",
+  purpose: "Show a job's progress and download its results",
   examples: [
     "sleap-rtc follow",
     "sleap-rtc follow job-abcdefghijkl",

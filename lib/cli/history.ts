@@ -38,7 +38,7 @@ const parser = merge(
 /** `sleap-rtc history`. */
 export const historyCommand = defineCommand({
   name: "history",
-  purpose: "List the jobs that have run in a room, and whose they were",
+  purpose: "List past jobs and who submitted them",
   examples: ["sleap-rtc history", "sleap-rtc history --person ann --last 100 --json"],
   exits: RECORD_EXITS,
   parser,

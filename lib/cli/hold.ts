@@ -22,7 +22,7 @@ import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 const parser = merge(
   object("Hold", {
     worker: argument(string({ metavar: "WORKER" }), {
-      description: message`The worker, as discover names it`,
+      description: message`Worker name, as shown by sleap-rtc discover`,
     }),
     until: optional(option("--until", string({ metavar: "TIME" }), {
       description: message`When the hold ends, in your time zone: 18:00 or 2027-03-01T09:00`,
@@ -33,7 +33,7 @@ const parser = merge(
     end: withDefault(flag("--end", { description: message`End the hold now` }), false),
     force: withDefault(
       flag("--force", {
-        description: message`As the room's owner: override limits and other people's holds`,
+        description: message`Override limits and other people's holds (owner only)`,
       }),
       false,
     ),
@@ -44,7 +44,7 @@ const parser = merge(
 /** `sleap-rtc hold`. */
 export const holdCommand = defineCommand({
   name: "hold",
-  purpose: "Have a worker take only your jobs for a while",
+  purpose: "Reserve a worker for your own jobs",
   examples: [
     "sleap-rtc hold gpu-1 --until 18:00",
     "sleap-rtc hold gpu-1 --for 2h",

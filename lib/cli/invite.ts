@@ -20,17 +20,17 @@ import { jsonText } from "./terminal/terminal_text.ts";
 const parser = merge(
   object("Invite", {
     name: option("--for", string({ metavar: "NAME" }), {
-      description: message`Whom it is for: a person, or a group of machines`,
+      description: message`Name of the person or group of computers to invite`,
     }),
     uses: optional(option("--uses", integer({ min: 1, max: MACHINES_MAX, metavar: "N" }), {
-      description: message`How many machines may come by it (by default any number)`,
+      description: message`Maximum number of computers that can use the invite (default: no limit)`,
     })),
     expires: optional(option("--expires", string({ metavar: "TIME" }), {
       description:
-        message`After which time it lets in no new machine, such as 7d (by default never); those that have come stay`,
+        message`Time until the invite expires, such as 7d (default: never). Computers that have already joined keep access`,
     })),
     output: optional(option("--output", path({ metavar: "FILE" }), {
-      description: message`Put the invite into this new file, which only you can read`,
+      description: message`Save the invite to a new file that only you can read`,
     })),
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
@@ -40,7 +40,7 @@ const parser = merge(
 /** `sleap-rtc invite`. */
 export const inviteCommand = defineCommand({
   name: "invite",
-  purpose: "Let somebody into a room by an invite of their own",
+  purpose: "Create a personal invite to a room",
   examples: [
     "sleap-rtc invite --for ann --uses 2 --output ann.invite",
     "sleap-rtc invite --for 'summer school' --expires 14d",

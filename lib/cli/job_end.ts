@@ -47,11 +47,11 @@ const BETWEEN_RUNS =
 /** `sleap-rtc cancel`. */
 export const cancelCommand = endingCommand(
   "cancel",
-  "End a job that runs or waits; it has no results then",
+  "Cancel a queued or running job and discard its results",
 );
 
 /** `sleap-rtc stop`. */
-export const stopCommand = endingCommand("stop", "End a running job soon, and keep its results");
+export const stopCommand = endingCommand("stop", "Stop a job early and keep its results");
 
 function endingCommand(how: JobEnding, purpose: string): Command {
   return defineCommand({

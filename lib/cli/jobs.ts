@@ -32,7 +32,7 @@ const parser = merge(
 /** `sleap-rtc jobs`. */
 export const jobsCommand = defineCommand({
   name: "jobs",
-  purpose: "List the jobs of a room, and those that were sent from here",
+  purpose: "List the room's jobs and those submitted from this computer",
   examples: ["sleap-rtc jobs", "sleap-rtc jobs --watch", "sleap-rtc jobs --json"],
   exits: ["serverUnreachable", "refused", "protocol", "terminated"],
   parser,

@@ -36,18 +36,18 @@ const parser = merge(
   object("Limits", {
     person: withDefault(
       argument(string({ metavar: "PERSON" }), {
-        description: message`Whose limits, as usage names them`,
+        description: message`Person's name, as shown by sleap-rtc usage`,
       }),
       EVERYONE,
     ),
     high: optional(option("--high", hours, {
-      description: message`Set the GPU hours at high priority in any 7 days (owner only)`,
+      description: message`Set the maximum high-priority GPU hours in any 7 days (owner only)`,
     })),
     hold: optional(option("--hold", hours, {
-      description: message`Set the hours of holds in any 7 days (owner only)`,
+      description: message`Set the maximum hours of holds in any 7 days (owner only)`,
     })),
     reset: withDefault(
-      flag("--reset", { description: message`Go back to the default limits (owner only)` }),
+      flag("--reset", { description: message`Restore the default limits (owner only)` }),
       false,
     ),
   }),
@@ -70,7 +70,7 @@ interface Row extends Allowance {
 /** `sleap-rtc limits`. */
 export const limitsCommand = defineCommand({
   name: "limits",
-  purpose: "Show or set each person's hours of high priority and of holds",
+  purpose: "Show or set weekly limits on high priority and holds",
   examples: [
     "sleap-rtc limits",
     "sleap-rtc limits --high 4 --hold 12",

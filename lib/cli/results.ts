@@ -31,7 +31,7 @@ const parser = merge(
     ),
     rtc: rtcOption,
     json: withDefault(
-      flag("--json", { description: message`Print one JSON object a line` }),
+      flag("--json", { description: message`Print one JSON object per line` }),
       false,
     ),
   }),
@@ -42,7 +42,7 @@ const parser = merge(
 /** `sleap-rtc results`. */
 export const resultsCommand = defineCommand({
   name: "results",
-  purpose: "Fetch the results of a job, or what a failed one has written",
+  purpose: "Download a job's results, or the files from a failed job",
   examples: [
     "sleap-rtc results",
     "sleap-rtc results job-abcdefghijkl",

@@ -20,17 +20,17 @@ const parser = merge(
   object("Room", {
     action: argument(choice(["members", "kick", "rotate", "forget"], { metavar: "ACTION" }), {
       description:
-        message`members: list who may come in. kick: put people or machines out. rotate: earlier invites let in nobody new, and a new one is made. forget: these workers are gone for good; the room stops waiting for them`,
+        message`members: list the members. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
     }),
     names: multiple(
       argument(string({ metavar: "NAME" }), {
         description:
-          message`Whom to kick: a name that an invite is for, or a peer; or a worker that does not respond, as discover names it`,
+          message`For kick: the name on an invite, or a peer ID. For forget: an offline worker, as shown by sleap-rtc discover`,
       }),
       { max: NAMES_MAX },
     ),
     output: optional(option("--output", path({ metavar: "FILE" }), {
-      description: message`With rotate: put the new invite into this new file`,
+      description: message`With rotate: save the new invite to this new file`,
     })),
     rtc: rtcOption,
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
@@ -42,7 +42,7 @@ const parser = merge(
 /** `sleap-rtc room`. */
 export const roomCommand = defineCommand({
   name: "room",
-  purpose: "See who may come into a room, and put people and lost workers out",
+  purpose: "Manage a room and its members",
   examples: [
     "sleap-rtc room members",
     "sleap-rtc room kick ann",

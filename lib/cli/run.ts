@@ -15,7 +15,7 @@ import { unattended, unattendedOptions } from "./unattended/unattended_option.ts
 const parser = merge(
   object("Program", {
     command: argument(string({ metavar: "NAME" }), {
-      description: message`The program, as the owner of the workers has named it`,
+      description: message`Command name, as set in the worker's settings`,
     }),
     files: multiple(argument(path({ metavar: "FILE", type: "file" })), { min: 1 }),
     ...submissionOptions,
@@ -28,7 +28,7 @@ const parser = merge(
 /** `sleap-rtc run`. */
 export const runCommand = defineCommand({
   name: "run",
-  purpose: "Run a program that the owner of a worker offers on files",
+  purpose: "Run one of a worker's custom commands on your files",
   examples: [
     "sleap-rtc run to-csv predictions.slp",
     "sleap-rtc run to-nwb day1.slp day2.slp --output nwb --worker gpu-box",

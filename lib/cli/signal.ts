@@ -32,22 +32,21 @@ const parser = merge(
   object({
     host: withDefault(
       option("--host", string({ metavar: "ADDRESS" }), {
-        description: message`The address to listen on; 127.0.0.1 keeps it to this machine`,
+        description: message`Address to listen on; 127.0.0.1 allows only this computer`,
       }),
       "0.0.0.0",
     ),
     port: withDefault(
       option("--port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
-        description: message`The port to listen on; 0 for any free one`,
+        description: message`Port to listen on; 0 picks a free port`,
       }),
       8080,
     ),
     data: optional(option("--data", path({ metavar: "FOLDER", type: "directory" }), {
-      description:
-        message`Where rooms and keys are kept (by default ~/.local/share/sleap-rtc/signal)`,
+      description: message`Folder for rooms and keys (default: ~/.local/share/sleap-rtc/signal)`,
     })),
     json: withDefault(
-      flag("--json", { description: message`Print the ready line as a JSON object` }),
+      flag("--json", { description: message`Print a JSON object when ready` }),
       false,
     ),
   }),

@@ -15,10 +15,11 @@ import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 const parser = merge(
   object("Bundle", {
     output: optional(option("--output", path({ metavar: "FILE", allowCreate: true }), {
-      description: message`The new file (by default sleap-rtc-support-TIME.json here)`,
+      description:
+        message`File to create (default: sleap-rtc-support-TIME.json in the current folder)`,
     })),
     offline: withDefault(
-      flag("--offline", { description: message`Collect only what is on this machine` }),
+      flag("--offline", { description: message`Collect information from this computer only` }),
       false,
     ),
   }),
@@ -28,7 +29,7 @@ const parser = merge(
 /** `sleap-rtc support-bundle`. */
 export const supportBundleCommand = defineCommand({
   name: "support-bundle",
-  purpose: "Collect what a bug report needs in one file, without secrets",
+  purpose: "Collect diagnostics for a bug report, without secrets",
   examples: ["sleap-rtc support-bundle", "sleap-rtc support-bundle --offline --output gpu-1.json"],
   exits: ["terminated"],
   parser,

@@ -17,17 +17,18 @@ import { jsonText } from "./terminal/terminal_text.ts";
 const parser = merge(
   object("Timeline", {
     files: multiple(argument(path({ metavar: "FILE", type: "file" }), {
-      description: message`Support bundles or timeline files to merge; the room is not asked then`,
+      description:
+        message`Support bundles or timeline files to merge, instead of contacting the room`,
     })),
     merge: withDefault(
       flag("--merge", {
         description:
-          message`Merge the timelines of all the room's workers, not only this machine's`,
+          message`Merge the timelines of all workers in the room (default: this computer only)`,
       }),
       false,
     ),
     since: optional(option("--since", string({ metavar: "DURATION" }), {
-      description: message`Only what happened in this much time before now, such as 2h`,
+      description: message`Only events from this recent period, such as 2h`,
     })),
   }),
   recordOptions,
@@ -36,7 +37,7 @@ const parser = merge(
 /** `sleap-rtc timeline`. */
 export const timelineCommand = defineCommand({
   name: "timeline",
-  purpose: "Show what workers recorded, in one order",
+  purpose: "Show the workers' event logs in time order",
   examples: [
     "sleap-rtc timeline",
     "sleap-rtc timeline --merge --since 2h",

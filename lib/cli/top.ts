@@ -15,15 +15,15 @@ import { Mistake } from "./terminal/mistake.ts";
 const parser = merge(
   object({
     web: withDefault(
-      flag("--web", { description: message`Show the room in a browser, with loss curves` }),
+      flag("--web", { description: message`Open a dashboard with loss curves in your browser` }),
       false,
     ),
     port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
-      description: message`The port of --web on 127.0.0.1 (by default any free one)`,
+      description: message`Port for --web on 127.0.0.1 (default: any free port)`,
     })),
     once: withDefault(
       flag("--once", {
-        description: message`Show the room once and end, as where the output is no terminal`,
+        description: message`Print once and exit (default if the output is not a terminal)`,
       }),
       false,
     ),
@@ -31,7 +31,7 @@ const parser = merge(
     json: withDefault(
       flag("--json", {
         description:
-          message`Print the room as one JSON object at each change; with --once one; with --web its address`,
+          message`Print one JSON object per change (only one with --once; the URL with --web)`,
       }),
       false,
     ),
@@ -43,7 +43,7 @@ const parser = merge(
 /** `sleap-rtc top`. */
 export const topCommand = defineCommand({
   name: "top",
-  purpose: "Show a room live: workers, queue and links",
+  purpose: "Watch workers, jobs and connections live",
   examples: [
     "sleap-rtc top",
     "sleap-rtc top --web",

@@ -22,7 +22,7 @@ const parser = merge(
     files: multiple(
       argument(path({ metavar: "FILE" }), {
         description:
-          message`A video, or labels (.slp, .pkg.slp, a .zip or folder with one of them); or several, a folder of videos, or a text file (.txt) with a path a line`,
+          message`One or more videos, a folder of videos, a .txt file with one path per line, or labels (.slp, .pkg.slp, or a .zip or folder that contains one)`,
       }),
       {
         min: 1,
@@ -31,26 +31,25 @@ const parser = merge(
     ),
     models: multiple(option("--model", path({ metavar: "FOLDER" }), {
       description:
-        message`The results of a training; may be repeated, for models that work together`,
+        message`Folder of a trained model; repeat for models that work together, such as centroid and centered instance`,
     })),
     runner: trackRunnerOption,
     batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
-      description: message`Frames per step`,
+      description: message`Frames per batch`,
     })),
     peakThreshold: optional(
       option("--peak-threshold", float({ min: 0, max: 1, metavar: "SCORE" }), {
-        description: message`Only points with at least this score`,
+        description: message`Minimum score for a predicted point`,
       }),
     ),
     only: optional(
       option("--only", choice(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
-        description:
-          message`Only frames that are suggested, labelled by people, or predicted before`,
+        description: message`Only suggested, user-labeled or previously predicted frames`,
       }),
     ),
     excludeUserLabeled: withDefault(
       flag("--exclude-user-labeled", {
-        description: message`Leave out frames that people have labelled`,
+        description: message`Skip user-labeled frames`,
       }),
       false,
     ),
@@ -60,16 +59,15 @@ const parser = merge(
     exports: multiple(
       option("--export", choice(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description:
-          message`Write the predictions also as a table (csv), SLEAP's analysis file (h5) or Neurodata Without Borders (nwb); may be repeated`,
+          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5) or Neurodata Without Borders (nwb); may be repeated`,
       }),
     ),
     videoIndex: optional(option("--video-index", integer({ min: 0, max: 1_000, metavar: "N" }), {
-      description: message`Only this video of the labels, from 0`,
+      description: message`Only this video in the labels file (the first is 0)`,
     })),
     resume: withDefault(
       flag("--resume", {
-        description:
-          message`Of several videos, go on with those that have no predictions yet, also after Ctrl-C`,
+        description: message`Resume a batch of videos and skip the finished ones`,
       }),
       false,
     ),
@@ -84,7 +82,7 @@ const parser = merge(
 /** `sleap-rtc track`. */
 export const trackCommand = defineCommand({
   name: "track",
-  purpose: "Predict with trained models on workers of a room",
+  purpose: "Track animals in videos with a trained model",
   examples: [
     "sleap-rtc track labels.slp --model centroid-run",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",

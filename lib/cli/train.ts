@@ -26,41 +26,42 @@ const LEARNING_RATE = {
 const parser = merge(
   object("Training", {
     file: argument(path({ metavar: "FILE" }), {
-      description: message`The labels: .pkg.slp, .slp, or a .zip or folder with one of them`,
+      description: message`Labels file: .pkg.slp, .slp, or a .zip or folder that contains one`,
     }),
     moreFiles: multiple(argument(path({ metavar: "FILE" }), {
-      description: message`More labels of the same skeleton, to train one model on all of them`,
+      description:
+        message`More labels files with the same skeleton, to train one model on all of them`,
     })),
     runner: trainRunnerOption,
     configs: multiple(option("--config", path({ metavar: "FILE", type: "file" }), {
       description:
-        message`The sleap-nn configuration, YAML or JSON; may be repeated, to train several models one after the other`,
+        message`sleap-nn configuration (YAML or JSON); repeat to train several models in order`,
     })),
     epochs: optional(option("--epochs", integer({ min: 1, max: 10_000, metavar: "N" }), {
-      description: message`The most epochs to train for`,
+      description: message`Maximum number of epochs`,
     })),
     batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
-      description: message`Examples per step`,
+      description: message`Examples per batch`,
     })),
     gpus: optional(option("--gpus", integer({ min: 1, max: SLOTS_MAX, metavar: "N" }), {
       description:
-        message`How many GPUs of one worker to train on (1 if left out); the batch size is per GPU`,
+        message`Number of GPUs to use on one worker (default: 1); the batch size is per GPU`,
     })),
     learningRate: optional(
       option("--learning-rate", float({ ...LEARNING_RATE, metavar: "RATE" }), {
-        description: message`The learning rate`,
+        description: message`Learning rate`,
       }),
     ),
     valLabels: multiple(option("--val-labels", path({ metavar: "FILE", type: "file" }), {
       description:
-        message`Labels to validate on (.pkg.slp or .slp), in place of a part of the others; may be repeated`,
+        message`Validation labels (.pkg.slp or .slp), instead of splitting the training labels; may be repeated`,
     })),
     resume: optional(option("--resume", path({ metavar: "FOLDER" }), {
-      description: message`Go on from the model of earlier results, or from a .ckpt file`,
+      description: message`Continue training from an earlier results folder or a .ckpt file`,
     })),
     predict: withDefault(
       flag("--predict", {
-        description: message`Predict on the labels when trained, and bring predictions.slp, too`,
+        description: message`After training, predict on the labels and download predictions.slp`,
       }),
       false,
     ),
@@ -74,7 +75,7 @@ const parser = merge(
 /** `sleap-rtc train`. */
 export const trainCommand = defineCommand({
   name: "train",
-  purpose: "Train on a worker of a room and bring the results back",
+  purpose: "Train a model on a worker and download the results",
   examples: [
     "sleap-rtc train labels.pkg.slp --config centroid.yaml",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --config centered_instance.yaml",

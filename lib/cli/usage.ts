@@ -22,7 +22,7 @@ const parser = merge(
   object("Period", {
     weeks: withDefault(
       option("--weeks", integer({ min: 1, max: WEEKS_KEPT, metavar: "N" }), {
-        description: message`How many weeks to show, this one included`,
+        description: message`Number of weeks to show, including this week`,
       }),
       4,
     ),

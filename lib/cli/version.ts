@@ -13,13 +13,13 @@ import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 /** `sleap-rtc version`. */
 export const versionCommand = defineCommand({
   name: "version",
-  purpose: "Say which version this is and what it runs on",
+  purpose: "Show version and system information",
   examples: ["sleap-rtc version", "sleap-rtc version --verbose", "sleap-rtc version --json"],
   exits: [],
   parser: object({
     verbose: withDefault(
       flag("-v", "--verbose", {
-        description: message`Also ask the NVIDIA driver what GPUs there are, and by which way`,
+        description: message`Also list the NVIDIA GPUs and how they were detected`,
       }),
       false,
     ),

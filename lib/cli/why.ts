@@ -37,7 +37,7 @@ const parser = merge(
 /** `sleap-rtc why`. */
 export const whyCommand = defineCommand({
   name: "why",
-  purpose: "Say why a job waits, or where it is",
+  purpose: "Show a job's status, or why it is still queued",
   examples: [
     "sleap-rtc why",
     "sleap-rtc why job-abcdefghijkl",

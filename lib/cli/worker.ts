@@ -31,38 +31,35 @@ import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 const parser = merge(
   object("Worker", {
     name: optional(option("--name", string({ metavar: "NAME" }), {
-      description:
-        message`What people call this worker (by default this machine's name, with -gpuN for --gpu N)`,
+      description: message`Worker name (default: this computer's name, plus -gpuN with --gpu N)`,
     })),
     folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
       description:
-        message`Where state and jobs are kept (by default ~/.local/share/sleap-rtc/workers/NAME)`,
+        message`Folder for the worker's state and jobs (default: a folder in ~/.local/share/sleap-rtc/workers)`,
     })),
     gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
-      description:
-        message`A GPU to offer, as nvidia-smi counts them; may be repeated (by default all)`,
+      description: message`GPU to share, numbered as in nvidia-smi; may be repeated (default: all)`,
     })),
     gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
-      description: message`GPU memory to state, without asking the driver (0 for no GPU)`,
+      description: message`GPU memory to report instead of detecting it (0 for no GPU)`,
     })),
     gpuModel: optional(option("--gpu-model", string({ metavar: "MODEL" }), {
-      description: message`GPU model to state (by default as the driver tells)`,
+      description: message`GPU model to report (default: detected)`,
     })),
     tags: multiple(option("--tag", string({ metavar: "TAG" }), {
       description: message`A tag that people can search for; may be repeated`,
     })),
     runners: multiple(option("--runner", runnerChoice, {
       description:
-        message`What may run here; may be repeated (by default sleap-nn; demo is for trying things out)`,
+        message`Runner that jobs may use; may be repeated (default: sleap-nn; use demo for testing)`,
     })),
     sleapNn: optional(option("--sleap-nn", path({ metavar: "PATH", type: "file" }), {
       description:
-        message`The sleap-nn program by absolute path (by default found where uv, pip or conda put it)`,
+        message`Absolute path to sleap-nn (default: search PATH and uv, pipx and conda environments)`,
     })),
     untried: withDefault(
       flag("--untried", {
-        description:
-          message`Take jobs for sleap-nn at once, without a short training to see that it works here`,
+        description: message`Skip the short training self-test at startup`,
       }),
       false,
     ),
@@ -71,22 +68,21 @@ const parser = merge(
     maps: mapOption,
     cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
       description:
-        message`Inputs to keep so that they need not be sent again (20 if left out, 0 for none)`,
+        message`Size of the cache that avoids repeated uploads (default: 20; 0 turns it off)`,
     })),
     inputsMax: optional(option("--inputs-max", integer({ min: 1, max: 100_000, metavar: "GB" }), {
-      description:
-        message`Most that the files sent for one job may have (what the disk takes if left out)`,
+      description: message`Maximum upload size per job (default: limited by free disk space)`,
     })),
     drainTimeout: optional(
       option("--drain-timeout", integer({ min: 0, max: 604_800, metavar: "SECONDS" }), {
         description:
-          message`How long a running job may go on after SIGTERM or Ctrl-C before it is ended (by default until its own end; a second signal ends it)`,
+          message`How long to wait for running jobs after SIGTERM or Ctrl-C (default: until they finish; a second signal stops them)`,
       }),
     ),
     leaveJobs: withDefault(
       flag("--leave-jobs", {
         description:
-          message`On SIGTERM or Ctrl-C leave at once and let a running job go on; the worker takes it up when it is started again`,
+          message`On SIGTERM or Ctrl-C, exit immediately and leave jobs running; the worker reattaches to them when it restarts`,
       }),
       false,
     ),
@@ -94,16 +90,16 @@ const parser = merge(
     directPort: withDefault(
       option("--direct-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
         description:
-          message`Where laptops and workers that reach this machine connect by TCP, the fastest way (0 for any free port)`,
+          message`TCP port for direct connections, which are the fastest (0 picks a free port)`,
       }),
       0,
     ),
     noDirect: withDefault(
-      flag("--no-direct", { description: message`Open no port for that` }),
+      flag("--no-direct", { description: message`Do not open a port for direct TCP connections` }),
       false,
     ),
     json: withDefault(
-      flag("--json", { description: message`Print the ready line as a JSON object` }),
+      flag("--json", { description: message`Print a JSON object when ready` }),
       false,
     ),
   }),
@@ -115,7 +111,7 @@ const parser = merge(
 /** `sleap-rtc worker`. */
 export const workerCommand = defineCommand({
   name: "worker",
-  purpose: "Offer this machine's GPUs to a room",
+  purpose: "Share this computer's GPUs with a room",
   examples: [
     "SLEAP_RTC_INVITE=… sleap-rtc worker",
     "sleap-rtc worker --invite-file lab.invite --name gpu-box --tag a5000",

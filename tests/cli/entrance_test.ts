@@ -42,7 +42,7 @@ Deno.test("every command has help with a purpose, examples and exit codes", asyn
     ok(text.startsWith(purpose), `${name} says its purpose as the overview does`);
     match(text, new RegExp(`Usage: sleap-rtc ${name}`));
     match(text, /\nExamples:\n {2}\S/);
-    match(text, /\nExit codes:\n {4}0 {2}done\n(.*\n)* {4}2 {2}wrong arguments/);
+    match(text, /\nExit codes:\n {4}0 {2}done\n(.*\n)* {4}2 {2}invalid arguments/);
   }
 });
 

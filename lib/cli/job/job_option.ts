@@ -25,20 +25,18 @@ const LISTED_MAX = 5;
 
 /** `JOB`. */
 export const jobArgument = argument(nameValue("JOB"), {
-  description: message`The job, as train and jobs name it, or the name of its run`,
+  description: message`Job ID or run name, as shown by sleap-rtc jobs`,
 });
 
 /** `JOB`, where the one that was sent last may be meant. */
 export const lastJobArgument = optional(argument(nameValue("JOB"), {
-  description:
-    message`The job, as train and jobs name it, or the name of its run (by default the last that was sent from here)`,
+  description: message`Job ID or run name (default: the last job submitted from this computer)`,
 }));
 
 /** `--reattach SECONDS`. */
 export const reattachOption = withDefault(
   option("--reattach", integer({ min: 0, max: 86_400, metavar: "SECONDS" }), {
-    description:
-      message`How long to look for a worker that is lost while it trains; 0 gives up at once`,
+    description: message`How long to try reconnecting to a disconnected worker (0 for no retries)`,
   }),
   REATTACH_MS / SECOND_MS,
 );
@@ -46,7 +44,8 @@ export const reattachOption = withDefault(
 /** `--output FOLDER`, for results that may have a folder already. */
 export const outputOption = optional(
   option("--output", path({ metavar: "FOLDER", type: "directory" }), {
-    description: message`A new folder for the results (by default the one that train was given)`,
+    description:
+      message`New folder for the results (default: the folder chosen when the job was submitted)`,
   }),
 );
 

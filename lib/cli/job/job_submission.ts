@@ -32,13 +32,14 @@ import { type FailoverFlags, failoverMsOf, failoverOptions } from "../option/fai
 /** The options of every command that sends a job. */
 export const submissionOptions = {
   runName: optional(option("--run-name", string({ metavar: "NAME" }), {
-    description: message`What the run is called (by default as the labels)`,
+    description: message`Run name (default: the name of the input file)`,
   })),
   worker: optional(option("--worker", nameValue("WORKER"), {
-    description: message`The worker to use, as discover names it (by default the best free one)`,
+    description:
+      message`Worker to use, as shown by sleap-rtc discover (default: the best free worker)`,
   })),
   priority: optional(option("--priority", choice(["low", "normal", "high"], { metavar: "LEVEL" }), {
-    description: message`Its rank in the queue; hours at high priority are limited`,
+    description: message`Queue priority; high-priority hours are limited`,
   })),
   minGpuMemory: optional(option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
     description: message`Only workers with at least this much GPU memory`,
@@ -46,38 +47,37 @@ export const submissionOptions = {
   durationMs: jobTimeOption,
   output: optional(option("--output", path({ metavar: "FOLDER", type: "directory" }), {
     description:
-      message`A new folder for the results (by default models and predictions beside the project)`,
+      message`New folder for the results (default: models/ or predictions/ next to the project)`,
   })),
   mounts: sharedMountOption,
   maps: mapOption,
   dryRun: withDefault(
     flag("--dry-run", {
-      description: message`Only say whether it would run, and on which worker; send nothing`,
+      description: message`Check the job and show which worker would run it, without uploading`,
     }),
     false,
   ),
   noCache: withDefault(
     flag("--no-cache", {
-      description: message`Send all inputs even if the worker has them already`,
+      description: message`Upload all inputs, even if the worker has them cached`,
     }),
     false,
   ),
   wait: withDefault(
     flag("--wait", {
-      description:
-        message`Wait in the room's queue where workers fit and none is free (the default)`,
+      description: message`Wait in the queue if all suitable workers are busy (default)`,
     }),
     false,
   ),
   noWait: withDefault(
-    flag("--no-wait", { description: message`End with exit code 6 where no worker is free` }),
+    flag("--no-wait", { description: message`Exit with code 6 if no worker is free` }),
     false,
   ),
   reattach: reattachOption,
   ...failoverOptions,
   rtc: rtcOption,
   json: withDefault(
-    flag("--json", { description: message`Print one JSON object a line` }),
+    flag("--json", { description: message`Print one JSON object per line` }),
     false,
   ),
 };

@@ -12,24 +12,24 @@ import { Mistake } from "../terminal/mistake.ts";
 const LEASE_SECONDS = 5;
 
 /** `--cluster` and what belongs to it. */
-export const clusterOptions = object("Several servers", {
+export const clusterOptions = object("Server cluster", {
   cluster: optional(option("--cluster", string({ metavar: "URL" }), {
     description:
-      message`Share rooms with all servers that use this Redis or Valkey; its password goes into SLEAP_RTC_REDIS_PASSWORD`,
+      message`Share rooms with all servers that use this Redis or Valkey; set its password in SLEAP_RTC_REDIS_PASSWORD`,
   })),
   clusterHost: optional(option("--cluster-host", string({ metavar: "ADDRESS" }), {
     description:
-      message`Where the other servers reach this one for relayed files (by default the address that leads to Redis)`,
+      message`Address that other servers use to relay files to this one (default: the local address used to reach Redis)`,
   })),
   clusterPort: optional(
     option("--cluster-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
-      description: message`The port for that (by default any free one)`,
+      description: message`Port for relaying between servers (default: any free port)`,
     }),
   ),
   leaseSeconds: optional(
     option("--cluster-lease", integer({ min: 1, max: 30, metavar: "SECONDS" }), {
       description:
-        message`How long a silent server keeps its rooms; the same on all (by default 5)`,
+        message`How long an unresponsive server keeps its rooms; must be the same on all servers (default: 5)`,
     }),
   ),
 });

@@ -11,14 +11,13 @@ import { Mistake } from "../terminal/mistake.ts";
 /** `--region`, `--user-pool-id` and `--endpoint`. */
 export const cognitoOptions = object("Amazon Cognito", {
   userPoolId: optional(option("--user-pool-id", string({ metavar: "ID" }), {
-    description: message`The user pool, such as eu-west-1_AbCdEfGhI (else COGNITO_USER_POOL_ID)`,
+    description: message`User pool ID, such as eu-west-1_AbCdEfGhI (default: COGNITO_USER_POOL_ID)`,
   })),
   region: optional(option("--region", string({ metavar: "REGION" }), {
-    description:
-      message`The pool's region (else COGNITO_REGION, else the one that the pool's id begins with)`,
+    description: message`User pool region (default: COGNITO_REGION, or the start of the pool ID)`,
   })),
   endpoint: optional(option("--endpoint", string({ metavar: "URL" }), {
-    description: message`Where the service answers, if not at AWS's own address (for stand-ins)`,
+    description: message`Custom Cognito endpoint, such as a local emulator`,
   })),
 });
 

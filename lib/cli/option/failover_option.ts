@@ -15,12 +15,12 @@ export const failoverOptions = {
   failoverAfter: optional(
     option("--failover-after", integer({ min: 2, max: 86_400, metavar: "SECONDS" }), {
       description:
-        message`How long the worker may be missing before the job goes on elsewhere (30 if left out)`,
+        message`How long a worker can be offline before the job moves to another worker (default: 30)`,
     }),
   ),
   noFailover: withDefault(
     flag("--no-failover", {
-      description: message`Never move the job, and copy it to no other worker`,
+      description: message`Never move or back up the job to another worker`,
     }),
     false,
   ),

@@ -8,16 +8,16 @@ import { string } from "@optique/core/valueparser";
 import { durationValue } from "./duration_value.ts";
 
 /** `--idle-timeout` and `--time-limit` in ms, `Infinity` if left out; and `--started-by`, which pools give. */
-export const lifetimeOptions = object("On a borrowed machine", {
+export const lifetimeOptions = object("Temporary workers", {
   idleTimeoutMs: map(
     optional(option("--idle-timeout", durationValue(), {
-      description: message`Leave after this long without a job, such as 10m`,
+      description: message`Exit after this long without a job, such as 10m`,
     })),
     (givenMs) => givenMs ?? Infinity,
   ),
   timeLimitMs: map(
     optional(option("--time-limit", durationValue(), {
-      description: message`Leave after this long, and take no job that needs more than is left`,
+      description: message`Exit after this long, and reject jobs that would not finish in time`,
     })),
     (givenMs) => givenMs ?? Infinity,
   ),
@@ -27,5 +27,5 @@ export const lifetimeOptions = object("On a borrowed machine", {
 /** `--time` of a job, in ms. */
 export const jobTimeOption = optional(option("--time", durationValue(), {
   description:
-    message`How long the job takes, such as 2h: workers with less time left do not take it, unless it can resume from a checkpoint`,
+    message`Estimated job duration, such as 2h. Workers with less time left are skipped, unless the job can resume from a checkpoint`,
 }));

@@ -11,19 +11,19 @@ import { Mistake } from "../terminal/mistake.ts";
 import { textOf } from "./signal_option.ts";
 
 /** What the server does for links that cross networks. */
-export const linkHelpOptions = object("Links across networks", {
+export const linkHelpOptions = object("Connections across networks", {
   stunPort: optional(option("--stun-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
     description:
-      message`The UDP port that helps peers behind different routers to a direct link (by default the number of --port, with --trust-proxy none; 0 for none)`,
+      message`UDP port for STUN, which helps computers behind routers connect directly (default: same as --port, or off with --trust-proxy; 0 turns it off)`,
   })),
   iceServersFile: optional(option("--ice-servers", path({ metavar: "FILE", type: "file" }), {
     description:
-      message`STUN and TURN servers that every peer is told of: [[ice_servers]] as in a configuration`,
+      message`TOML file with the STUN and TURN servers ([[ice_servers]]) for all workers and clients`,
   })),
   relayRate: withDefault(
     option("--relay-rate", integer({ min: 1, max: 1_000_000, metavar: "MB/S" }), {
       description:
-        message`For all links together that find no direct path and go through this server; rooms share it`,
+        message`Total bandwidth for connections relayed through this server, shared by all rooms`,
     }),
     1_000,
   ),

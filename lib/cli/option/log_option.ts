@@ -11,14 +11,14 @@ import type { Io } from "../terminal/io.ts";
 import { cleanText, escapeHarmful, paint, type Style } from "../terminal/terminal_text.ts";
 
 /** `--verbose` and `--log-level`. */
-export const logOptions = object("Log", {
+export const logOptions = object("Logging", {
   verbose: withDefault(
-    flag("-v", "--verbose", { description: message`Tell everything; logs as --log-level debug` }),
+    flag("-v", "--verbose", { description: message`Show detailed output and debug logs` }),
     false,
   ),
   logLevel: optional(
     option("--log-level", choice(["debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
-      description: message`The lowest level that is logged`,
+      description: message`Minimum level to log`,
     }),
   ),
 });

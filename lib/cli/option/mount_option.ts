@@ -16,13 +16,13 @@ export const mountOption = multiple(option("--mount", string({ metavar: "LABEL=P
 /** `--mount LABEL=PATH`, of a command that sends files. */
 export const sharedMountOption = multiple(option("--mount", string({ metavar: "LABEL=PATH" }), {
   description:
-    message`A folder that workers may have mounted, too, under the same label: they read there what they see, and it is not sent; may be repeated`,
+    message`Shared folder that workers mount under the same label. Files that a worker can read there are not uploaded; may be repeated`,
 }));
 
 /** `--map FROM=TO`. */
 export const mapOption = multiple(option("--map", string({ metavar: "FROM=TO" }), {
   description:
-    message`Paths in labels that begin with FROM are at TO on the worker, a path or LABEL:folder; may be repeated`,
+    message`Replace the prefix FROM in the labels' video paths with TO (a path on the worker, or LABEL:folder); may be repeated`,
 }));
 
 /** @throws {Mistake} Where a text is not `LABEL=PATH`. */

@@ -17,15 +17,14 @@ const SECRET_FILE_BYTES_MAX = 8 * 1024;
 /** `--server`. */
 export const serverOption = optional(
   option("--server", string({ metavar: "URL" }), {
-    description: message`The signaling server, such as http://lab.example.org:8080`,
+    description: message`Signaling server URL, such as http://lab.example.org:8080`,
   }),
 );
 
 /** `--ca`. */
 export const caOption = optional(
   option("--ca", path({ metavar: "FILE", type: "file" }), {
-    description:
-      message`Certificate of the authority that signed the server's, where that is your lab's own (PEM)`,
+    description: message`CA certificate (PEM), if your lab signs its own server certificate`,
   }),
 );
 
@@ -36,16 +35,16 @@ export const roomOptions = object("Room", {
   server: serverOption,
   ca: caOption,
   inviteFile: optional(option("--invite-file", secretFile, {
-    description: message`File that holds the invite; - for the standard input`,
+    description: message`File that contains the invite (- for standard input)`,
   })),
   roomId: optional(option("--room-id", string({ metavar: "ID" }), {
-    description: message`The room, where there is no invite`,
+    description: message`Room ID, if you do not use an invite`,
   })),
   tokenFile: optional(option("--token-file", secretFile, {
-    description: message`File that holds the room's token; - for the standard input`,
+    description: message`File that contains the room token (- for standard input)`,
   })),
   secretFile: optional(option("--secret-file", secretFile, {
-    description: message`File that holds the room's secret; - for the standard input`,
+    description: message`File that contains the room secret (- for standard input)`,
   })),
 });
 

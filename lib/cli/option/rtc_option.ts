@@ -9,7 +9,7 @@ import type { Layer, RtcChoice } from "../../runtime/config/config.ts";
 /** `--rtc auto|native|werift`. */
 export const rtcOption = optional(
   option("--rtc", choice(["auto", "native", "werift"], { metavar: "BACKEND" }), {
-    description: message`Which WebRTC to use; auto takes native where it loads`,
+    description: message`WebRTC implementation; auto uses native if it is available`,
   }),
 );
 

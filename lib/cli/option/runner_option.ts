@@ -24,7 +24,7 @@ function runnerOption(kind: string) {
   const known = runners.map(({ name, purpose }) => `${name} (${purpose})`).join(", ");
   return withDefault(
     option("--runner", choice(runners.map(({ name }) => name), { metavar: "RUNNER" }), {
-      description: message`What runs it: ${text(known)}`,
+      description: message`Runner for the job: ${text(known)}`,
     }),
     first.name,
   );

@@ -17,7 +17,7 @@ import type { RoomFlags } from "./room_option.ts";
 export const sandboxOption = optional(
   option("--sandbox", choice(["auto", "on", "off"], { metavar: "WHEN" }), {
     description:
-      message`Whether jobs see their own files alone (by bubblewrap); auto where that works, on refuses to start without`,
+      message`Restrict each job to its own files with bubblewrap (auto: if available; on: required)`,
   }),
 );
 

@@ -18,61 +18,60 @@ export const backendOptions = object("Storage and identity", {
   store: optional(
     option("--store", choice(["sqlite", "memory", "dynamodb", "redis"], { metavar: "STORE" }), {
       description:
-        message`What keeps the rooms (by default sqlite, or redis with --cluster); memory forgets them at the end`,
+        message`Storage for rooms (default: sqlite, or redis with --cluster); memory loses them on exit`,
     }),
   ),
   table: optional(option("--dynamodb-table", string({ metavar: "NAME" }), {
-    description: message`The table (else SLEAP_RTC_DYNAMODB_TABLE, else sleap-rtc-rooms)`,
+    description: message`DynamoDB table (default: SLEAP_RTC_DYNAMODB_TABLE, or sleap-rtc-rooms)`,
   })),
   storeEndpoint: optional(option("--dynamodb-endpoint", string({ metavar: "URL" }), {
-    description: message`Where DynamoDB answers, if not at AWS's own address (for stand-ins)`,
+    description: message`Custom DynamoDB endpoint, such as a local emulator`,
   })),
   createsTable: withDefault(
-    flag("--create-table", { description: message`Make the table if it does not exist` }),
+    flag("--create-table", { description: message`Create the table if it does not exist` }),
     false,
   ),
   identity: withDefault(
     option("--identity", choice(["local", "cognito"], { metavar: "PROVIDER" }), {
       description:
-        message`Who signs people in: this server itself, or the pool of COGNITO_USER_POOL_ID, COGNITO_REGION and COGNITO_APP_CLIENT_ID`,
+        message`Sign-in provider: this server, or the Cognito pool set by COGNITO_USER_POOL_ID, COGNITO_REGION and COGNITO_APP_CLIENT_ID`,
     }),
     "local",
   ),
   identityEndpoint: optional(option("--cognito-endpoint", string({ metavar: "URL" }), {
-    description: message`Where Cognito answers, if not at AWS's own address (for stand-ins)`,
+    description: message`Custom Cognito endpoint, such as a local emulator`,
   })),
 });
 
 /** How the server is reached. */
-export const frontOptions = object("In front of it", {
+export const frontOptions = object("TLS and proxy", {
   publicUrl: optional(option("--public-url", string({ metavar: "URL" }), {
-    description: message`Where people reach the server, if not at its own port`,
+    description: message`Public URL of the server, if it differs from the listening address`,
   })),
   tlsCert: optional(option("--tls-cert", path({ metavar: "FILE" }), {
-    description: message`The certificate and its chain, as PEM; turns TLS on`,
+    description: message`Certificate chain (PEM); turns on TLS`,
   })),
   tlsKey: optional(option("--tls-key", path({ metavar: "FILE" }), {
-    description: message`The certificate's private key, as PEM`,
+    description: message`Private key for the certificate (PEM)`,
   })),
   metricsTokenFile: optional(option("--metrics-token-file", path({ metavar: "FILE" }), {
-    description:
-      message`A secret that lets others than this machine read /metrics, as \`Authorization: Bearer\``,
+    description: message`File with a bearer token that lets other computers read /metrics`,
   })),
   isProxied: withDefault(
     flag("--trust-proxy", {
       description:
-        message`Take the last address of X-Forwarded-For for the caller's: only behind a proxy of yours`,
+        message`Use the last X-Forwarded-For address as the client address (only behind your own proxy)`,
     }),
     false,
   ),
 });
 
 /** How much of one stranger is borne. */
-export const strangerLimitOptions = object("Strangers", {
+export const strangerLimitOptions = object("Connection limits", {
   pendingPerAddressMax: withDefault(
     option("--max-pending-per-address", integer({ min: 1, max: 10_000, metavar: "N" }), {
       description:
-        message`Connections of one address that are not WebSockets yet; with --trust-proxy the proxy is to count them`,
+        message`Maximum non-WebSocket connections per address; with --trust-proxy, set this limit in the proxy`,
     }),
     500,
   ),
@@ -82,14 +81,14 @@ export const strangerLimitOptions = object("Strangers", {
 export const roomLimitOptions = object("Rooms", {
   roomsMax: withDefault(
     option("--max-rooms", integer({ min: 1, max: 10_000_000, metavar: "N" }), {
-      description: message`Rooms that may exist at once`,
+      description: message`Maximum number of rooms`,
     }),
     10_000,
   ),
   registryPercent: withDefault(
     option("--registry-rollout", float({ min: 0, max: 100, metavar: "PERCENT" }), {
       description:
-        message`Of 100 rooms, how many keep a registry of their own; the same rooms on every server (none where ENABLE_ROOM_REGISTRY is false)`,
+        message`Percentage of rooms that keep their own worker registry; all servers choose the same rooms (none if ENABLE_ROOM_REGISTRY is false)`,
     }),
     100,
   ),

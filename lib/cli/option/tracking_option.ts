@@ -9,7 +9,7 @@ import { TRACKING_OPTIONS, type TrackingOptionKind } from "../../job/runner/trac
 
 /** `--tracking`, `--max-instances N` and the others. What is left out is `undefined`, or `false`. */
 export const trackingOptions = object(
-  "Several animals",
+  "Multi-animal tracking",
   Object.fromEntries(
     Object.entries(TRACKING_OPTIONS).map(([name, { kind, purpose }]) => [
       name,

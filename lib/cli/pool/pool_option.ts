@@ -21,39 +21,39 @@ import { sandboxOption } from "../option/sandbox_option.ts";
 const poolName = string({
   metavar: "NAME",
   pattern: /^[A-Za-z0-9][\w-]{0,31}$/,
-  errors: { patternMismatch: message`Expected a name of up to 32 letters, digits, - and _` },
+  errors: { patternMismatch: message`Use up to 32 letters, digits, - and _ for the name` },
 });
 
 /** Everything that `pool` takes. */
 export const poolOptions = merge(
   object("Pool", {
     scheduler: argument(choice(["slurm"], { metavar: "SCHEDULER" }), {
-      description: message`What starts the workers`,
+      description: message`Scheduler that starts the workers`,
     }),
     workersMax: option("--max", integer({ min: 1, max: WORKERS_MAX - 1, metavar: "N" }), {
-      description: message`The most workers to have at once, pending ones included`,
+      description: message`Maximum number of workers, including pending ones`,
     }),
     walltimeMs: option("--time", durationValue(MINUTE_MS), {
-      description: message`The walltime of each worker, such as 8h`,
+      description: message`Wall time of each worker, such as 8h`,
     }),
     idleMs: withDefault(
       option("--idle", durationValue(10 * SECOND_MS), {
-        description: message`How long a worker stays without a job`,
+        description: message`How long an idle worker waits before it exits`,
       }),
       5 * MINUTE_MS,
     ),
     name: withDefault(
       option("--name", poolName, {
-        description: message`What the pool is called; its workers are NAME-1, NAME-2 and so on`,
+        description: message`Pool name; its workers are named NAME-1, NAME-2 and so on`,
       }),
       "slurm",
     ),
     folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
       description:
-        message`Where jobs and logs are kept; all nodes must see it (by default in your home)`,
+        message`Folder for jobs and logs, shared by all nodes (default: in your home folder)`,
     })),
     json: withDefault(
-      flag("--json", { description: message`Print the ready line as a JSON object` }),
+      flag("--json", { description: message`Print a JSON object when ready` }),
       false,
     ),
     sbatchOptions: multiple(argument(string({ metavar: "SBATCH_OPTION" }), {
@@ -62,23 +62,26 @@ export const poolOptions = merge(
   }),
   object("Its workers", {
     runners: multiple(option("--runner", runnerChoice, {
-      description: message`What they may run; may be repeated (by default sleap-nn)`,
+      description: message`Runner that jobs may use; may be repeated (default: sleap-nn)`,
     })),
     sleapNn: optional(option("--sleap-nn", path({ metavar: "PATH", type: "file" }), {
-      description: message`Their sleap-nn by absolute path (by default the one found here)`,
+      description:
+        message`Absolute path to sleap-nn on the nodes (default: the one found on this computer)`,
     })),
     gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
-      description: message`GPU memory that they state, without asking the driver`,
+      description: message`GPU memory to report instead of detecting it`,
     })),
     cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
-      description: message`Inputs that each keeps for later jobs (20 if left out)`,
+      description: message`Size of each worker's input cache (default: 20)`,
     })),
     mounts: mountOption,
     maps: mapOption,
     sandbox: sandboxOption,
     rtc: rtcOption,
     noDirect: withDefault(
-      flag("--no-direct", { description: message`Open no TCP port, here or on the nodes` }),
+      flag("--no-direct", {
+        description: message`Do not open a TCP port on this computer or the nodes`,
+      }),
       false,
     ),
   }),

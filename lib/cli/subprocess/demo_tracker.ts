@@ -21,7 +21,7 @@ const parser = object({
 /** `sleap-rtc demo-tracker`. */
 export const demoTrackerCommand = defineCommand({
   name: "demo-tracker",
-  purpose: "Predict keypoints with the demo trainer's model, for trying things out",
+  purpose: "Predict keypoints with a model from the demo trainer",
   examples: [
     "sleap-rtc demo-tracker --package labels.pkg.slp --model m.json --output predictions.slp",
   ],

@@ -19,31 +19,31 @@ const parser = object({
   }),
   epochs: withDefault(
     option("--epochs", integer({ min: 1, max: 10_000, metavar: "N" }), {
-      description: message`How often every frame is seen`,
+      description: message`Number of epochs`,
     }),
     DEMO_DEFAULTS.epochs,
   ),
   learningRate: withDefault(
     option("--learning-rate", float({ metavar: "RATE" }), {
-      description: message`How far each step goes, above 0 and at most 1`,
+      description: message`Learning rate, above 0 and at most 1`,
     }),
     DEMO_DEFAULTS.learningRate,
   ),
   batchSize: withDefault(
     option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
-      description: message`Examples of each step`,
+      description: message`Examples per batch`,
     }),
     DEMO_DEFAULTS.batchSize,
   ),
   seed: withDefault(
     option("--seed", integer({ min: 0, max: 2 ** 31 - 1, metavar: "N" }), {
-      description: message`What the shuffles start from`,
+      description: message`Random seed for shuffling`,
     }),
     DEMO_DEFAULTS.seed,
   ),
   epochDelayMs: withDefault(
     option("--epoch-delay-ms", integer({ min: 0, max: 60_000, metavar: "MS" }), {
-      description: message`How long to rest after each epoch, so that people can watch`,
+      description: message`Pause after each epoch, so that people can watch`,
     }),
     0,
   ),
@@ -52,7 +52,7 @@ const parser = object({
 /** `sleap-rtc demo-trainer`. */
 export const demoTrainerCommand = defineCommand({
   name: "demo-trainer",
-  purpose: "Learn a package's labels with a small linear model, for trying things out",
+  purpose: "Train a small linear model for the demo",
   examples: ["sleap-rtc demo-trainer --package labels.pkg.slp --output model --epochs 20"],
   exits: ["jobFailed", "terminated"],
   parser,

@@ -8,14 +8,14 @@ import { defineCommand } from "../command/command.ts";
 
 const parser = object({
   plan: option("--plan", path({ metavar: "FILE" }), {
-    description: message`The stages, as a worker wrote them down`,
+    description: message`File with the job's stages, written by the worker`,
   }),
 });
 
 /** `sleap-rtc job-stages`. */
 export const jobStagesCommand = defineCommand({
   name: "job-stages",
-  purpose: "Run the stages of a job one after the other",
+  purpose: "Run the stages of a job in order",
   examples: ["sleap-rtc job-stages --plan stages.json"],
   exits: ["jobFailed", "terminated"],
   parser,

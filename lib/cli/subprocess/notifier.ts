@@ -22,7 +22,7 @@ const ORPHANED: JobNotification = {
 /** `sleap-rtc notifier`. */
 export const notifierCommand = defineCommand({
   name: "notifier",
-  purpose: "Send the notification on the standard input; --notify uses it",
+  purpose: "Send a notification read from standard input (used by --notify)",
   examples: ["sleap-rtc notifier < notification.json"],
   exits: [],
   parser: object({}),

@@ -16,7 +16,7 @@ const parser = object({
 /** `sleap-rtc trainer-supervisor`. */
 export const trainerSupervisorCommand = defineCommand({
   name: "trainer-supervisor",
-  purpose: "Start a job's trainer and write down how it ends; workers use it",
+  purpose: "Start a job's trainer and record its exit status (used by workers)",
   examples: [
     "sleap-rtc trainer-supervisor --run ~/.local/share/sleap-rtc/workers/WORKER/jobs/JOB/run",
   ],

@@ -25,18 +25,18 @@ export type ExitName = keyof typeof EXIT;
 /** What each exit code means, as `--help` says it. */
 export const EXIT_MEANINGS: Readonly<Record<ExitName, string>> = {
   ok: "done",
-  jobFailed: "the job ran and failed, or was cancelled",
-  usage: "wrong arguments or settings",
+  jobFailed: "the job failed or was cancelled",
+  usage: "invalid arguments or settings",
   badInput: "the input file cannot be used",
-  serverUnreachable: "the signaling server does not answer",
-  refused: "the room or the identity is refused",
-  noWorker: "no worker fits, is free, or takes the job",
-  workerLost: "the worker went away, or bytes arrived damaged",
-  protocol: "the other side does not follow the protocol",
+  serverUnreachable: "cannot reach the signaling server",
+  refused: "access to the room was denied, or sign-in failed",
+  noWorker: "no suitable worker is available",
+  workerLost: "the worker disconnected, or a transfer was corrupted",
+  protocol: "protocol error",
   roomFull: "the room is full",
-  fault: "a bug in sleap-rtc itself",
+  fault: "a bug in sleap-rtc",
   interrupted: "interrupted with Ctrl-C",
-  terminated: "ended by SIGTERM",
+  terminated: "stopped by SIGTERM",
 };
 
 /** The exit code of what a client could not do. */

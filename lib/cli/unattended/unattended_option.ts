@@ -13,13 +13,13 @@ export const unattendedOptions = object("Leaving", {
   detach: withDefault(
     flag("--detach", {
       description:
-        message`Return once the job runs or is queued; the results are fetched in the background`,
+        message`Return when the job is running or queued, and download the results in the background`,
     }),
     false,
   ),
   notify: multiple(option("--notify", string({ metavar: "TARGET" }), {
     description:
-      message`When the job ends or fails, tell "desktop", post to a webhook's URL, or run a shell command; may be repeated`,
+      message`Send a notification when the job finishes or fails: "desktop", a webhook URL or a shell command; may be repeated`,
   })),
 });
 

@@ -17,63 +17,74 @@ export interface TrackingOption {
 
 /** The options, as sleap-nn calls them. */
 export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
-  tracking: { kind: "flag", purpose: "Keep identities over time; on predictions, without a model" },
-  max_instances: { kind: "count", purpose: "The most animals in a frame" },
-  max_tracks: { kind: "count", purpose: "The most identities" },
+  tracking: {
+    kind: "flag",
+    purpose: "Track identities across frames; needs no model if the input has predictions",
+  },
+  max_instances: { kind: "count", purpose: "Maximum number of animals per frame" },
+  max_tracks: { kind: "count", purpose: "Maximum number of tracks" },
   tracking_window_size: {
     kind: "count",
-    purpose: "Earlier frames that an animal is looked for in",
+    purpose: "Number of earlier frames to search for a match",
   },
   candidates_method: {
     kind: ["fixed_window", "local_queues"],
-    purpose:
-      "Earlier animals that are compared: those of the last frames, or the last of each identity",
+    purpose: "Match against the most recent frames, or the most recent instances of each track",
   },
   features: {
     kind: ["keypoints", "centroids", "bboxes", "image"],
-    purpose: "What of two animals is compared",
+    purpose: "Features used to compare instances",
   },
   scoring_method: {
     kind: ["oks", "cosine_sim", "iou", "euclidean_dist"],
-    purpose: "How alike two animals are",
+    purpose: "Method for scoring the similarity of two instances",
   },
   scoring_reduction: {
     kind: ["mean", "max", "robust_quantile"],
-    purpose: "How the likeness to several earlier animals becomes one",
+    purpose: "Method for combining the scores of several earlier instances",
   },
-  robust_best_instance: { kind: "part", purpose: "The quantile of robust_quantile" },
+  robust_best_instance: { kind: "part", purpose: "Quantile for robust_quantile" },
   track_matching_method: {
     kind: ["hungarian", "greedy"],
-    purpose: "How animals are matched to identities",
+    purpose: "Method for matching instances to tracks",
   },
-  min_match_points: { kind: "count", purpose: "Points that an animal needs to be matched" },
+  min_match_points: { kind: "count", purpose: "Minimum number of points for a match" },
   min_new_track_points: {
     kind: "count",
-    purpose: "Points that an animal needs for a new identity",
+    purpose: "Minimum number of points to start a new track",
   },
-  use_flow: { kind: "flag", purpose: "Follow the pictures' motion from frame to frame" },
+  use_flow: { kind: "flag", purpose: "Use optical flow between frames" },
   post_connect_single_breaks: {
     kind: "flag",
-    purpose: "Join an identity that was lost and the one that began then",
+    purpose: "Connect a lost track to the one new track that starts there",
   },
   tracking_target_instance_count: {
     kind: "count",
-    purpose: "How many animals there are, to join and clean identities by",
+    purpose: "Number of animals, used to connect and clean up tracks",
   },
-  tracking_pre_cull_to_target: { kind: "count", purpose: "1 drops animals beyond that many first" },
+  tracking_pre_cull_to_target: {
+    kind: "count",
+    purpose: "Set to 1 to remove extra instances before tracking",
+  },
   tracking_pre_cull_iou_threshold: {
     kind: "part",
-    purpose: "Overlap that counts as one animal then",
+    purpose: "Overlap (IoU) at which instances count as duplicates before tracking",
   },
   tracking_clean_instance_count: {
     kind: "count",
-    purpose: "Drop animals beyond that many afterwards",
+    purpose: "Maximum number of instances to keep per frame after tracking",
   },
-  tracking_clean_iou_threshold: { kind: "part", purpose: "Overlap that counts as one animal then" },
-  filter_overlapping: { kind: "flag", purpose: "Drop an animal that lies on another" },
-  filter_overlapping_method: { kind: ["iou", "oks"], purpose: "What overlap is measured by" },
-  filter_overlapping_threshold: { kind: "part", purpose: "Overlap from which one is dropped" },
-  no_empty_frames: { kind: "flag", purpose: "Leave out frames without an animal" },
+  tracking_clean_iou_threshold: {
+    kind: "part",
+    purpose: "Overlap (IoU) at which instances count as duplicates before tracking",
+  },
+  filter_overlapping: { kind: "flag", purpose: "Remove overlapping instances" },
+  filter_overlapping_method: { kind: ["iou", "oks"], purpose: "Method for measuring overlap" },
+  filter_overlapping_threshold: {
+    kind: "part",
+    purpose: "Overlap at which an instance is removed",
+  },
+  no_empty_frames: { kind: "flag", purpose: "Omit frames with no animals" },
 };
 
 /**
@@ -126,7 +137,7 @@ function schemaOf(kind: TrackingOptionKind | "text"): z.ZodType<string | number 
     case "part":
       return z.number().min(0).max(1);
     case "text":
-      return z.string().max(100).regex(/^(?!-\D)[\w ,./+-]+$/, "Expected a number or a plain name");
+      return z.string().max(100).regex(/^(?!-\D)[\w ,./+-]+$/, "Must be a number or a simple name");
     default:
       return z.enum(kind);
   }
