@@ -22,7 +22,7 @@ Names (all if none is given):
   kills      Client, worker or admin is killed in an upload, a training or a download
   big        A file of 5 GB, and the memory of both sides
   full-disk  Disks that are too small, or fill up; needs root
-  loss       A training across 20 % loss; needs root, ip, python3 and ../shared/tools
+  loss       A training across 20 % loss; needs root, ip and python3
   --rounds N     Times that each is done (50 kills, 1 of each other if left out)
   --seed N       Where the kills are drawn from (1 if left out)
   --rtc BACKEND  native or werift of the workers (native where it loads)

@@ -30,7 +30,7 @@ const HELP =
 
 Names over loopback (all if none is given):
   form leave kill pause freeze server
-Names in the network laboratory, which needs root, ip, python3 and ../shared/tools:
+Names in the network laboratory, which needs root, ip and python3:
   loss-5 loss-20 delay-200 one-way one-way-admin
   split-1-2 split-3-7 split-3-7-server split-3-7-alone split-5-5 split-5-5-server split-5-5-alone
   train-far

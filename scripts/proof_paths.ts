@@ -20,7 +20,7 @@ import { MeshRoom } from "./proof/mesh/mesh_room.ts";
 const HELP = `Usage: deno task prove-paths [NAME]...
 
 Each trains on a worker of the lab from a laptop, and has doctor say what lies between (all if none is
-given). Needs root, ip, nft, a C compiler and ../shared/tools:
+given). Needs root, ip, nft, python3 and a C compiler:
   ${Object.keys(TOPOLOGIES).join(" ")}
   moving      the laptop changes its network in the middle of an upload
   dial-back   no connection gets into the lab: the worker connects to the laptop

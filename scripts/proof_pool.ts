@@ -22,7 +22,10 @@ const HELP =
   `Usage: deno task prove-pool [NAME]... [--requeue PARTITION] [--grace PARTITION] [--bin FILE]
 
 Uses the Slurm that PATH and SLURM_CONF point at: a test cluster with four GPU nodes on this
-machine, whose default partition preempts two others.
+machine, whose default partition preempts two others. To start and stop one, as root:
+
+  eval "$(scripts/lab/slurm/up.sh /tmp/slurm 4)"
+  scripts/lab/slurm/down.sh /tmp/slurm
 
 Names (all if none is given):
   refused    Slurm refuses the test submission

@@ -2,7 +2,7 @@
  * A network of its own for every place of a lab, joined by a switch that loses, delays and blocks what
  * goes from one to another, changed at run time. Knows namespaces and the switch, no sleap-rtc.
  *
- * The switch is `tools/netlab/switch.py` of the shared folder. Everything is made in namespaces whose
+ * The switch is `network/switch.py`. Everything is made in namespaces whose
  * names begin with a prefix of this process, and is gone after `close`.
  */
 
@@ -10,8 +10,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Place, SERVER_PLACE, type Site } from "../../lib/lab/site.ts";
 
-const ROOT = join(import.meta.dirname ?? ".", "..", "..");
-const SWITCH = join(ROOT, "..", "shared", "tools", "netlab", "switch.py");
+const SWITCH = join(import.meta.dirname ?? ".", "network", "switch.py");
 const SUBNET = "10.77.0";
 /** For the switch to make all namespaces, and to answer. */
 const PATIENCE_MS = 30_000;
@@ -29,7 +28,6 @@ export interface Fault {
 export async function whyNoNetlab(): Promise<string | undefined> {
   if (Deno.build.os !== "linux") return "Network namespaces need Linux";
   if (Deno.uid() !== 0) return "Network namespaces need root";
-  if (!existsSync(SWITCH)) return `There is no switch at ${SWITCH}`;
   if (!existsSync("/dev/net/tun")) return "There is no /dev/net/tun";
   for (const [program, ...args] of [["ip", "netns", "list"], ["python3", "--version"]]) {
     if (program === undefined || !await succeeds(program, args)) return `There is no ${program}`;

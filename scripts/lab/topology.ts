@@ -1,14 +1,12 @@
 /**
  * A laptop, a lab and a server, and what lies between them in the world: routers, firewalls, long ways. Knows
- * namespaces, no sleap-rtc. The networks are made by `tools/paths` of the shared folder.
+ * namespaces, no sleap-rtc. The networks are made by `network/topology.sh`.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Place, SERVER_PLACE, type Site } from "../../lib/lab/site.ts";
 
-const ROOT = join(import.meta.dirname ?? ".", "..", "..");
-const PATHS = join(ROOT, "..", "shared", "tools", "paths", "paths.sh");
+const PATHS = join(import.meta.dirname ?? ".", "network", "topology.sh");
 /** The place of whoever sends jobs; every other one is in the lab. */
 export const LAPTOP_PLACE: Place = "laptop";
 
@@ -28,7 +26,6 @@ export type TopologyName = keyof typeof TOPOLOGIES;
 export async function whyNoTopology(): Promise<string | undefined> {
   if (Deno.build.os !== "linux") return "Network namespaces need Linux";
   if (Deno.uid() !== 0) return "Network namespaces need root";
-  if (!existsSync(PATHS)) return `There is no ${PATHS}`;
   for (
     const [program = "", ...args] of [["ip", "netns"], ["nft", "--version"], ["cc", "--version"]]
   ) {
