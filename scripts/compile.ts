@@ -13,7 +13,7 @@ import { addonOf } from "./compile/addon.ts";
 import { denoOutput } from "./compile/deno_command.ts";
 import { ASSETS, stage } from "./compile/stage.ts";
 import { type Target, targetOf, TARGETS } from "./compile/target.ts";
-import { V8_FLAGS } from "./lab/v8_flags.ts";
+import { V8_FLAGS } from "../lib/base/v8_flags.ts";
 import { makeRelease } from "./release/release.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "..");
@@ -37,7 +37,7 @@ export async function compile(
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-compile-" });
   try {
-    await stage(target, folder, ROOT);
+    await stage([target], folder, ROOT);
     await denoOutput(
       [
         "compile",

@@ -1,11 +1,16 @@
-/** Files that the binary carries beside its first one. Knows their names, not what is in them. */
+/** Describes the bundle that the binary, the npm package and the Python package all contain. */
+
+import { V8_FLAGS } from "./v8_flags.ts";
+
+/** Whether this code runs from the bundle rather than from the TypeScript sources. */
+export const IS_BUNDLE: boolean = import.meta.url.endsWith(".js");
 
 /** Each file's name, in the folder where the binary's code lies. */
 export const BUNDLED = {
   /** Automerge's WebAssembly module. Not `.wasm`: `deno compile` takes that for code to link. */
   automerge: "automerge.bin",
-  /** libdatachannel as an addon of Node. */
-  webrtc: "node_datachannel.node",
+  /** The folder with libdatachannel as a Node addon: `TARGET.node` for each supported system. */
+  webrtc: "webrtc",
   /** The thread that digests a large file. */
   digestThread: "digest_thread.js",
   /** The thread that reads labels of others. */
@@ -13,3 +18,24 @@ export const BUNDLED = {
   /** The folder with the files of the page of `top --web`. */
   page: "page",
 } as const;
+
+/** The file in a package that holds the Deno settings for which there is no flag. */
+export const DENO_ENV_FILE = "deno.env";
+
+/** Deno's arguments for running the bundle in `folder` offline, ignoring any project around it. */
+export function bundleArguments(folder: string): string[] {
+  return [
+    "run",
+    "--quiet",
+    // Reading /proc needs every permission. Commands drop the ones they do not need at startup.
+    "--allow-all",
+    "--no-prompt",
+    "--no-config",
+    "--no-lock",
+    "--no-npm",
+    "--no-remote",
+    `--env-file=${folder}/${DENO_ENV_FILE}`,
+    `--v8-flags=${V8_FLAGS}`,
+    `${folder}/main.js`,
+  ];
+}

@@ -1,5 +1,5 @@
 /**
- * What goes into the binary, in a folder: the program as a bundle, and the files that it reads beside
+ * What goes into the binary and the packages, in a folder: the program as a bundle, and the files that it reads beside
  * itself. Of npm packages only what is reached goes along: a third of their size, and a tenth of the
  * files that the runtime would look through at each start.
  */
@@ -46,15 +46,23 @@ const NODE_NAMES: Plugin = {
 export const ASSETS: readonly string[] = Object.values(BUNDLED);
 
 /**
- * Fills `folder` with the program for `target`; it begins with `main.js`.
+ * Fills `folder` with the program for `targets`; it begins with `main.js`.
  *
  * @param root The folder of `main.ts`.
  */
-export async function stage(target: Target, folder: string, root: string): Promise<void> {
+export async function stage(
+  targets: readonly Target[],
+  folder: string,
+  root: string,
+): Promise<void> {
   await bundle(folder, root);
   const automerge = fileURLToPath(import.meta.resolve("@automerge/automerge/automerge.wasm"));
   await Deno.copyFile(automerge, join(folder, BUNDLED.automerge));
-  await Deno.copyFile(await addonOf(target, root), join(folder, BUNDLED.webrtc));
+  await Deno.mkdir(join(folder, BUNDLED.webrtc));
+  for (const target of targets) {
+    const addon = join(folder, BUNDLED.webrtc, `${target.target}.node`);
+    await Deno.copyFile(await addonOf(target, root), addon);
+  }
   await Deno.mkdir(join(folder, BUNDLED.page));
   for (const [name, bytes] of await loadPageFiles()) {
     await Deno.writeFile(join(folder, BUNDLED.page, name), bytes);
@@ -68,7 +76,7 @@ async function bundle(folder: string, root: string): Promise<void> {
   // It looks for packages in folders, where this tree has none.
   const packages = await Deno.makeTempDir({ prefix: "sleap-rtc-packages-" });
   try {
-    for (const name of ["deno.json", "deno.lock", "lib/cli/page/deno.json"]) {
+    for (const name of ["deno.json", "deno.lock", "package.json", "lib/cli/page/deno.json"]) {
       await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
       await Deno.copyFile(join(root, name), join(packages, name));
     }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type Line, Program } from "../../lib/lab/program.ts";
 import { installed, sparePort, startDaemon, waitFor } from "./daemon.ts";
 import { HAS_REDIS, RedisLab } from "./redis_lab.ts";
-import { V8_FLAGS } from "./v8_flags.ts";
+import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 
 const START_MS = 120_000;
 

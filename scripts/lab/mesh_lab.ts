@@ -6,7 +6,7 @@ import { WORKERS_MAX } from "../../lib/base/limits.ts";
 import { type RoomAccess, rtcChoiceSchema } from "../../lib/runtime/config/config.ts";
 import { Lab } from "../../lib/lab/lab.ts";
 import { type Line, Program } from "../../lib/lab/program.ts";
-import { V8_FLAGS } from "./v8_flags.ts";
+import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 import type { BenchOption } from "../bench/bench.ts";
 
 /** For a process to come up, and for a mesh to form. */

@@ -6,7 +6,7 @@ import { linkIdSchema } from "../../lib/protocol/name/name.ts";
 import { type Line, Program } from "../../lib/lab/program.ts";
 import type { OnlyPath } from "./only_path.ts";
 import type { RelayHost } from "./relay_host.ts";
-import { V8_FLAGS } from "./v8_flags.ts";
+import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 
 /** For a process to come up; a sender also digests its files. */
 const START_MS = 600_000;

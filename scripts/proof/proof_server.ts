@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { createRoom, type RoomTicket } from "../../lib/client/room/room_api.ts";
 import { Program } from "../../lib/lab/program.ts";
-import { V8_FLAGS } from "../lab/v8_flags.ts";
+import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 
 const START_MS_MAX = 60_000;
 

@@ -3,7 +3,7 @@
 import { equal, match, throws } from "node:assert/strict";
 import { outputOf } from "../../scripts/compile.ts";
 import { targetOf, TARGETS } from "../../scripts/compile/target.ts";
-import { V8_FLAGS } from "../../scripts/lab/v8_flags.ts";
+import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 
 Deno.test("outputOf names the version and the target", () => {
   const linux = outputOf(targetOf("x86_64-unknown-linux-gnu"));

@@ -3,7 +3,7 @@
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Plugin } from "esbuild";
-import { BUNDLED } from "../../base/bundled.ts";
+import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 
 /** Contents by file name. */
 export type PageFiles = ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
@@ -28,7 +28,7 @@ const BY_IMPORT_MAP: Plugin = {
  * @throws {Error} If the sources cannot be bundled.
  */
 export async function loadPageFiles(): Promise<PageFiles> {
-  if (!Deno.build.standalone) return await bundlePage();
+  if (!IS_BUNDLE) return await bundlePage();
   const folder = fileURLToPath(new URL(BUNDLED.page, import.meta.url));
   const entries = [...Deno.readDirSync(folder)];
   return new Map(entries.map(({ name }) => [name, Deno.readFileSync(join(folder, name))]));

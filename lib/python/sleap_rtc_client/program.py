@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Dict, Iterator, List, Optional, Sequence, Union
 
 from .error import SleapRtcError
+from .launcher import packaged_command
 
 #: One line of what the program prints with ``--json``.
 Event = Dict[str, Any]
@@ -114,6 +115,9 @@ class Run:
 
 def _find(words: Union[str, Path, Sequence[str], None]) -> List[str]:
     if words is None:
+        packaged = packaged_command()
+        if packaged is not None:
+            return packaged
         found = shutil.which("sleap-rtc", path=_search_path())
         if found is None:
             raise SleapRtcError(

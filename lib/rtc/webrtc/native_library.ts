@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { BUNDLED } from "../../base/bundled.ts";
+import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 
 /** libdatachannel, as the package `node-datachannel` describes it. */
 export type NativeLibrary = Pick<typeof import("node-datachannel"), "PeerConnection" | "cleanup">;
@@ -15,7 +15,7 @@ export type NativeLibrary = Pick<typeof import("node-datachannel"), "PeerConnect
  * package, or no permission (`--allow-ffi`).
  */
 export function loadLibrary(): Promise<NativeLibrary> {
-  loading ??= Deno.build.standalone ? loadBundled() : import("node-datachannel");
+  loading ??= IS_BUNDLE ? loadBundled() : import("node-datachannel");
   return loading;
 }
 
@@ -27,12 +27,15 @@ let loading: Promise<NativeLibrary> | undefined;
  * anybody can take first.
  */
 async function loadBundled(): Promise<NativeLibrary> {
-  const bundled = fileURLToPath(new URL(BUNDLED.webrtc, import.meta.url));
+  const name = `${Deno.build.target}.node`;
+  const bundled = fileURLToPath(new URL(`${BUNDLED.webrtc}/${name}`, import.meta.url));
+  // In a package, the addon is already a file on disk.
+  if (!Deno.build.standalone) return loadAddon(bundled);
   // Windows keeps a file that is in use, and its temporary folder is the user's own.
   if (Deno.build.os === "windows") return loadAddon(bundled);
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-addon-" });
   try {
-    const file = join(folder, BUNDLED.webrtc);
+    const file = join(folder, name);
     await Deno.writeFile(file, await Deno.readFile(bundled), { mode: 0o600 });
     return loadAddon(file);
   } finally {

@@ -6,7 +6,7 @@
 
 import { Worker } from "node:worker_threads";
 import { z } from "zod";
-import { BUNDLED } from "../../base/bundled.ts";
+import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import type { SharedName } from "../../job/output/path_translation.ts";
 import type { LabelAnswer, LabelQuestion } from "./label_thread.ts";
@@ -114,7 +114,7 @@ export async function countForeignPredictions(file: string): Promise<PredictionC
 
 /** A thread, and how it ended, in words. */
 function startThread(): { readonly worker: Worker; readonly ended: Promise<string> } {
-  const program = Deno.build.standalone ? BUNDLED.labelThread : "label_thread.ts";
+  const program = IS_BUNDLE ? BUNDLED.labelThread : "label_thread.ts";
   const worker = new Worker(new URL(program, import.meta.url), {
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
   });

@@ -1,6 +1,6 @@
 /** Finds Automerge's WebAssembly module and makes the library ready. */
 
-import { BUNDLED } from "../../base/bundled.ts";
+import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import { initializeAutomerge } from "../../mesh/replica/automerge.ts";
 
 /**
@@ -17,7 +17,7 @@ export function loadAutomerge(): Promise<void> {
 let loading: Promise<void> | undefined;
 
 async function load(): Promise<void> {
-  const url = Deno.build.standalone
+  const url = IS_BUNDLE
     ? new URL(BUNDLED.automerge, import.meta.url)
     : new URL(import.meta.resolve("@automerge/automerge/automerge.wasm"));
   await initializeAutomerge(await Deno.readFile(url));

@@ -4,6 +4,7 @@
  * that would let them in: to run programs, and to load native code, which can run programs as well.
  */
 
+import { IS_BUNDLE } from "../../base/bundled.ts";
 import type { Log } from "../../base/log.ts";
 
 /** What is given up, together: with either one left, the other is worth nothing. */
@@ -14,7 +15,7 @@ const GIVEN_UP = ["run", "ffi"] as const;
  * `/proc` ends with it. From sources all stays: there Deno would ask in the terminal for what is gone.
  */
 export async function giveUpRights(): Promise<void> {
-  if (!Deno.build.standalone) return;
+  if (!IS_BUNDLE) return;
   for (const name of GIVEN_UP) await Deno.permissions.revoke({ name });
 }
 

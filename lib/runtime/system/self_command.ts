@@ -3,6 +3,7 @@
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { bundleArguments, IS_BUNDLE } from "../../base/bundled.ts";
 
 /** An executable, and the arguments before the subcommand. */
 export interface SelfCommand {
@@ -11,13 +12,14 @@ export interface SelfCommand {
 }
 
 /**
- * This program: the compiled binary itself, or Deno with the sources.
+ * This program: the compiled binary itself, or Deno with the bundle or the sources.
  *
  * @param script What Deno starts, relative to the root of the sources.
  */
 export function selfCommand(script = "main.ts"): SelfCommand {
   const executable = Deno.execPath();
   if (Deno.build.standalone) return { executable, leading: [] };
+  if (IS_BUNDLE) return { executable, leading: bundleArguments(moduleFolder()) };
   const root = sourcesFolder();
   // Named, since the process may start in a folder where no configuration would be found.
   const config = ["--config", join(root, "deno.json")];
@@ -26,7 +28,7 @@ export function selfCommand(script = "main.ts"): SelfCommand {
 
 /** Whether the program at `path` is this one under another name: a link to any version, or a copy of this. */
 export async function isSelf(path: string): Promise<boolean> {
-  if (basename(await Deno.realPath(path)).startsWith("sleap-rtc")) return true;
+  if (/^sleap[-_]rtc/.test(basename(await Deno.realPath(path)))) return true;
   // Python's launchers have a few kilobytes, so the size tells.
   return (await Deno.stat(path)).size === (await Deno.stat(Deno.execPath())).size;
 }
@@ -34,10 +36,15 @@ export async function isSelf(path: string): Promise<boolean> {
 /** The folders that this program is read from while it runs, besides the executable. */
 export function selfPlaces(env: (name: string) => string | undefined): string[] {
   if (Deno.build.standalone) return [];
+  if (IS_BUNDLE) return [moduleFolder()];
   const caches = env("XDG_CACHE_HOME") ?? join(homedir(), ".cache");
   return [sourcesFolder(), env("DENO_DIR") ?? join(caches, "deno")];
 }
 
 function sourcesFolder(): string {
-  return dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))));
+  return dirname(dirname(dirname(moduleFolder())));
+}
+
+function moduleFolder(): string {
+  return dirname(fileURLToPath(import.meta.url));
 }

@@ -1,7 +1,7 @@
 /** The digest of one large file, computed on a thread of its own while this one does other work. */
 
 import { Worker } from "node:worker_threads";
-import { BUNDLED } from "../../base/bundled.ts";
+import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { DigestReport } from "./digest_thread.ts";
 
@@ -23,7 +23,7 @@ export class ThreadedDigest implements AsyncDisposable {
 
   constructor(path: string) {
     this.path = path;
-    const program = Deno.build.standalone ? BUNDLED.digestThread : "digest_thread.ts";
+    const program = IS_BUNDLE ? BUNDLED.digestThread : "digest_thread.ts";
     this.#thread = new Worker(new URL(program, import.meta.url), { workerData: path });
     this.#thread.on("message", (report: DigestReport) => this.#hear(report));
     this.#thread.once("error", ({ message }) => this.#hear({ failure: message }));

@@ -1,0 +1,34 @@
+/** Builds the program for the npm and Python packages: `deno task bundle FOLDER`. */
+
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import process from "node:process";
+import { bundleArguments, DENO_ENV_FILE } from "../lib/base/bundled.ts";
+import { stage } from "./compile/stage.ts";
+import { TARGETS } from "./compile/target.ts";
+
+const ROOT = join(import.meta.dirname ?? ".", "..");
+
+/** Holds Deno's arguments. The launchers replace `{bundle}` in them with the bundle's folder. */
+const LAUNCH_FILE = "launch.json";
+
+/** Writes the bundle for all supported systems to `folder`, replacing an earlier bundle. */
+async function buildBundle(folder: string): Promise<void> {
+  if (existsSync(join(folder, LAUNCH_FILE))) await Deno.remove(folder, { recursive: true });
+  await Deno.mkdir(dirname(folder), { recursive: true });
+  // Fails if the folder exists, so that nothing but a bundle is ever overwritten.
+  await Deno.mkdir(folder);
+  await Deno.writeTextFile(join(folder, LAUNCH_FILE), JSON.stringify(bundleArguments("{bundle}")));
+  await Deno.writeTextFile(join(folder, DENO_ENV_FILE), "DENO_NO_UPDATE_CHECK=1\n");
+  // Otherwise a package.json in a parent folder could declare the bundle to be CommonJS.
+  await Deno.writeTextFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
+  await Deno.copyFile(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
+  await stage(TARGETS, folder, ROOT);
+}
+
+const [folder, ...extra] = Deno.args;
+if (folder === undefined || extra.length > 0) {
+  process.stderr.write("Usage: deno task bundle FOLDER\n");
+  process.exit(2);
+}
+await buildBundle(resolve(folder));

@@ -1,0 +1,88 @@
+#!/usr/bin/env node
+/** The `sleap-rtc` command of the npm package: runs the bundle with the Deno from npm. */
+
+// @ts-check
+import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { constants } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+
+const BUNDLE = fileURLToPath(new URL("../../dist/bundle", import.meta.url));
+const IS_WINDOWS = process.platform === "win32";
+
+/** Lets this process handle the signal that killed the relay before the next relay starts. */
+const RELAY_RESTART_MS = 50;
+
+/**
+ * Passes signals on to the process `pid` exactly once, because a second Ctrl-C means "quit now".
+ * They go through a shell in the same process group. A signal to the whole group, which reaches
+ * `pid` anyway, kills that shell first. If this process is killed, the shell kills `pid` too.
+ *
+ * @param {number} pid
+ * @returns {() => void} A function that stops the relay.
+ */
+function relaySignals(pid) {
+  const script = 'while read -r name; do kill -s "$name" "$0"; done; kill -s KILL "$0"';
+  /** @returns {import("node:child_process").ChildProcess} */
+  const start = () => {
+    const shell = spawn("/bin/sh", ["-c", script, `${pid}`], {
+      stdio: ["pipe", "ignore", "ignore"],
+    });
+    shell.stdin.on("error", () => shell.kill());
+    return shell.on("exit", () => setTimeout(() => relay = start(), RELAY_RESTART_MS));
+  };
+  let relay = start();
+  for (const name of ["INT", "TERM", "HUP"]) {
+    process.on(`SIG${name}`, () => relay.stdin?.write(`${name}\n`));
+  }
+  return () => relay.kill("SIGKILL");
+}
+
+/**
+ * Runs Deno as a child process and exits the way it does.
+ *
+ * @param {string} deno
+ * @param {string} argv0
+ * @param {string[]} args
+ */
+function runAsChild(deno, argv0, args) {
+  const child = spawn(deno, args, { argv0, stdio: "inherit" }).on("error", fail);
+  if (child.pid === undefined) return;
+  // The Windows console sends Ctrl-C to the child as well.
+  if (IS_WINDOWS) process.on("SIGINT", () => {});
+  else child.on("exit", relaySignals(child.pid));
+  child.on("exit", (code, signal) => {
+    if (signal === null) process.exit(code);
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+    process.exit(128 + constants.signals[signal]);
+  });
+}
+
+/** @param {unknown} error */
+function fail(error) {
+  const [reason] = (error instanceof Error ? error.message : String(error)).split("\n");
+  process.stderr.write(
+    `Error: sleap-rtc cannot start: ${reason}\n` +
+      "Install it again, without --ignore-scripts or --omit=optional.\n",
+  );
+  process.exit(1);
+}
+
+try {
+  /** @type {string} */
+  const deno = createRequire(import.meta.url)("deno/install_api.cjs").runInstall();
+  /** @type {string[]} */
+  const leading = JSON.parse(readFileSync(join(BUNDLE, "launch.json"), "utf8"));
+  // The program reads its own name to recognize a link called sleap-nn or sleap.
+  const [, argv0 = "sleap-rtc", ...given] = process.argv;
+  const args = [...leading.map((word) => word.replace("{bundle}", () => BUNDLE)), ...given];
+  // Node 22.15 and later can replace their own process.
+  if (!IS_WINDOWS && process.execve) process.execve(deno, [argv0, ...args], process.env);
+  else runAsChild(deno, argv0, args);
+} catch (error) {
+  fail(error);
+}
