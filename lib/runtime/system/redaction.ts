@@ -9,6 +9,10 @@ const SECRET_FIELDS = /^(token|secret|invite|credential|private_key|id_token|sig
 /** Shorter values are not searched for: they would match ordinary words. */
 const SECRET_LENGTH_MIN = 6;
 
+const SECRET_NAME = "(?:token|secret|pass(?:word|wd|phrase)|credentials?|" +
+  "(?:api|access|private|secret|signing|auth)[_-]?key(?:[_-]?(?:id|base))?)";
+const VALUE = String.raw`(?:\\".*?\\"|"(?:[^"\\]|\\.)*"|'[^']*'|\S+)`;
+
 /** What is a secret by its form, and what replaces it. */
 const SECRET_FORMS: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*-----|$)/g, WITHHELD],
@@ -20,8 +24,11 @@ const SECRET_FORMS: readonly (readonly [RegExp, string])[] = [
   [/:\/\/[^\s/]+@/g, `://${WITHHELD}@`],
   [/(:\/\/[^\s?]+\?)\S+/g, `$1${WITHHELD}`],
   [/\b(Bearer|Basic) [\w.~+/=-]{8,}/g, `$1 ${WITHHELD}`],
+  // An assignment, a JSON or YAML key, or a header.
+  [new RegExp(String.raw`(${SECRET_NAME}\\?["']?\s*[=:]\s*)${VALUE}`, "gi"), `$1${WITHHELD}`],
+  // An option and its value, on a command line or in a list of arguments.
   [
-    /((?:token|secret|password|credential|(?:api|access|private)[_-]?key)["']?\s?[=:]\s?)("[^"]*"|'[^']*'|\S+)/gi,
+    new RegExp(String.raw`(--[\w-]{0,40}${SECRET_NAME}(?:["'],\s*|[ \t]+))(?!--)${VALUE}`, "gi"),
     `$1${WITHHELD}`,
   ],
 ];
