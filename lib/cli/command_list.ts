@@ -174,6 +174,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
       async () => (await import("./drain.ts")).drainCommand,
     ),
     entry(
+      "clean",
+      "Show and free the disk space that jobs use here",
+      async () => (await import("./clean.ts")).cleanCommand,
+    ),
+    entry(
       "bench-server",
       "Load-test a signaling server",
       async () => (await import("./bench_server.ts")).benchServerCommand,

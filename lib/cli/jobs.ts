@@ -16,6 +16,7 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { type Column, tableLines } from "./view/table.ts";
 import { cleanText, fitText, jsonText } from "./terminal/terminal_text.ts";
+import { localTime } from "./record/local_time.ts";
 
 const parser = merge(
   object({
@@ -75,12 +76,19 @@ function jobFacts(job: ListedJob, now: number): Readonly<Record<string, unknown>
     run_name: runName ?? null,
     since_ms: ageOf(job, now) ?? null,
     epochs: epochs ?? null,
+    expires_at_ms: job.expiresAtMs ?? null,
     workers: (queueStatus?.obstacles ?? []).map(obstacleFacts),
   };
 }
 
 /** Of a run's name. Higher: one long name costs all jobs a column. */
 const RUN_COLUMNS = 20;
+
+const EXPIRY_COLUMN: Column<ListedJob> = {
+  head: "EXPIRES",
+  droppedAt: 1,
+  cell: ({ expiresAtMs }) => expiresAtMs === undefined ? "-" : localTime(expiresAtMs, "day"),
+};
 
 /** The jobs as a table and its footer. */
 export function jobLines(
@@ -102,6 +110,7 @@ export function jobLines(
     { head: "SINCE", droppedAt: 3, cell: (job) => formatAge(ageOf(job, now)) },
     { head: "EPOCHS", droppedAt: 4, align: "right", cell: ({ epochs }) => String(epochs ?? "-") },
     { head: "OWNER", droppedAt: 5, cell: ({ isOurs, owner }) => isOurs ? "you" : owner ?? "-" },
+    ...(jobs.some(({ expiresAtMs }) => expiresAtMs !== undefined) ? [EXPIRY_COLUMN] : []),
   ];
   // A reason is a sentence: it stands below the table, where it is not cut off.
   const reasons = jobs.flatMap(({ jobId, standing, queueStatus }) =>

@@ -108,6 +108,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     sandbox: options.sandbox,
     ...(options.cacheBytesMax === undefined ? {} : { cacheBytesMax: options.cacheBytesMax }),
     inputsBytesMax: options.inputsBytesMax,
+    keepDays: options.keepDays,
     executables,
     runners: options.runners,
     mounts: options.mounts,

@@ -14,6 +14,7 @@ import type { Sandbox } from "./trainer/sandbox.ts";
 import { MACHINE, machineMark } from "./network/machine_mark.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
 import { CLAIMS } from "../protocol/job/run_claim.ts";
+import { KEEP_DAYS_DEFAULT, KEEP_DAYS_PROPERTY } from "../job/retention.ts";
 
 /** What stays as it is for as long as a worker lives. */
 export interface WorkerFacts {
@@ -31,6 +32,8 @@ export interface WorkerFacts {
   readonly mounts: MountTable;
   /** Within what jobs run; they see all that this process sees where it is undefined. */
   readonly sandbox: Sandbox | undefined;
+  /** For how many days it keeps unfetched results. */
+  readonly keepDays?: number | undefined;
   readonly manager?: WorkerManager;
 }
 
@@ -71,6 +74,7 @@ export function describeWorker(
       ...versionsOf(runners, executables),
       ...(commands.length === 0 ? {} : { commands }),
       ...(mounts.labels.length === 0 ? {} : { mounts: mounts.labels }),
+      [KEEP_DAYS_PROPERTY]: facts.keepDays ?? KEEP_DAYS_DEFAULT,
       is_sandboxed: sandbox !== undefined,
       rtc,
     },

@@ -1,8 +1,7 @@
 /** How much of a disk the copies of jobs may take together, on a worker or a laptop. */
 
-import { join } from "node:path";
 import { diskAmount, freeBytes } from "../../runtime/system/disk_room.ts";
-import { namesIn } from "../../runtime/system/folder_content.ts";
+import { bytesIn } from "../../runtime/system/folder_content.ts";
 
 /**
  * Up to which part of the space that would be free without copies these files are taken. Inputs get less, so that
@@ -56,19 +55,4 @@ export class CopyQuota {
       [Symbol.dispose]: () => void (this.#reservedBytes -= ownBytes),
     };
   }
-}
-
-/** Bytes of the files at or below `path`. Links count as nothing. */
-async function bytesIn(path: string): Promise<number> {
-  try {
-    const { isDirectory, isFile, size } = await Deno.lstat(path);
-    if (!isDirectory) return isFile ? size : 0;
-  } catch (error) {
-    // Other copies come and go meanwhile.
-    if (error instanceof Deno.errors.NotFound) return 0;
-    throw error;
-  }
-  let bytes = 0;
-  for (const name of await namesIn(path)) bytes += await bytesIn(join(path, name));
-  return bytes;
 }

@@ -1,7 +1,6 @@
 /** One job of which this worker keeps a copy: does what its `Standby` decides. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { DAY_MS } from "../../base/time.ts";
 import { type SeenWorker, surveyJob } from "../../job/failover/job_survey.ts";
 import { resumptionText } from "../../job/failover/resumption_text.ts";
 import { Standby, type StandbyAction, type StandbyMemory } from "../../job/failover/standby.ts";
@@ -17,9 +16,7 @@ import { openHostSession } from "./host_session.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { restartJob } from "./restart.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
-
-/** How long a copy is kept after its last change: as long as workers keep results. */
-const COPY_KEPT_MS = 7 * DAY_MS;
+import { expiryMs, type RetentionClass } from "../../job/retention.ts";
 
 /** A job that this worker can restart. */
 export class KeptJob {
@@ -28,11 +25,13 @@ export class KeptJob {
   readonly #standby: Standby;
   readonly #task: CurrentTask;
   #standing: "kept" | "cancelled" | "dropping" | "gone";
+  #savedMemory: StandbyMemory;
 
   constructor(host: CopyHost, copy: JobCopy, memory: StandbyMemory) {
     const { mandate } = copy;
     this.#host = host;
     this.#copy = copy;
+    this.#savedMemory = memory;
     this.#standby = new Standby({ self: host.self, mandate, memory });
     this.#standing = copy.facts.is_cancelled === true ? "cancelled" : "kept";
     this.#task = new CurrentTask((reason) =>
@@ -83,14 +82,14 @@ export class KeptJob {
 
   /** Acts on the room as it looks now; `undefined` where this worker is cut off from it. */
   step(workers: readonly SeenWorker[] | undefined): void {
-    const ageMs = systemClock.wallMs() - this.#copy.facts.saved_at_ms;
-    if (ageMs > (this.#standing === "cancelled" ? DAY_MS : COPY_KEPT_MS)) return this.#drop();
+    if (workers !== undefined) this.#dropIfExpired(workers);
     if (this.#standing !== "kept") return;
     const action = this.#standby.step(workers, systemClock.now());
     if (action.type === "drop") return this.#drop();
     const { memory } = this.#standby;
     this.#task.set(JSON.stringify([action.type, memory]), async (signal) => {
-      if (memory !== this.#copy.facts.memory) await this.#copy.save({ memory });
+      if (memory !== this.#savedMemory) await this.#copy.save({ memory });
+      this.#savedMemory = memory;
       await this.#perform(action, signal);
     });
   }
@@ -118,6 +117,25 @@ export class KeptJob {
     const fields = { event: "job_restarting", job_id: runId };
     this.#host.log.write("info", resumptionText(number, this.#copy.resumption), fields);
     this.#standby.learn({ number, tag: tagOf(await restartJob(this.#copy, action, parts)) });
+  }
+
+  #dropIfExpired(workers: readonly SeenWorker[]): void {
+    if (this.#standing !== "kept" && this.#standing !== "cancelled") return;
+    const item = { retention: this.#retention(workers), sinceMs: this.#copy.facts.saved_at_ms };
+    if (systemClock.wallMs() <= expiryMs(item, this.#host.keepDays)) return;
+    const fields = { event: "copy_expired", job_id: this.#copy.mandate.job_id };
+    this.#host.log.write("info", `Removing the expired backup of ${fields.job_id}`, fields);
+    this.#drop();
+  }
+
+  #retention(workers: readonly SeenWorker[]): RetentionClass {
+    if (this.#standing === "cancelled") return "temporary";
+    const { run, is_done } = this.#standby.memory;
+    const { worker, claim } = surveyJob(workers, this.#copy.mandate, run);
+    if (worker === undefined || claim?.state === "lost") return "unfetched";
+    if (claim?.state === "running") return "live";
+    // The results of a finished run are on its worker, which is in the room.
+    return is_done ? "spare" : "unfetched";
   }
 
   #drop(): void {

@@ -1,9 +1,7 @@
 /** A job that may move, as its owner's machine knows it: its copy there, and the record of its newest run. */
 
-import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { DAY_MS } from "../../base/time.ts";
 import { NOTHING_HEARD } from "../../job/client/job_state.ts";
 import { isNewerRun, type JobSurvey, surveyJob } from "../../job/failover/job_survey.ts";
 import { signMandate } from "../../protocol/job/mandate.ts";
@@ -11,14 +9,10 @@ import { jobOfRunId, runIdOf, runNumberOf } from "../../protocol/job/run.ts";
 import { type RunRef, tagOf } from "../../protocol/job/run_claim.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
 import type { JobRecord, JobRecords } from "../job/job_records.ts";
 import { inputFiles, wishOf } from "../job/job_request.ts";
 import type { PreparedSubmission, SubmissionOptions } from "../job/submission.ts";
 import { JobCopy } from "./job_copy.ts";
-
-/** How long the copy of a job is kept that nobody has come back to. */
-const FORGOTTEN_MS = 60 * DAY_MS;
 
 /** A job of this installation. */
 export class OwnedJob {
@@ -55,7 +49,6 @@ export class OwnedJob {
       duration_ms: wishOf(request).durationMs,
       local_paths: inputFiles(request).map(({ local }) => resolve(local)),
     });
-    await removeForgotten(records.copiesFolder);
     await copy.save();
     return new OwnedJob(copy, records);
   }
@@ -99,12 +92,4 @@ export class OwnedJob {
 /** The run that `record` is of. */
 export function runOf({ job_id, worker }: JobRecord): RunRef {
   return { number: runNumberOf(job_id), tag: tagOf(worker) };
-}
-
-async function removeForgotten(folder: string): Promise<void> {
-  for (const name of await namesIn(folder)) {
-    // Another command may have just removed it.
-    const changedMs = statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
-    if (Date.now() - changedMs > FORGOTTEN_MS) await removeTree(join(folder, name));
-  }
 }

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { DAY_MS } from "../../base/time.ts";
+import { DAY_MS, HOUR_MS } from "../../base/time.ts";
 import type { SeenWorker } from "../../job/failover/job_survey.ts";
 import { COPIES_MAX } from "../../job/failover/keeper_choice.ts";
 import { withoutCheckpoints } from "../../protocol/job/checkpoint.ts";
@@ -11,7 +11,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { tagOf, uncheckedClaims } from "../../protocol/job/run_claim.ts";
 import type { CopyHost, CopyKeeper } from "../../runtime/failover/copy_client.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
-import { namesIn, removeTree } from "../../runtime/system/folder_content.ts";
+import { datedEntries, modifiedMs, removeTree } from "../../runtime/system/folder_content.ts";
 import { fetchCheckpoints } from "./checkpoint_mirror.ts";
 import { CopyLink } from "./copy_link.ts";
 import { CopyQuota } from "./copy_quota.ts";
@@ -20,9 +20,13 @@ import { openHostSession } from "./host_session.ts";
 import { JobCopy } from "./job_copy.ts";
 import { KeptJob } from "./kept_job.ts";
 import type { PassHolder } from "../../protocol/member/removal.ts";
+import { expiryMs } from "../../job/retention.ts";
+import { writeWhole } from "../../disk/whole_file.ts";
 
-/** A worker that was away longer may have missed the end of a job, and must not bring it back to life. */
+/** A worker that was away longer may have missed a job's end, so it restarts the job only if the owner asks. */
 const AWAY_MS_MAX = DAY_MS;
+/** An empty file in the worker's folder, written hourly while it keeps copies and sees the room. */
+const ALIVE_NAME = "keeper_alive";
 
 interface Appointment {
   readonly jobId: JobId;
@@ -39,6 +43,9 @@ export class WorkerKeeper implements CopyKeeper {
   readonly #kept = new Map<JobId, KeptJob>();
   /** Copies that are not whole yet. */
   readonly #coming = new Map<JobId, CurrentTask>();
+  readonly #heartbeat = new CurrentTask((reason) =>
+    this.#host.log.write("warning", `Cannot record that this keeper is running: ${reason}`)
+  );
 
   private constructor(host: CopyHost) {
     this.#host = host;
@@ -47,23 +54,35 @@ export class WorkerKeeper implements CopyKeeper {
   }
 
   /**
-   * Takes up the copies of the worker's earlier lives, and removes those that are stale or not whole.
+   * Takes up the copies of the worker's earlier lives, and removes those that are incomplete.
    *
    * @throws {Error} Where their folder cannot be read.
    */
   static async open(host: CopyHost): Promise<WorkerKeeper> {
     const keeper = new WorkerKeeper(host);
-    for (const name of await namesIn(keeper.#folder)) {
-      const folder = join(keeper.#folder, name);
-      const copy = await JobCopy.load(folder, keeper.#quota).catch((error: unknown) => {
-        host.log.write("warning", `A job's copy is removed: ${String(error)}`);
-        return undefined;
-      });
-      const isFresh = copy && systemClock.wallMs() - copy.facts.saved_at_ms < AWAY_MS_MAX;
-      if (!isFresh || copy.facts.memory === undefined) await removeTree(folder);
-      else keeper.#kept.set(copy.mandate.job_id, new KeptJob(host, copy, copy.facts.memory));
+    const aliveMs = await modifiedMs(join(host.folder, ALIVE_NAME)) ?? 0;
+    for (const { path, sinceMs } of await datedEntries(keeper.#folder)) {
+      try {
+        await keeper.#load(path, aliveMs);
+      } catch (error) {
+        host.log.write("warning", `Cannot load the job backup in ${path}: ${String(error)}`);
+        const expiresMs = expiryMs({ retention: "unfetched", sinceMs }, host.keepDays);
+        if (systemClock.wallMs() > expiresMs) await removeTree(path);
+      }
     }
     return keeper;
+  }
+
+  async #load(folder: string, aliveMs: number): Promise<void> {
+    const copy = await JobCopy.load(folder, this.#quota);
+    let memory = copy?.facts.memory;
+    if (copy === undefined || memory === undefined) return await removeTree(folder);
+    const awayMs = systemClock.wallMs() - Math.max(aliveMs, copy.facts.saved_at_ms);
+    if (awayMs > AWAY_MS_MAX && !memory.is_done) {
+      memory = { ...memory, is_done: true };
+      await copy.save({ memory });
+    }
+    this.#kept.set(copy.mandate.job_id, new KeptJob(this.#host, copy, memory));
   }
 
   get claims(): string[] {
@@ -80,6 +99,10 @@ export class WorkerKeeper implements CopyKeeper {
       else kept.step(workers);
     }
     if (workers === undefined) return;
+    if (this.#kept.size > 0) {
+      const hour = String(Math.floor(systemClock.wallMs() / HOUR_MS));
+      this.#heartbeat.set(hour, () => writeWhole(join(this.#host.folder, ALIVE_NAME), ""));
+    }
     const appointments = this.#appointmentsIn(workers);
     for (const [jobId, task] of this.#coming) {
       if (appointments.has(jobId)) continue;
@@ -105,6 +128,7 @@ export class WorkerKeeper implements CopyKeeper {
 
   async stop(): Promise<void> {
     await Promise.all([...this.#coming.values(), ...this.#kept.values()].map((one) => one.stop()));
+    await this.#heartbeat.stop();
   }
 
   /** Jobs that this worker is asked to keep and has no copy of. Their mandates are checked later. */

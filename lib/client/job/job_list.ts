@@ -9,11 +9,13 @@ import { haveOneKey } from "../../protocol/name/identity.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
-import type { JobRecord } from "./job_records.ts";
+import { isUnfetched, type JobRecord } from "./job_records.ts";
 import type { JobStanding } from "../../job/client/job_state.ts";
 import { type QueueStatus, queueStatusOf } from "./queue_status.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { ownerOf } from "../../protocol/worker/queue_message.ts";
+import { expiryMs, KEEP_DAYS_MAX, KEEP_DAYS_PROPERTY } from "../../job/retention.ts";
+import { seatsOf } from "../../protocol/worker/pool.ts";
 
 /**
  * How a job stands. `waiting`: no worker is free for it yet; `away`: it keeps its place, but its client
@@ -39,6 +41,8 @@ export interface ListedJob {
   readonly startedAtMs: number | undefined;
   /** Epochs that this installation has heard of. */
   readonly epochs: number | undefined;
+  /** Until when its worker keeps its unfetched results at least; absent if the worker does not say. */
+  readonly expiresAtMs?: number;
   /** Why it waits, while it does. */
   readonly queueStatus: QueueStatus | undefined;
 }
@@ -101,6 +105,7 @@ export function listJobs(
     owner: undefined,
     queueStatus: undefined,
     ...recalled(record),
+    ...expiry(record, workers),
   }));
   return [...held, ...queued, ...remembered];
 }
@@ -111,4 +116,14 @@ function recalled(record: JobRecord | undefined) {
     startedAtMs: record?.started_at_ms,
     epochs: record?.heard.epochs,
   };
+}
+
+/** The worker counts from the job's end, which this computer may have missed, so this counts from its start. */
+function expiry(record: JobRecord, workers: WorkerList["workers"]): Pick<ListedJob, "expiresAtMs"> {
+  if (!isUnfetched(record)) return {};
+  const holder = workers.find(({ peer_id }) => peer_id === record.worker) ??
+    workers.find((pool) => seatsOf(pool).includes(record.worker));
+  const days = holder?.metadata.properties[KEEP_DAYS_PROPERTY];
+  if (typeof days !== "number" || days < 1 || days > KEEP_DAYS_MAX) return {};
+  return { expiresAtMs: expiryMs({ retention: "unfetched", sinceMs: record.started_at_ms }, days) };
 }

@@ -13,9 +13,8 @@ import { readJsonFile } from "../../runtime/system/json_file.ts";
 import { heardSchema, jobStandingSchema } from "../../job/client/job_state.ts";
 import { resultLayoutSchema } from "./result_layout.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-
-/** Jobs that are remembered. Higher: `jobs` is slower; lower: old jobs must be looked for in the room. */
-const RECORDS_MAX = 200;
+import { dueForRemoval, expiryMs } from "../../job/retention.ts";
+import { datedEntries, removeTree } from "../../runtime/system/folder_content.ts";
 
 const jobRecordSchema = z.object({
   version: z.literal(1, {
@@ -48,6 +47,7 @@ export type JobRecord = z.infer<typeof jobRecordSchema>;
 /** The records of one installation. */
 export class JobRecords {
   readonly #folder: string;
+  #isPruned = false;
 
   /** @param folder Where they are kept; made with the first of them. */
   constructor(folder: string) {
@@ -85,7 +85,7 @@ export class JobRecords {
   }
 
   /**
-   * All records, the youngest first; those beyond the limit are removed.
+   * All records, the youngest first.
    *
    * @param unread Told of each that cannot be read, as one that a newer version wrote.
    */
@@ -100,8 +100,32 @@ export class JobRecords {
       }
     }
     records.sort((one, other) => other.started_at_ms - one.started_at_ms);
-    for (const { job_id } of records.splice(RECORDS_MAX)) await Deno.remove(this.#pathOf(job_id));
     return records;
+  }
+
+  /** The records and checkpoint copies that the retention rule no longer keeps, by path. */
+  async expired(nowMs: number): Promise<string[]> {
+    const copies = await datedEntries(this.copiesFolder);
+    const restartable = new Set(copies.map(({ name }) => name));
+    // Unreadable records stay: a newer version may have written them.
+    const records = (await this.list(() => {})).map((record) => {
+      const isNeeded = restartable.has(jobOfRunId(record.job_id)) || !isClosed(record, nowMs);
+      const retention = isNeeded ? "live" : "history";
+      return {
+        path: this.#pathOf(record.job_id),
+        retention,
+        sinceMs: record.started_at_ms,
+      } as const;
+    });
+    const checkpoints = copies.map((copy) => ({ ...copy, retention: "unfetched" } as const));
+    return dueForRemoval([...records, ...checkpoints], nowMs).map(({ path }) => path);
+  }
+
+  /** Removes what has {@linkcode expired}. Does so once per command, however many jobs it sends. */
+  async prune(nowMs: number): Promise<void> {
+    if (this.#isPruned) return;
+    this.#isPruned = true;
+    for (const path of await this.expired(nowMs)) await removeTree(path);
   }
 
   /** The worker of that room that was last sent what lies at `place`, in whatever version. */
@@ -126,4 +150,16 @@ export class JobRecords {
   #pathOf(jobId: JobId): string {
     return join(this.#folder, `${jobOfRunId(jobId)}.json`);
   }
+}
+
+/** Whether the job's worker may hold results that were never downloaded here. */
+export function isUnfetched({ home, standing }: JobRecord): boolean {
+  return home === undefined && standing !== "cancelled";
+}
+
+/** A job that may have succeeded stays open until it is fetched: only its worker knows when it expires. */
+function isClosed(record: JobRecord, nowMs: number): boolean {
+  if (!isUnfetched(record)) return true;
+  const hasFailed = record.standing === "failed" || record.standing === "lost";
+  return hasFailed && nowMs > expiryMs({ retention: "unfetched", sinceMs: record.started_at_ms });
 }

@@ -88,6 +88,10 @@ export class JobHistory {
     const { owner } = record;
     if (owner !== undefined && !haveOneKey(owner.client_id, client)) return UNKNOWN_JOB;
     if (record.state === "found") return record;
+    if (record.state === "removed") {
+      const reason = `The results of ${job_id} are gone: ${record.why}. Submit the job again.`;
+      return { code: "unknown_job", reason };
+    }
     const reason = this.#leftovers.get(job_id) ?? `The worker cannot read the job: ${record.why}`;
     return { code: "unsuitable", reason: reason.slice(0, REASON_LENGTH_MAX) };
   }
@@ -113,7 +117,7 @@ export class JobHistory {
   #fetch(asked: AskedAbout, found: Found | Refused): void {
     const { presence, question: { job_id } } = asked;
     if ("code" in found) {
-      const isUnknown = found.code === "unknown_job";
+      const isUnknown = found === UNKNOWN_JOB;
       const none = "The worker has no results of such a job of this client";
       return this.#withhold(asked, isUnknown ? none : found.reason);
     }

@@ -70,5 +70,7 @@ export type RecordedJob =
     /** Absent where the job has none. */
     readonly verdict: JobVerdict | undefined;
   }
+  /** Its results were removed before anybody fetched them. */
+  | { readonly state: "removed"; readonly owner: JobOwner; readonly why: string }
   /** Its owner, or its verdict, cannot be read. */
   | { readonly state: "unreadable"; readonly owner: JobOwner | undefined; readonly why: string };

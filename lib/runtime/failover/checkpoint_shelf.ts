@@ -23,10 +23,10 @@ export class CheckpointShelf {
   #paths: ReadonlyMap<string, string> = new Map();
   readonly #lent = new Set<ReadonlyMap<string, string>>();
 
-  constructor(folder: Pick<JobFolder, "path" | "checkpoints" | "resumedCheckpoints">) {
+  constructor(folder: Pick<JobFolder, "shelf" | "checkpoints" | "resumedCheckpoints">) {
     this.#written = folder.checkpoints;
     this.#resumed = folder.resumedCheckpoints;
-    this.#shelf = join(folder.path, "shelf");
+    this.#shelf = folder.shelf;
   }
 
   /** The names of the newest checkpoints, as of the last refresh. */

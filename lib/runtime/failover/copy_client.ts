@@ -27,6 +27,8 @@ export interface CopyHost {
   readonly mounts: MountTable;
   /** Bytes that the inputs of one job may have; as many as the disk takes where left out. */
   readonly inputsBytesMax?: number | undefined;
+  /** For how many days a copy that may hold the only checkpoint is kept. */
+  readonly keepDays?: number | undefined;
   readonly log: Log;
 }
 

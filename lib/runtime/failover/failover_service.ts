@@ -161,11 +161,7 @@ export class FailoverService {
         this.#runs.all.every(({ guard }) => ["closed", "moved"].includes(guard.memory.state));
       seen = room.entries;
       if (!isQuiet) this.#step();
-      for (const run of this.#runs.all) {
-        await run.sync().catch((error: unknown) =>
-          this.#tasks.warn("A checkpoint cannot be offered", error, run.folder.jobId)
-        );
-      }
+      await this.#runs.sync(this.#tasks);
     }
   }
 

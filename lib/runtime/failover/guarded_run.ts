@@ -107,13 +107,17 @@ export class GuardedRun {
     const { memory } = this.guard;
     const text = JSON.stringify({ started_at_ms: this.startedAtMs, epochs: this.#epochs, memory });
     const isChanged = text !== this.#savedText;
+    try {
+      if (isChanged) await writeWhole(join(this.folder.path, STATE_NAME), text);
+    } finally {
+      // A full disk must not stop checkpoints from being offered or cleared.
+      if (["running", "done", "lost"].includes(memory.state)) {
+        if (!this.#isOver) await this.shelf.refresh();
+      } else if (isChanged) await this.shelf.clear();
+      this.#isOver = memory.state !== "running";
+      this.#tellProgress();
+    }
     this.#savedText = text;
-    if (isChanged) await writeWhole(join(this.folder.path, STATE_NAME), text);
-    if (["running", "done", "lost"].includes(memory.state)) {
-      if (!this.#isOver) await this.shelf.refresh();
-    } else if (isChanged) await this.shelf.clear();
-    this.#isOver = memory.state !== "running";
-    this.#tellProgress();
   }
 
   #tellProgress(): void {

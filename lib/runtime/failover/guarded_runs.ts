@@ -1,17 +1,14 @@
 /** The runs on this worker whose jobs may move, those of its earlier lives among them. */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { type Clock, DAY_MS } from "../../base/time.ts";
+import { type Clock, MINUTE_MS } from "../../base/time.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
 import { claimLine, ENDED_CLAIMS } from "../../protocol/job/run_claim.ts";
 import { JobArchive } from "../jobs/job_archive.ts";
 import type { BackgroundTasks } from "../system/background_tasks.ts";
 import { GuardedRun } from "./guarded_run.ts";
-
-/** Ended runs that are remembered, and for how long: about as the archive keeps their folders. */
-const ENDED_MAX = 50;
-const ENDED_MS = 14 * DAY_MS;
 
 /** The runs of one worker. */
 export class GuardedRuns {
@@ -19,6 +16,8 @@ export class GuardedRuns {
   readonly #clock: Clock;
   readonly #archive: JobArchive;
   readonly #runs = new Map<JobId, GuardedRun>();
+  readonly #failing = new WeakSet<GuardedRun>();
+  #prunedAt = -Infinity;
 
   constructor({ self, folder, clock }: { self: PeerId; folder: string; clock: Clock }) {
     this.#self = self;
@@ -63,6 +62,23 @@ export class GuardedRuns {
     for (const run of runs) this.#putFirst(run);
   }
 
+  /** Saves all runs and offers their checkpoints. A failure is logged once and retried at the next call. */
+  async sync(tasks: BackgroundTasks): Promise<void> {
+    for (const run of this.all) {
+      try {
+        await run.sync();
+        this.#failing.delete(run);
+      } catch (error) {
+        if (this.#failing.has(run) || isRemoved(run)) continue;
+        this.#failing.add(run);
+        tasks.warn("Cannot save the state or checkpoint of a run", error, run.folder.jobId);
+      }
+    }
+    if (this.#clock.now() - this.#prunedAt < MINUTE_MS) return;
+    this.#prunedAt = this.#clock.now();
+    for (const { folder } of this.all.filter(isRemoved)) this.#runs.delete(folder.jobId);
+  }
+
   /** The owner has fetched what `run` wrote. */
   delivered(run: GuardedRun): void {
     run.guard.delivered();
@@ -82,10 +98,6 @@ export class GuardedRuns {
     if (effect.told !== undefined && this.#runs.has(effect.jobId)) return false;
     const { jobId, spec, spec: { run } } = effect;
     const nowMs = this.#clock.wallMs();
-    const ended = this.all.filter(({ guard }) => guard.memory.state !== "running");
-    for (const [place, { folder, startedAtMs }] of ended.entries()) {
-      if (place >= ENDED_MAX || nowMs - startedAtMs > ENDED_MS) this.#runs.delete(folder.jobId);
-    }
     const folder = this.#archive.folderOf(jobId);
     this.#putFirst(GuardedRun.begin(this.#self, folder, { ...spec, run }, nowMs));
     return true;
@@ -96,4 +108,9 @@ export class GuardedRuns {
     this.#runs.delete(run.folder.jobId);
     this.#runs.set(run.folder.jobId, run);
   }
+}
+
+/** An ended run is remembered for as long as the retention rule keeps its folder. */
+function isRemoved({ guard, folder }: GuardedRun): boolean {
+  return guard.memory.state !== "running" && !existsSync(folder.path);
 }

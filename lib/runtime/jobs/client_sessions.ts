@@ -49,6 +49,8 @@ export interface ClientSessionsOptions {
   readonly partsFolder: string;
   /** The inputs of earlier jobs. */
   readonly cache: FileCache;
+  /** Frees disk space until `bytes` are available, as far as the retention rule allows. */
+  readonly makeRoom: (bytes: number) => Promise<void>;
   /** The folders that this machine may see a client's files in. */
   readonly mounts: MountTable;
   readonly tasks: BackgroundTasks;
@@ -136,6 +138,7 @@ export class ClientSessions {
       partsFolder,
       ...(isFresh ? {} : { cache, locate: (file: FileEntry) => this.#locate(jobId, file) }),
       reserveBytes: SPARE_BYTES,
+      admit: (bytes) => this.#options.makeRoom(bytes + SPARE_BYTES),
       warned: (complaint) => log.write("warning", complaint, { job_id: jobId }),
       ready,
       turn: this.claims.released(names),
@@ -148,16 +151,16 @@ export class ClientSessions {
   }
 
   /**
-   * Sends the results of a job on a link.
+   * Sends the results of a job on a link. Returns false if the link has closed already.
    *
    * @throws {Error} Where they do not arrive whole.
    */
   async send(
     linkId: LinkId,
     results: { readonly jobId: JobId; readonly manifest: Manifest; readonly folder: string },
-  ): Promise<void> {
+  ): Promise<boolean> {
     const session = this.#sessions.get(linkId);
-    if (session === undefined) return;
+    if (session === undefined) return false;
     const { jobId, manifest, folder } = results;
     session.sender?.end(new Error("The client asked anew"));
     session.sender = new FileSender(session.link, {
@@ -167,6 +170,7 @@ export class ClientSessions {
       pathOf: (index) => join(folder, manifest.files[index]?.path ?? ""),
     });
     await session.sender.done;
+    return true;
   }
 
   /** Where this machine sees a file that the client says both see. */

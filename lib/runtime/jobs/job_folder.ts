@@ -20,6 +20,8 @@ import { RESOLVED_NAME } from "../inputs/resolved_labels.ts";
 import { RunFolder } from "../trainer/run_folder.ts";
 import type { JobFiles } from "../trainer/sandbox.ts";
 import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
+import { modifiedMs } from "../system/folder_content.ts";
+import { writeWhole } from "../../disk/whole_file.ts";
 
 /** The stages of a job that has several. */
 const PLAN_NAME = "stages.json";
@@ -30,6 +32,8 @@ const OWNER_NAME = "job.json";
 const SPEC_NAME = "spec.json";
 /** What the client sends, or has sent: who finds a job that never ran knows by it what has arrived. */
 const MANIFEST_NAME = "inputs.json";
+/** An empty file, written each time the owner has downloaded the results. */
+const FETCHED_NAME = "fetched";
 const ownerSchema = z.object({ client_id: peerIdSchema, pass: shownPassSchema.optional() });
 
 /** The folder of one job. */
@@ -60,6 +64,11 @@ export class JobFolder {
   /** Where the trainer leaves checkpoints. */
   get checkpoints(): string {
     return join(this.path, "checkpoints");
+  }
+
+  /** Where the worker keeps the newest checkpoints, out of the trainer's reach. */
+  get shelf(): string {
+    return join(this.path, "shelf");
   }
 
   /** Where those of an earlier run are, if there are any. */
@@ -156,6 +165,16 @@ export class JobFolder {
   /** What the client was to send; `undefined` where there is no such job. */
   async manifest(): Promise<Manifest | undefined> {
     return await this.#read(MANIFEST_NAME, manifestSchema);
+  }
+
+  /** Records that the owner has downloaded the results. */
+  async markFetched(): Promise<void> {
+    await writeWhole(join(this.path, FETCHED_NAME), "");
+  }
+
+  /** When the owner last downloaded the results; `undefined` if never. */
+  fetchedMs(): Promise<number | undefined> {
+    return modifiedMs(join(this.path, FETCHED_NAME));
   }
 
   /** Removes what the trainer read: with its verdict a job needs its inputs no more. */

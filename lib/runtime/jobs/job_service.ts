@@ -33,6 +33,10 @@ import { JobExamination, type JobExaminationOptions } from "./job_examination.ts
 import { JobPreparation } from "./job_preparation.ts";
 import { findLeftJobs } from "./job_survivors.ts";
 import { LeftoverWatch } from "./leftover_watch.ts";
+import { StorageCleaner } from "./storage_cleaner.ts";
+import { WorkerStorage } from "./worker_storage.ts";
+import { KEEP_DAYS_DEFAULT } from "../../job/retention.ts";
+import { SPARE_BYTES } from "../system/disk_room.ts";
 
 /** What a job service works with. */
 export interface JobServiceOptions extends JobExaminationOptions {
@@ -54,6 +58,8 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly cacheBytesMax?: number;
   /** Bytes that the inputs of one job may have; as many as the disk takes where left out. */
   readonly inputsBytesMax?: number | undefined;
+  /** For how many days unfetched results are kept. */
+  readonly keepDays?: number | undefined;
   /** A job of that runner has failed; said before the next may come. */
   readonly runnerFailed?: (runner: string, reason: string) => void;
   /** Between two looks at what ended jobs have left; as `leftover_watch.ts` says where left out. */
@@ -78,6 +84,7 @@ export class JobService {
   readonly #archive: JobArchive;
   readonly #store: JobStore;
   readonly #cache: FileCache;
+  readonly #cleaner: StorageCleaner;
   readonly #examination: JobExamination;
   readonly #tasks: BackgroundTasks;
   readonly #bench: JobBench;
@@ -85,6 +92,7 @@ export class JobService {
   readonly #drained = Promise.withResolvers<void>();
   readonly #ended = new AbortController();
   #isStepping = false;
+  #cleaning = Promise.resolve();
 
   constructor(options: JobServiceOptions) {
     const { folder, log, cacheBytesMax = CACHE_BYTES_MAX } = options;
@@ -98,11 +106,20 @@ export class JobService {
     this.#jobs = new WorkerJobs({ offer, serveMs: options.serveMs });
     this.#tasks = tasks;
     this.#cache = cache;
+    const cleaner = new StorageCleaner({
+      storage: new WorkerStorage(folder),
+      cache,
+      keepDays: options.keepDays ?? KEEP_DAYS_DEFAULT,
+      busyJobs: () => this.#store.busyJobs,
+      clock: options.clock,
+      log,
+    });
+    this.#cleaner = cleaner;
     const preparation = new JobPreparation(folder, {
       mounts,
       maps,
       programs: options.executables.programs,
-      spareableBytes: () => cache.bytes,
+      spareableBytes: () => cleaner.reclaimableBytes,
       inputsBytesMax: options.inputsBytesMax,
     });
     const places = { cache, partsFolder, mounts };
@@ -110,11 +127,12 @@ export class JobService {
     this.#examination = new JobExamination(options, { preparation, places, tasks });
     this.#leftovers = leftovers;
     this.#bench = new JobBench({ ...options, preparation, leftovers }, tasks, happened);
-    const sessions = new ClientSessions({ partsFolder, cache, mounts, tasks, log });
+    const makeRoom = (bytes: number) => cleaner.makeRoom(bytes);
+    const sessions = new ClientSessions({ partsFolder, cache, makeRoom, mounts, tasks, log });
     const archive = new JobArchive(join(folder, "jobs"), partsFolder, options.findJob);
     this.#sessions = sessions;
     this.#archive = archive;
-    this.#store = new JobStore({ archive, sessions, tasks, clock: options.clock }, happened);
+    this.#store = new JobStore({ archive, sessions, tasks, cleaner }, happened);
   }
 
   /**
@@ -131,6 +149,7 @@ export class JobService {
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });
     await this.#sessions.claims.released();
+    this.#cleaning = this.#cleaner.watch(this.#ended.signal);
   }
 
   /** Processes that jobs of this worker own, by their ids. */
@@ -138,9 +157,9 @@ export class JobService {
     return this.#bench.pids;
   }
 
-  /** Bytes of earlier jobs' inputs that would be given up for those of the next. */
+  /** Bytes of cached inputs and fetched results that would be removed for a new job. */
   get spareableBytes(): number {
-    return this.#cache.bytes;
+    return this.#cleaner.reclaimableBytes;
   }
 
   /** The inputs of earlier jobs. */
@@ -220,6 +239,7 @@ export class JobService {
     this.#sessions.end("The worker stops");
     this.#store.endReplays();
     await this.#tasks.done();
+    await this.#cleaning;
     await this.#sessions.claims.released();
   }
 
@@ -277,6 +297,8 @@ export class JobService {
     const { client, linkId, question } = asked;
     const link = this.#sessions.link(linkId);
     this.#tasks.begin("A job's files cannot be looked for", question.job_id, async () => {
+      const bytes = question.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
+      await this.#cleaner.measureIfBelow(bytes);
       const refused = await this.#examination.objectionTo(client, question);
       const hadBytes = await this.#examination.hadBytes(question);
       // Nobody may have told yet that the link is over: who has gone gets no slot.

@@ -4,7 +4,6 @@
  */
 
 import type { JobId } from "../../base/id.ts";
-import type { Clock } from "../../base/time.ts";
 import type { JobEffect } from "../../job/worker/job_effect.ts";
 import type { JobInput } from "../../job/worker/job_input.ts";
 import { isVerdict } from "../../job/worker/job_record.ts";
@@ -15,6 +14,7 @@ import { EventReplays } from "./event_replays.ts";
 import { HeldJobs } from "./held_jobs.ts";
 import type { JobArchive } from "./job_archive.ts";
 import type { JobFolder } from "./job_folder.ts";
+import type { StorageCleaner } from "./storage_cleaner.ts";
 
 type Effect<Type extends JobEffect["type"]> = Extract<JobEffect, { type: Type }>;
 
@@ -39,7 +39,7 @@ export interface JobStoreParts {
   readonly archive: JobArchive;
   readonly sessions: ClientSessions;
   readonly tasks: BackgroundTasks;
-  readonly clock: Clock;
+  readonly cleaner: StorageCleaner;
 }
 
 /** The files of one worker's jobs. */
@@ -48,11 +48,17 @@ export class JobStore {
   readonly #happened: (input: JobInput) => void;
   readonly #held: HeldJobs;
   readonly #replays = new EventReplays();
+  readonly #downloads = new Set<{ readonly jobId: JobId }>();
 
   constructor(parts: JobStoreParts, happened: (input: JobInput) => void) {
     this.#parts = parts;
     this.#happened = happened;
     this.#held = new HeldJobs(parts.archive, parts.tasks);
+  }
+
+  /** Jobs that hold a slot or are being downloaded. */
+  get busyJobs(): readonly JobId[] {
+    return [...this.#held.jobIds, ...[...this.#downloads].map(({ jobId }) => jobId)];
   }
 
   /** The folder of a job. */
@@ -141,9 +147,15 @@ export class JobStore {
   }
 
   #sendResults({ linkId, jobId, results: manifest }: Effect<"send_results">): void {
-    const { output: folder } = this.#held.folderOf(jobId);
-    this.#parts.tasks.begin("Results did not go out", jobId, () => {
-      return this.#parts.sessions.send(linkId, { jobId, manifest, folder });
+    const job = this.#held.folderOf(jobId);
+    const download = { jobId, manifest, folder: job.output };
+    this.#downloads.add(download);
+    this.#parts.tasks.begin("Results did not go out", jobId, async () => {
+      try {
+        if (await this.#parts.sessions.send(linkId, download)) await job.markFetched();
+      } finally {
+        this.#downloads.delete(download);
+      }
     });
   }
 
@@ -157,19 +169,14 @@ export class JobStore {
   }
 
   #release(jobId: JobId): void {
-    const { archive, clock, sessions, tasks } = this.#parts;
+    const { cleaner, sessions, tasks } = this.#parts;
     const { folder } = this.#held.get(jobId);
     this.#held.release(jobId);
     tasks.begin("Inputs of a job cannot be removed", jobId, async () => {
       await sessions.claims.released([jobId]);
       await folder.removeInputs();
     });
-    // One sweep at a time: two would remove the same folders.
-    const swept = sessions.claims.released(["sweep"]).then(() =>
-      archive.sweep(clock.wallMs(), this.#held.jobIds)
-    );
-    sessions.claims.claim(["sweep"], swept);
-    tasks.begin("Old jobs cannot be removed", jobId, () => swept);
+    tasks.begin("Old jobs cannot be removed", jobId, () => cleaner.sweep());
   }
 
   #dismiss(jobId: JobId): void {

@@ -9,7 +9,7 @@
  * Beside a file that may come again with a little changed stands the list of its chunks, `SHA256.chunks`.
  */
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { mayBeRevision } from "../../transfer/revision.ts";
@@ -18,6 +18,7 @@ import { readIfPresent } from "../system/file_bytes.ts";
 import { removeIfPresent } from "../system/file_removal.ts";
 import { ChunkList, readChunks, writeChunks } from "./chunk_list.ts";
 import { copyFile } from "./file_digest.ts";
+import { infoIfPresent } from "../system/folder_content.ts";
 
 /** Bytes that a worker's cache may hold, where nobody says otherwise. Higher: more disk. */
 export const CACHE_BYTES_MAX = 20e9;
@@ -25,7 +26,12 @@ export const CACHE_BYTES_MAX = 20e9;
 /** What the name of a list of chunks ends in, after that of its file. */
 const LIST_ENDING = ".chunks";
 
-/** The cache of one worker, whose folder no other process uses. */
+/** Whether `name` is a complete file in a cache's folder, as opposed to a copy in progress. */
+export function isCacheEntry(name: string): boolean {
+  return isSha256(basename(name, LIST_ENDING));
+}
+
+/** The cache of one worker, whose files `clean` may remove at any time. */
 export class FileCache {
   readonly #folder: string;
   readonly #bytesMax: number;
@@ -59,7 +65,15 @@ export class FileCache {
 
   /** Whether there is such a file. */
   async has({ sha256, bytes }: FileEntry): Promise<boolean> {
-    return (await this.#loaded()).get(sha256) === bytes;
+    return (await this.#loaded()).get(sha256) === bytes &&
+      await infoIfPresent(this.pathOf(sha256)) !== undefined;
+  }
+
+  /** Forgets files that another process has removed. */
+  async refresh(): Promise<void> {
+    for (const sha256 of [...(await this.#loaded()).keys()]) {
+      if (await infoIfPresent(this.pathOf(sha256)) === undefined) await this.#forget(sha256);
+    }
   }
 
   /**

@@ -12,6 +12,7 @@ import { JobState, NOTHING_HEARD } from "../../../lib/job/client/job_state.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
 import { list } from "./waiting_room.ts";
 import { withFolder } from "../../runtime/condition.ts";
+import { DAY_MS } from "../../../lib/base/time.ts";
 
 function named<Name extends string>(text: string, form: (text: string) => text is Name): Name {
   if (!form(text)) throw new Error(`Expected a well-formed name, got ${text}`);
@@ -101,16 +102,21 @@ Deno.test("job records: one that cannot be read does not hide the others", () =>
     );
   }));
 
-Deno.test("job records: of very many the oldest go", () =>
+Deno.test("job records: only closed jobs are pruned by count, and never by reading", () =>
   withFolder(async (folder) => {
     const records = new JobRecords(folder);
-    for (let place = 0; place < 203; place++) {
+    const open = [{ standing: "running" }, { standing: "done" }, { standing: "lost" }] as const;
+    for (let place = 0; place < 206; place++) {
       const job_id = named(`job-${String(place).padStart(8, "0")}`, isJobId);
-      records.save(record({ job_id, started_at_ms: place }));
+      const state = open[place] ?? { standing: "done" as const, home: { files: [] } };
+      const text = JSON.stringify(record({ job_id, started_at_ms: place, ...state }));
+      Deno.writeTextFileSync(join(folder, `${job_id}.json`), text);
     }
-    const kept = await records.list(fail);
-    deepEqual([kept.length, kept.at(-1)?.started_at_ms], [200, 3]);
-    equal([...Deno.readDirSync(folder)].length, 200);
+    await Deno.mkdir(join(records.copiesFolder, "job-00000003"), { recursive: true });
+    equal((await records.list(fail)).length, 206);
+    await records.prune(1_000);
+    const kept = (await records.list(fail)).map(({ started_at_ms }) => started_at_ms);
+    deepEqual(kept.slice(199), [6, 3, 2, 1, 0]);
   }));
 
 const log = (lines: string[]) => ({
@@ -197,4 +203,15 @@ Deno.test("a job is looked for first where it runs, and not among the dead", () 
     }),
   ], ONE);
   deepEqual(places, ["gpu-d-dddddddddddddddddddd", "gpu-a-aaaaaaaaaaaaaaaaaaaa"]);
+});
+
+Deno.test("job list: unfetched results show the expiry that their worker is set to", () => {
+  const expiry = (job: JobRecord, properties = {}) => {
+    const workers = [worker(job.worker, { metadata: { tags: [], properties } })];
+    return listJobs({ list: list(workers, []), records: [job], roomId: ROOM, self: ADA })[0]
+      ?.expiresAtMs;
+  };
+  equal(expiry(record(), { keep_results_days: 30 }), 1_000 + 30 * DAY_MS);
+  equal(expiry(record({ home: { files: [] } }), { keep_results_days: 30 }), undefined);
+  equal(expiry(record()), undefined);
 });

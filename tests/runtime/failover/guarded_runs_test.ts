@@ -1,6 +1,6 @@
 /** What a keeper concludes from the claims of a worker that ends more jobs than it can list. */
 
-import { equal } from "node:assert/strict";
+import { equal, rejects } from "node:assert/strict";
 import { HOUR_MS } from "../../../lib/base/time.ts";
 import { Standby } from "../../../lib/job/failover/standby.ts";
 import { CLAIMS, tagOf } from "../../../lib/protocol/job/run_claim.ts";
@@ -8,6 +8,9 @@ import { GuardedRuns } from "../../../lib/runtime/failover/guarded_runs.ts";
 import { ADA, BOB } from "../../job/slot/slot_scene.ts";
 import { jobOf } from "../../mesh/queued.ts";
 import { MOVING_SPEC, OWNER } from "../../protocol/job/mandate_scene.ts";
+import { JobFolder } from "../../../lib/runtime/jobs/job_folder.ts";
+import { GuardedRun } from "../../../lib/runtime/failover/guarded_run.ts";
+import { withFolder } from "../condition.ts";
 
 type Ending = "job_cancelled" | "job_failed" | "job_lost";
 
@@ -87,3 +90,21 @@ Deno.test("a run whose claim arrives late is still restarted when its worker die
   decide();
   equal(decide(undefined, false), "restart");
 });
+
+Deno.test("a run's final state is written after a failed attempt", () =>
+  withFolder(async (jobs) => {
+    const folder = new JobFolder(jobs, jobOf("long"));
+    const run = GuardedRun.begin(ADA, folder, MOVING_SPEC, 0);
+    run.hear({
+      type: "job_cancelled",
+      job_id: folder.jobId,
+      attempt: 1,
+      sequence: 1,
+      duration_ms: 1,
+    });
+    await rejects(run.sync(), Deno.errors.NotFound);
+    await folder.create(MOVING_SPEC, { client_id: OWNER }, { files: [] });
+    await run.sync();
+    equal((await GuardedRun.load(ADA, folder))?.guard.memory.state, "closed");
+    await rejects(Deno.stat(folder.checkpoints), Deno.errors.NotFound);
+  }));

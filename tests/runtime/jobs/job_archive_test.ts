@@ -1,7 +1,6 @@
 import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { join } from "node:path";
 import { isJobId, isPeerId, type JobId } from "../../../lib/base/id.ts";
-import { DAY_MS } from "../../../lib/base/time.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { recover } from "../../../lib/job/worker/recovery.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
@@ -12,7 +11,6 @@ import { findLeftJobs } from "../../../lib/runtime/jobs/job_survivors.ts";
 import { systemClock } from "../../../lib/runtime/system/clock.ts";
 import { withFolder } from "../condition.ts";
 
-const NOW_MS = 1_900_000_000_000;
 const INPUTS: Manifest = { files: [] };
 const SPEC = { kind: "train", runner: "demo", package: "a.pkg.slp", run_name: "a" } as const;
 
@@ -28,10 +26,6 @@ function peerOf(text: string) {
 
 const ADA = peerOf("laptop-adaadaadaaadaadaadaa");
 const BOB = peerOf("laptop-bobbobbobbbobbobbobb");
-
-async function age(path: string, ageMs: number): Promise<void> {
-  await Deno.utime(path, new Date(NOW_MS - ageMs), new Date(NOW_MS - ageMs));
-}
 
 async function names(folder: string): Promise<string[]> {
   return (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).toSorted();
@@ -100,57 +94,6 @@ Deno.test("job folder: the last word is kept by itself, even where the trainer s
     const verdict = { type: "job_cancelled", ...stamp, sequence: 2, duration_ms: 5 } as const;
     throws(() => job.events.note(verdict));
     deepEqual(await job.events.verdict(), verdict);
-  }));
-
-Deno.test("job archive: jobs go by the age of their last word, not by that of their folder", () =>
-  withFolder(async (folder) => {
-    const jobs = join(folder, "jobs");
-    const archive = new JobArchive(jobs, join(folder, "parts"));
-    const ages: [string, number, number | undefined][] = [
-      ["job-fresh111", 0, 0],
-      // A training of ten days that ended just now: its folder has not changed since its start.
-      ["job-long1111", 10 * DAY_MS, 0],
-      ["job-old11111", 10 * DAY_MS, 8 * DAY_MS],
-      ["job-never111", 8 * DAY_MS, undefined],
-    ];
-    for (const [name, folderMs, eventsMs] of ages) {
-      const job = new JobFolder(jobs, jobOf(name));
-      await job.create(SPEC, { client_id: ADA }, INPUTS);
-      if (eventsMs !== undefined) {
-        await Deno.writeTextFile(join(job.path, "events.jsonl"), "");
-        await age(join(job.path, "events.jsonl"), eventsMs);
-      }
-      await age(job.path, folderMs);
-    }
-    await archive.sweep(NOW_MS);
-    deepEqual(await names(jobs), ["job-fresh111", "job-long1111"]);
-  }));
-
-Deno.test("job archive: of many jobs the newest fifty are kept, and those that still run", () =>
-  withFolder(async (folder) => {
-    for (let place = 0; place < 53; place++) {
-      const path = join(folder, `job-${String(place).padStart(8, "0")}`);
-      await Deno.mkdir(path);
-      await age(path, place * 1_000);
-    }
-    await new JobArchive(folder, join(folder, "parts")).sweep(NOW_MS, ["job-00000051"]);
-    const left = await names(folder);
-    deepEqual([left.length, left.at(0), ...left.slice(-2)], [
-      51,
-      "job-00000000",
-      "job-00000049",
-      "job-00000051",
-    ]);
-  }));
-
-Deno.test("job archive: parts wait a day for their transfer", () =>
-  withFolder(async (folder) => {
-    for (const [name, ageMs] of [["new.0", 0], ["old.0", 2 * DAY_MS]] as const) {
-      await Deno.writeTextFile(join(folder, name), "");
-      await age(join(folder, name), ageMs);
-    }
-    await new JobArchive(join(folder, "none"), folder).sweep(NOW_MS);
-    deepEqual(await names(folder), ["new.0"]);
   }));
 
 Deno.test("job archive: whole files of a job that never ran outlive the worker's death in its upload", () =>

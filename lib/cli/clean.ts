@@ -1,0 +1,177 @@
+/** The command `clean`: shows the disk space that jobs use on this computer, and frees it. */
+
+import { join } from "node:path";
+import { object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { path } from "@optique/run/valueparser";
+import { quote } from "../base/text.ts";
+import {
+  clientUsage,
+  findWorkerFolders,
+  type UsageEntry,
+  type UsageKind,
+  workerUsage,
+} from "../client/disk_usage.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
+import { installationFolder, loadConfig } from "../runtime/config/config.ts";
+import { freeBytes } from "../runtime/system/disk_room.ts";
+import { defineCommand } from "./command/command.ts";
+import { localTime } from "./record/local_time.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+import { formatBytes } from "./view/amount.ts";
+import { tableLines } from "./view/table.ts";
+
+const LABELS: Readonly<Record<UsageKind, string>> = {
+  cache: "Cached inputs",
+  fetched: "Downloaded or cancelled jobs",
+  unfetched: "Results not yet downloaded",
+  live: "Active jobs",
+  backups: "Failover backups",
+  temporary: "Partial uploads",
+  records: "Job records",
+};
+/** Unfetched jobs listed per folder. `--json` lists all. */
+const LISTED_MAX = 10;
+
+const parser = object({
+  dryRun: withDefault(
+    flag("--dry-run", { description: message`Show disk use without removing anything` }),
+    false,
+  ),
+  folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
+    description:
+      message`Clean only this worker or pool folder (default: all in the data folder and settings)`,
+  })),
+  discard: multiple(option("--discard", string({ metavar: "JOB_ID" }), {
+    description:
+      message`Also remove this job's results, even if nobody has downloaded them (repeatable)`,
+  })),
+  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+});
+
+/** `sleap-rtc clean`. */
+export const cleanCommand = defineCommand({
+  name: "clean",
+  purpose: "Show and free the disk space that jobs use here",
+  examples: [
+    "sleap-rtc clean --dry-run",
+    "sleap-rtc clean",
+    "sleap-rtc clean --discard job-abcdefghijkl --json",
+  ],
+  exits: [],
+  parser,
+  async run({ dryRun, folder, discard, json }, io) {
+    const usage = await measure(folder, discard, io).catch(explainDiskError);
+    const entries = [...usage.values()].flat();
+    for (const id of discard) requireDiscardable(id, entries);
+    if (!dryRun) { for (const { remove } of entries) await remove?.().catch(explainDiskError); }
+    const folders = await Promise.all([...usage].map((pair) => summarize(...pair)));
+    const totals = totalBytes(entries);
+    if (json) io.out(jsonText({ dry_run: dryRun, ...totals, folders }));
+    else {
+      for (const line of folders.flatMap((each) => folderLines(each, dryRun, io))) io.out(line);
+      const amount = `${formatBytes(totals.freed_bytes)} of ${formatBytes(totals.bytes)}`;
+      if (entries.length === 0) {
+        io.out("No job data found. If a worker uses --folder, pass the same folder here.");
+      } else io.out(dryRun ? `Would free ${amount}. Nothing was removed.` : `Freed ${amount}.`);
+    }
+    return EXIT.ok;
+  },
+});
+
+async function measure(
+  only: string | undefined,
+  discard: readonly string[],
+  io: Io,
+): Promise<Map<string, UsageEntry[]>> {
+  const configured = (await loadConfig({}, io.env, io.err)).get("worker.folder")?.value;
+  const home = installationFolder(io.env);
+  const roots = only === undefined
+    ? [join(home, "workers"), join(home, "pools"), configured ?? []].flat()
+    : [only];
+  const folders = new Set((await Promise.all(roots.map((root) => findWorkerFolders(root)))).flat());
+  if (only !== undefined && folders.size === 0) {
+    throw new Mistake(`${only} is not a worker's folder. Pass the --folder that the worker uses.`);
+  }
+  const usage = new Map<string, UsageEntry[]>();
+  for (const folder of folders) usage.set(folder, await workerUsage(folder, discard, Date.now()));
+  const records = join(home, "jobs");
+  if (only === undefined) usage.set(records, await clientUsage(records, Date.now()));
+  return usage;
+}
+
+function explainDiskError(cause: unknown): never {
+  if (
+    !(cause instanceof Deno.errors.PermissionDenied) && !/EACCES|EPERM|EROFS/.test(String(cause))
+  ) throw cause;
+  throw new Mistake(`${String(cause)}. Run \`sleap-rtc clean\` as the user that runs the worker.`, {
+    cause,
+  });
+}
+
+function requireDiscardable(id: string, entries: readonly UsageEntry[]): void {
+  const runs = entries.filter(({ job }) => job && (job.id === id || jobOfRunId(job.id) === id));
+  if (runs.length === 0) {
+    throw new Mistake(
+      `No worker on this computer has the job ${
+        quote(id)
+      }. List jobs with \`sleap-rtc clean --dry-run\`.`,
+    );
+  }
+  if (runs.some(({ kind }) => kind === "live")) {
+    throw new Mistake(`${id} is still active. Cancel it or wait for it to end.`);
+  }
+}
+
+function totalBytes(entries: readonly UsageEntry[]): { bytes: number; freed_bytes: number } {
+  const sum = (some: readonly UsageEntry[]) => some.reduce((total, { bytes }) => total + bytes, 0);
+  return { bytes: sum(entries), freed_bytes: sum(entries.filter(({ remove }) => remove)) };
+}
+
+interface FolderSummary {
+  readonly folder: string;
+  readonly free_bytes: number;
+  readonly usage: readonly { kind: UsageKind; bytes: number; freed_bytes: number }[];
+  /** The unfetched results that stay, largest first. */
+  readonly unfetched: readonly { job_id: string; bytes: number; expires_at_ms: number }[];
+}
+
+async function summarize(folder: string, entries: readonly UsageEntry[]): Promise<FolderSummary> {
+  const usage = [...Map.groupBy(entries, ({ kind }) => kind)]
+    .map(([kind, group]) => ({ kind, ...totalBytes(group) }))
+    .sort((one, other) => other.bytes - one.bytes);
+  const unfetched = entries.flatMap(({ kind, job, bytes, remove }) =>
+    kind === "unfetched" && job && !remove
+      ? { job_id: job.id, bytes, expires_at_ms: job.expiresAtMs }
+      : []
+  ).sort((one, other) => other.bytes - one.bytes);
+  return { folder, free_bytes: await freeBytes(folder), usage, unfetched };
+}
+
+function folderLines(
+  { folder, free_bytes, usage, unfetched }: FolderSummary,
+  isDryRun: boolean,
+  io: Io,
+): string[] {
+  if (usage.length === 0) return [];
+  const size = { droppedAt: 0, align: "right" } as const;
+  const table = tableLines(usage, [
+    { head: "DATA", droppedAt: 0, cell: ({ kind }) => LABELS[kind] },
+    { ...size, head: "SIZE", cell: ({ bytes }) => formatBytes(bytes) },
+    { ...size, head: isDryRun ? "CAN FREE" : "FREED", cell: (row) => formatBytes(row.freed_bytes) },
+  ], io);
+  const kept = unfetched.slice(0, LISTED_MAX).map(({ job_id, bytes, expires_at_ms }) =>
+    `  ${job_id}  ${formatBytes(bytes)}, expires ${localTime(expires_at_ms, "day")}`
+  );
+  if (kept.length > 0) kept.unshift("", "Kept until downloaded (remove with --discard JOB_ID):");
+  if (unfetched.length > LISTED_MAX) {
+    kept.push(`  and ${unfetched.length - LISTED_MAX} more (see --json)`);
+  }
+  return [`${cleanText(folder)} (${formatBytes(free_bytes)} free)`, ...table, ...kept, ""];
+}
