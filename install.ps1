@@ -1,22 +1,19 @@
 <#
 .SYNOPSIS
-Installs sleap-rtc on Windows, or replaces it by a newer one.
-.DESCRIPTION
-Downloads the binary from a release, holds it to its SHA-256, and puts it into a folder of yours that is
-on your PATH from then on. Needs Windows 10 or later on x64.
-
-  irm https://github.com/talmolab/sleap-rtc/releases/latest/download/install.ps1 | iex
+Installs or upgrades the sleap-rtc binary from a folder or a URL. Needs Windows 10 or later on x64.
+.EXAMPLE
+deno task compile; .\install.ps1 -From dist
 .PARAMETER Version
-The release to install, not the latest one.
+Version to install (default: the latest).
 .PARAMETER To
-Where the binary goes. Such a folder is not added to your PATH.
+Installation folder. Only the default folder is added to your PATH.
 .PARAMETER From
-A mirror that is laid out like the releases on GitHub.
+The output of `deno task compile`, a release folder, or a GitHub releases page.
 #>
 param(
     [string]$Version = 'latest',
     [string]$To = (Join-Path $env:LOCALAPPDATA 'Programs\sleap-rtc'),
-    [string]$From = 'https://github.com/talmolab/sleap-rtc/releases'
+    [string]$From = '' # Set by the release workflow
 )
 
 $ErrorActionPreference = 'Stop'
@@ -24,29 +21,55 @@ $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 [Net.ServicePointManager]::SecurityProtocol = [Net.SecurityProtocolType]::Tls12
 
-$archive = 'sleap-rtc-windows-x64.tar.gz'
-$release = if ($Version -eq 'latest') { "$From/latest/download" } else { "$From/download/v$($Version.TrimStart('v'))" }
+if (-not $From) { throw 'Add -From with a folder or URL. After `deno task compile`, use -From dist.' }
+$isUrl = $From.Contains('://')
+$Version = $Version.TrimStart('v')
 $work = Join-Path ([IO.Path]::GetTempPath()) ([IO.Path]::GetRandomFileName())
+
+# Copies a file of a release to $work, and returns its path there.
+function Get-ReleaseFile([string]$release, [string]$name) {
+    $file = Join-Path $work $name
+    if ($isUrl) { Invoke-WebRequest -UseBasicParsing -Uri "$release/$name" -OutFile $file }
+    else { Copy-Item -LiteralPath (Join-Path $release $name) -Destination $file }
+    $file
+}
+
+function Test-Release([string]$release) {
+    try { [bool](Get-ReleaseFile $release 'SHA256SUMS') } catch { $false }
+}
+
+# Verifies the archive of a release, and unpacks its binary to $work.
+function Expand-Release([string]$release) {
+    $archive = 'sleap-rtc-windows-x64.tar.gz'
+    Write-Output "Fetching $release/$archive"
+    $line = Get-Content (Get-ReleaseFile $release 'SHA256SUMS') | Where-Object { $_.EndsWith("  $archive") }
+    if (-not $line) { throw "$release/SHA256SUMS does not list $archive. Check -From." }
+    $file = Get-ReleaseFile $release $archive
+    if ((Get-FileHash -Algorithm SHA256 -Path $file).Hash -ne $line.Split(' ')[0]) {
+        throw "$archive does not match its SHA-256 checksum. Nothing was installed. Try again."
+    }
+    tar.exe -xzf $file -C $work sleap-rtc.exe
+    if ($LASTEXITCODE -ne 0) { throw "tar.exe could not unpack $archive (see above)." }
+}
+
+# Copies the binary that `deno task compile` wrote to $From to $work.
+function Copy-Compiled {
+    $name = "sleap-rtc-$($Version -replace '^latest$', '*')-x86_64-pc-windows-msvc.exe"
+    $found = @(Get-ChildItem -LiteralPath $From -Filter $name)
+    if ($found.Count -eq 0) { throw "$From contains no $name. Build it with: deno task compile" }
+    if ($found.Count -gt 1) { throw "$From contains several versions. Choose one with -Version: $found" }
+    Copy-Item -LiteralPath $found[0].FullName -Destination (Join-Path $work 'sleap-rtc.exe')
+}
+
 New-Item -ItemType Directory -Path $work | Out-Null
 try {
-    Write-Output "Downloading $release/$archive"
-    $file = Join-Path $work $archive
-    $sums = Join-Path $work 'SHA256SUMS'
-    Invoke-WebRequest -UseBasicParsing -Uri "$release/SHA256SUMS" -OutFile $sums
-    Invoke-WebRequest -UseBasicParsing -Uri "$release/$archive" -OutFile $file
+    if (-not $isUrl -and -not (Test-Release $From)) { Copy-Compiled }
+    elseif ($Version -ne 'latest') { Expand-Release "$From/download/v$Version" }
+    elseif (Test-Release "$From/latest/download") { Expand-Release "$From/latest/download" }
+    else { Expand-Release $From }
 
-    $line = Get-Content $sums | Where-Object { $_.EndsWith("  $archive") }
-    if (-not $line) { throw "Expected the SHA-256 of $archive in $release/SHA256SUMS, got none" }
-    $wanted = $line.Split(' ')[0]
-    $got = (Get-FileHash -Algorithm SHA256 -Path $file).Hash
-    if ($got -ne $wanted) {
-        throw "Expected $archive to have the SHA-256 $wanted, got ${got}: nothing was installed. Try again; if it stays so, do not use that file"
-    }
-
-    tar.exe -xzf $file -C $work sleap-rtc.exe
-    if ($LASTEXITCODE -ne 0) { throw "Expected tar.exe to unpack $archive, got exit code $LASTEXITCODE" }
     $said = & (Join-Path $work 'sleap-rtc.exe') version
-    if ($LASTEXITCODE -ne 0) { throw 'Expected the new sleap-rtc to run on this machine, got the error above' }
+    if ($LASTEXITCODE -ne 0) { throw 'The new sleap-rtc does not run on this computer (see above).' }
 
     New-Item -ItemType Directory -Force -Path $To | Out-Null
     $binary = Join-Path $To 'sleap-rtc.exe'
@@ -59,7 +82,7 @@ try {
     $path = [Environment]::GetEnvironmentVariable('Path', 'User')
     if ("$path".Split(';') -notcontains $To) {
         [Environment]::SetEnvironmentVariable('Path', "$path;$To".TrimStart(';'), 'User')
-        Write-Output 'That folder is on your PATH from the next terminal on'
+        Write-Output 'The folder was added to your PATH. Open a new terminal to use it.'
     }
 } finally {
     Remove-Item -Recurse -Force -Path $work

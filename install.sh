@@ -1,18 +1,17 @@
 #!/bin/sh
-# Installs sleap-rtc, or replaces it by a newer one: downloads the binary for this machine from a
-# release, holds it to its SHA-256, and puts it into ~/.local/bin. Needs curl or wget, and tar.
+# Installs or upgrades the sleap-rtc binary from a folder or a URL.
 #
-#   curl -fsSL https://github.com/talmolab/sleap-rtc/releases/latest/download/install.sh | sh
-#   sh install.sh --version 0.1.0 --to /usr/local/bin
+#   deno task compile && sh install.sh --from dist
+#   sh install.sh --from https://lab.example.org/sleap-rtc --to /usr/local/bin
 set -eu
 
 usage() {
   cat <<'HELP'
-Usage: install.sh [--version VERSION] [--to FOLDER] [--from ADDRESS]
+Usage: install.sh --from FOLDER|URL [--version VERSION] [--to FOLDER]
 
-  --version VERSION  Install this release, not the latest one
-  --to FOLDER        Where the binary goes; by default ~/.local/bin
-  --from ADDRESS     A mirror that is laid out like the releases on GitHub
+  --from FOLDER|URL  The output of `deno task compile`, a release folder, or a GitHub releases page
+  --version VERSION  Version to install (default: the latest)
+  --to FOLDER        Installation folder (default: ~/.local/bin)
 HELP
 }
 
@@ -21,39 +20,42 @@ fail() {
   exit 1
 }
 
-# Prints what the download for this machine is called, as in linux-x64.
+# Sets this computer's name in a release ($system) and in `deno compile` ($target).
 find_system() {
   kernel=$(uname -s)
   machine=$(uname -m)
   case $kernel in
     Linux)
       getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
-        fail "Expected a Linux with glibc, got one without (Alpine and others with musl): run sleap-rtc in a container with Debian, or from source with Deno"
-      system=linux
+        fail "sleap-rtc needs a Linux with glibc. On Alpine, run it in a Debian container."
+      system=linux target=unknown-linux-gnu
       ;;
     Darwin)
-      system=macos
+      system=macos target=apple-darwin
       # A shell that runs translated says x86_64 on an Apple chip, too.
       if [ "$(sysctl -n sysctl.proc_translated 2>/dev/null)" = 1 ]; then machine=arm64; fi
       ;;
-    *) fail "Expected Linux or macOS, got $kernel: on Windows, run install.ps1 in PowerShell" ;;
+    *) fail "This script supports Linux and macOS, not $kernel. On Windows, run install.ps1." ;;
   esac
   case $machine in
-    x86_64 | amd64) echo "$system-x64" ;;
-    aarch64 | arm64) echo "$system-arm64" ;;
-    *) fail "Expected a machine of x86_64 or arm64, got $machine" ;;
+    x86_64 | amd64) system=$system-x64 target=x86_64-$target ;;
+    aarch64 | arm64) system=$system-arm64 target=aarch64-$target ;;
+    *) fail "sleap-rtc supports x86_64 and arm64, not $machine." ;;
   esac
 }
 
-# Downloads the address $1 into the file $2.
-download() {
-  if command -v curl >/dev/null 2>&1; then
-    curl --fail --silent --show-error --location --retry 2 --output "$2" "$1"
+# Copies the file $2 from the folder or URL $1 to $work.
+fetch() {
+  if [ -d "$1" ]; then
+    cp -- "$1/$2" "$work/$2"
+  elif command -v curl >/dev/null 2>&1; then
+    curl --fail --silent --show-error --location --retry 2 --output "$work/$2" "$1/$2"
   elif command -v wget >/dev/null 2>&1; then
-    wget --quiet --tries=3 --output-document="$2" "$1"
+    wget --quiet --tries=3 --output-document="$work/$2" "$1/$2"
   else
-    fail "Expected curl or wget on PATH, got neither: install one of them"
-  fi || fail "Expected to download $1, got no whole file: is that release there, and the network up?"
+    echo "Downloads need curl or wget. Install one of them." >&2
+    return 1
+  fi
 }
 
 # Prints the SHA-256 of the file $1.
@@ -63,20 +65,46 @@ digest_of() {
   elif command -v shasum >/dev/null 2>&1; then
     shasum -a 256 "$1"
   else
-    fail "Expected sha256sum or shasum on PATH, got neither: install one of them"
+    fail "Verifying the download needs sha256sum or shasum. Install one of them."
   fi | cut -d ' ' -f 1
+}
+
+# Verifies the archive of the release at $1, and unpacks its binary to $work.
+unpack_release() {
+  archive=sleap-rtc-$system.tar.gz
+  echo "Fetching $1/$archive"
+  for name in SHA256SUMS "$archive"; do
+    fetch "$1" "$name" || fail "Could not fetch $1/$name. Check --from, --version and the network."
+  done
+  wanted=$(sed -n "s/^\([0-9a-f]\{64\}\)  $archive\$/\1/p" "$work/SHA256SUMS")
+  [ -n "$wanted" ] || fail "$1/SHA256SUMS does not list $archive. Check --from."
+  [ "$(digest_of "$work/$archive")" = "$wanted" ] ||
+    fail "$archive does not match its SHA-256 checksum. Nothing was installed. Try again."
+  tar -xzf "$work/$archive" -C "$work" sleap-rtc
+}
+
+# Copies the binary that `deno task compile` wrote to $from to $work.
+copy_compiled() {
+  if [ "$version" = latest ]; then
+    set -- "$from"/sleap-rtc-*-"$target"
+  else
+    set -- "$from/sleap-rtc-$version-$target"
+  fi
+  [ -f "$1" ] || fail "$1 does not exist. Build it with: deno task compile"
+  [ $# = 1 ] || fail "$from contains several versions. Choose one with --version: $*"
+  cp -- "$1" "$work/sleap-rtc"
 }
 
 # All is in a function, so that a script that arrives in part does nothing.
 main() {
   version=latest
   to=${HOME:-}/.local/bin
-  from=https://github.com/talmolab/sleap-rtc/releases
+  from='' # Set by the release workflow
   while [ $# -gt 0 ]; do
     case $1 in
       --help | -h) usage && exit ;;
-      --version | --to | --from) [ $# -gt 1 ] || fail "Expected a value after $1, got none" ;;
-      *) fail "Expected --version, --to or --from, got $1: see --help" ;;
+      --version | --to | --from) [ $# -gt 1 ] || fail "$1 needs a value. See --help." ;;
+      *) fail "Unknown option $1. See --help." ;;
     esac
     case $1 in
       --version) version=${2#v} ;;
@@ -85,36 +113,40 @@ main() {
     esac
     shift 2
   done
-  if [ "$version" = latest ]; then from=$from/latest/download; else from=$from/download/v$version; fi
+  case $from in
+    '') fail "Add --from with a folder or URL. After \`deno task compile\`, use --from dist." ;;
+    *://*) ;;
+    *) [ -d "$from" ] || fail "$from is not a folder or URL. Build with: deno task compile" ;;
+  esac
 
-  archive=sleap-rtc-$(find_system).tar.gz
+  find_system
   work=$(mktemp -d)
   new=
   trap 'rm -rf "$work" ${new:+"$new"}' EXIT
   trap 'exit 130' HUP INT TERM
 
-  echo "Downloading $from/$archive"
-  download "$from/SHA256SUMS" "$work/SHA256SUMS"
-  download "$from/$archive" "$work/$archive"
-  wanted=$(sed -n "s/^\([0-9a-f]\{64\}\)  $archive\$/\1/p" "$work/SHA256SUMS")
-  got=$(digest_of "$work/$archive")
-  [ -n "$wanted" ] || fail "Expected the SHA-256 of $archive in $from/SHA256SUMS, got none"
-  [ "$got" = "$wanted" ] ||
-    fail "Expected $archive to have the SHA-256 $wanted, got $got: nothing was installed. Try again; if it stays so, do not use that file"
+  if [ -d "$from" ] && [ ! -f "$from/SHA256SUMS" ]; then
+    copy_compiled
+  elif [ "$version" != latest ]; then
+    unpack_release "$from/download/v$version"
+  elif [ ! -d "$from" ] && fetch "$from/latest/download" SHA256SUMS 2>/dev/null; then
+    unpack_release "$from/latest/download"
+  else
+    unpack_release "$from"
+  fi
 
-  tar -xzf "$work/$archive" -C "$work" sleap-rtc
   mkdir -p "$to"
   # Beside its place, so that the old one is there until the new one is whole and runs.
   new=$to/.sleap-rtc-$$
   cp "$work/sleap-rtc" "$new"
   chmod 755 "$new"
   said=$("$new" version) ||
-    fail "Expected the new sleap-rtc to run on this machine, got the error above: $to is as it was"
+    fail "The new sleap-rtc does not run on this computer (see above). Nothing in $to was changed."
   mv -f "$new" "$to/sleap-rtc"
   echo "Installed $(echo "$said" | head -n 1) as $to/sleap-rtc"
   case :$PATH: in
     *:"$to":*) ;;
-    *) echo "That folder is not on PATH. Add it, also to your ~/.profile: export PATH=\"$to:\$PATH\"" ;;
+    *) echo "That folder is not on PATH. Run this line, and add it to ~/.profile: export PATH=\"$to:\$PATH\"" ;;
   esac
 }
 

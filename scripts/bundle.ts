@@ -12,6 +12,19 @@ const ROOT = join(import.meta.dirname ?? ".", "..");
 /** Holds Deno's arguments. The launchers replace `{bundle}` in them with the bundle's folder. */
 const LAUNCH_FILE = "launch.json";
 
+/**
+ * Hides dynamic imports from Deno's analysis. `deno compile` needs to see them, but `deno run` would
+ * parse every command at startup: twice the time and three times the memory in a job's empty home.
+ */
+async function deferImports(folder: string): Promise<void> {
+  for await (const { name } of Deno.readDir(folder)) {
+    if (!name.endsWith(".js")) continue;
+    const code = await Deno.readTextFile(join(folder, name));
+    const deferred = code.replaceAll(/\bimport\(("\.\/[^"]+\.js")\)/g, "import(String($1))");
+    await Deno.writeTextFile(join(folder, name), deferred);
+  }
+}
+
 /** Writes the bundle for all supported systems to `folder`, replacing an earlier bundle. */
 async function buildBundle(folder: string): Promise<void> {
   if (existsSync(join(folder, LAUNCH_FILE))) await Deno.remove(folder, { recursive: true });
@@ -24,6 +37,7 @@ async function buildBundle(folder: string): Promise<void> {
   await Deno.writeTextFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   await Deno.copyFile(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
   await stage(TARGETS, folder, ROOT);
+  await deferImports(folder);
 }
 
 const [folder, ...extra] = Deno.args;

@@ -1,6 +1,6 @@
 /**
  * Makes the one binary: `deno task compile [--target TRIPLE] [--output FILE]`, or a whole release:
- * `deno task compile --all [--output FOLDER]`. Knows how the binary is put together, not what it does.
+ * `deno task compile --all [--output FOLDER] [--repository URL]`.
  * `DENORT_BIN` names a runtime to use instead of the one that `deno compile` downloads, and `--runtimes`
  * a folder with one for each system, called as `--target` calls it.
  */
@@ -69,6 +69,7 @@ if (import.meta.main) {
       target: { type: "string", default: Deno.build.target },
       output: { type: "string" },
       all: { type: "boolean", default: false },
+      repository: { type: "string" },
       runtimes: { type: "string" },
     },
   });
@@ -89,6 +90,7 @@ if (import.meta.main) {
     for (const target of TARGETS) addons.set(target, await addonOf(target, ROOT));
     await makeRelease(folder, {
       root: ROOT,
+      repository: values.repository,
       compile: compileHere,
       addons,
       report: (name) => report(join(folder, name)),

@@ -16,7 +16,10 @@ jobs:
       - uses: actions/checkout@v4
       - name: The tag is the version in deno.json
         run: test "$GITHUB_REF_NAME" = "v$(node --print 'require("./deno.json").version')"
-      - run: npx -y deno@2.9.6 task compile --all --output release
+      - run: npx -y deno@2.9.6 task compile --all --output release --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - run: npm pack --pack-destination release
+      - run: pipx run uv build --wheel lib/python --out-dir release
+      - run: cd release && sha256sum -- *.tgz *.whl >>SHA256SUMS
       - uses: actions/upload-artifact@v4
         with:
           name: release

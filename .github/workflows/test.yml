@@ -18,6 +18,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The compatibility test runs an earlier release.
+          fetch-depth: 0
       - run: bash .ci/run
       - if: always()
         uses: actions/upload-artifact@v4

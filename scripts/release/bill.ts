@@ -25,6 +25,8 @@ export interface Material {
 export interface Product {
   readonly version: string;
   readonly denoVersion: string;
+  /** The URL of the repository that publishes it. */
+  readonly repository?: string | undefined;
   readonly madeAt: Date;
   /** The ids of the packages that it imports itself. */
   readonly dependencies: readonly string[];
@@ -54,7 +56,7 @@ function hashOf(integrity: string): object {
 
 /** The bill of `product`, which consists of `materials` and the runtime. */
 export function billOf(product: Product, materials: readonly Material[]): object {
-  const { version, denoVersion } = product;
+  const { version, denoVersion, repository } = product;
   return {
     $schema: "http://cyclonedx.org/schema/bom-1.6.schema.json",
     bomFormat: "CycloneDX",
@@ -67,7 +69,7 @@ export function billOf(product: Product, materials: readonly Material[]): object
         "bom-ref": "sleap-rtc",
         name: "sleap-rtc",
         version,
-        purl: `pkg:github/talmolab/sleap-rtc@v${version}`,
+        externalReferences: repository === undefined ? [] : [{ type: "vcs", url: repository }],
         ...licensesOf("BSD-3-Clause"),
       },
     },

@@ -13,10 +13,15 @@ import { checksumsOf } from "./checksums.ts";
 import { archiveName, BILL, binaryName, CHECKSUMS, INSTALLERS } from "./download.ts";
 import { findMaterials } from "./materials.ts";
 
+/** The default of `--from` in both install scripts. */
+const DEFAULT_SOURCE = /''(?= # Set by the release workflow)/;
+
 /** How a release is made. */
 export interface ReleaseOptions {
   /** The folder of `deno.json`. */
   readonly root: string;
+  /** The URL of the repository that publishes the release. Its install scripts download from there. */
+  readonly repository?: string | undefined;
   /** Compiles the program for a system into a file. */
   readonly compile: (target: Target, output: string) => Promise<void>;
   /** The addon that each binary is to have, and no other. */
@@ -60,7 +65,11 @@ async function makeArchive(
  * @throws {Error} Where a binary cannot be made, or has not its own addon and no other inside.
  */
 export async function makeRelease(folder: string, options: ReleaseOptions): Promise<void> {
-  const { root, report } = options;
+  const { root, report, repository } = options;
+  if (repository !== undefined && !/^https?:\/\/[\w.:/-]+\w$/.test(repository)) {
+    throw new Error(`Invalid --repository ${repository}. Use the form https://HOST/OWNER/NAME.`);
+  }
+  const releases = repository === undefined ? "" : `${repository}/releases`;
   await Deno.mkdir(folder, { recursive: true });
   const names: string[] = [];
   const add = (name: string): void => {
@@ -69,13 +78,15 @@ export async function makeRelease(folder: string, options: ReleaseOptions): Prom
   };
   for (const target of options.addons.keys()) add(await makeArchive(folder, target, options));
   for (const name of INSTALLERS) {
-    await Deno.copyFile(join(root, name), join(folder, name));
+    const script = await Deno.readTextFile(join(root, name));
+    await Deno.writeTextFile(join(folder, name), script.replace(DEFAULT_SOURCE, `'${releases}'`));
     add(name);
   }
   const { roots, materials } = await findMaterials(root);
   const product = {
     version: SOFTWARE_VERSION,
     denoVersion: Deno.version.deno,
+    repository,
     madeAt: new Date(),
     dependencies: roots,
   };

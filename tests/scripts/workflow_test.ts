@@ -1,6 +1,6 @@
 /** The workflows of the public repository. That they are valid is for `actionlint` to say. */
 
-import { equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -35,4 +35,14 @@ Deno.test("workflows use the Deno of .ci/run", () => {
   const versionsIn = (text: string): string[] => text.match(/deno@[\d.]+/g) ?? [];
   const [wanted] = versionsIn(Deno.readTextFileSync(join(ROOT, ".ci", "run")));
   for (const version of versionsIn(commands.join("\n"))) equal(version, wanted);
+});
+
+Deno.test("the packages have the program's version and depend on the Deno of .ci/run", () => {
+  const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
+  const deno = read(".ci/run").match(/deno@([\d.]+)/)?.[1];
+  const npm = JSON.parse(read("package.json"));
+  deepEqual([npm.version, npm.optionalDependencies.deno], [config.version, deno]);
+  const python = read("lib/python/pyproject.toml");
+  equal(python.match(/^version = "(.*)"/m)?.[1], config.version);
+  deepEqual(python.match(/(?<=deno==)[\d.]+/g), [deno, deno]);
 });

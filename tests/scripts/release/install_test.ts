@@ -59,15 +59,17 @@ class Place implements AsyncDisposable {
   }
 
   /** Puts a release there, whose binary is a shell script; `digest` is its archive's if not given. */
-  async offer(release: string, script: string, digest?: string): Promise<void> {
+  async offer(release: string, script: string, digest?: string): Promise<string> {
     const folder = await Deno.makeTempDir({ dir: this.#folder });
     await Deno.writeTextFile(join(folder, "sleap-rtc"), `#!/bin/sh\n${script}\n`);
     const archive = join(folder, ARCHIVE);
     await new Deno.Command("tar", { args: ["-czf", archive, "-C", folder, "sleap-rtc"] }).output();
     const bytes = await Deno.readFile(archive);
     const line = `${digest ?? createHash("sha256").update(bytes).digest("hex")}  ${ARCHIVE}\n`;
-    this.#files.set(`/${release}/${ARCHIVE}`, bytes);
-    this.#files.set(`/${release}/SHA256SUMS`, new TextEncoder().encode(line));
+    this.#files.set(join("/", release, ARCHIVE), bytes);
+    this.#files.set(join("/", release, "SHA256SUMS"), new TextEncoder().encode(line));
+    await Deno.writeTextFile(join(folder, "SHA256SUMS"), line);
+    return folder;
   }
 
   /** Puts a program first on the script's PATH. */
@@ -132,7 +134,7 @@ test("works with wget where there is no curl", async (place) => {
 
 test("leaves nothing of a file with another digest", async (place) => {
   await place.offer("latest/download", "echo sleap-rtc 2.0.0", "0".repeat(64));
-  match((await place.install()).join(), /^1,Error: Expected .* to have the SHA-256 0{64}, got /);
+  match((await place.install()).join(), /^1,Error: .*tar\.gz does not match its SHA-256/);
   deepEqual(place.left(), []);
 });
 
@@ -143,7 +145,7 @@ test("leaves nothing of a download that is cut off", async (place) => {
     const half = new Blob([file.slice(0, file.length / 2)]).stream();
     return new Response(half, { headers: { "content-length": String(file.length) } });
   };
-  match((await place.install()).join(), /^1,.*Error: Expected to download .*, got no whole file/s);
+  match((await place.install()).join(), /^1,.*Error: Could not fetch .*tar\.gz/s);
   deepEqual(place.left(), []);
 });
 
@@ -151,25 +153,55 @@ test("keeps the old binary where the new one does not run", async (place) => {
   await place.offer("download/v1.0.0", "echo sleap-rtc 1.0.0");
   await place.offer("latest/download", "echo GLIBC_2.99 not found >&2; exit 1");
   equal((await place.install(["--version", "1.0.0"]))[0], 0);
-  match((await place.install()).join(), /^1,GLIBC.*Expected the new sleap-rtc to run/s);
+  match((await place.install()).join(), /^1,GLIBC.*The new sleap-rtc does not run/s);
   deepEqual(place.left(), ["sleap-rtc"]);
 });
 
 test("says which systems it knows where it is on another", async (place) => {
   place.shadow("getconf", "exit 1");
-  match((await place.install()).join(), /^1,Error: Expected a Linux with glibc, got one without/);
+  match((await place.install()).join(), /^1,Error: sleap-rtc needs a Linux with glibc/);
   place.shadow("getconf", "echo glibc 2.36");
   place.shadow("uname", '[ "$1" = -s ] && echo Linux || echo riscv64');
   match(
     (await place.install()).join(),
-    /^1,Error: Expected a machine of x86_64 or arm64, got risc/,
+    /^1,Error: .* x86_64 and arm64, not riscv64/,
   );
   place.shadow("uname", "echo FreeBSD");
-  match((await place.install()).join(), /^1,Error: Expected Linux or macOS, got FreeBSD/);
+  match((await place.install()).join(), /^1,Error: .* Linux and macOS, not FreeBSD/);
   deepEqual(place.left(), []);
 });
 
 test("names a release that is not there, and an option that it does not know", async (place) => {
-  match((await place.install(["--version", "9"])).join(), /^1,.*download .*\/v9\/SHA256SUMS, got/s);
-  match((await place.install(["--into", "/"])).join(), /^1,Error: Expected --version, .*--into/);
+  match((await place.install(["--version", "9"])).join(), /^1,.*not fetch .*\/v9\/SHA256SUMS/s);
+  match((await place.install(["--into", "/"])).join(), /^1,Error: Unknown option --into/);
+});
+
+test("installs a release folder from its path and from its URL", async (place) => {
+  const folder = await place.offer("", "echo sleap-rtc 3.0.0");
+  match((await place.install(["--from", folder])).join(), /^0,.*Installed sleap-rtc 3\.0\.0/s);
+  match((await place.install()).join(), /^0,Fetching http.*Installed sleap-rtc 3\.0\.0/s);
+});
+
+test("installs a compiled binary, and does not choose between versions", async (place) => {
+  const dist = join(await place.offer("", ""), "my dist");
+  await Deno.mkdir(dist);
+  const compile = (version: string) =>
+    Deno.writeTextFile(
+      join(dist, `sleap-rtc-${version}-x86_64-unknown-linux-gnu`),
+      `#!/bin/sh\necho sleap-rtc ${version}\n`,
+    );
+  const install = async (...args: string[]) =>
+    (await place.install(["--from", dist, ...args])).join();
+  match(await install(), /^1,.*does not exist. Build it with: deno task compile/);
+  await compile("1.0.0");
+  match(await install(), /^0,Installed sleap-rtc 1\.0\.0/);
+  await compile("2.0.0");
+  match(await install(), /^1,.*several versions/);
+  match(await install("--version", "2.0.0"), /^0,Installed sleap-rtc 2\.0\.0/);
+});
+
+test("has no default source in the repository", async () => {
+  const { code, stderr } = await new Deno.Command("/bin/sh", { args: [SCRIPT] }).output();
+  equal(code, 1);
+  match(new TextDecoder().decode(stderr), /Add --from with a folder or URL/);
 });

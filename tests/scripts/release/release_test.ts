@@ -1,6 +1,6 @@
 /** What a release consists of, with programs and addons that are made up. */
 
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { type Target, TARGETS } from "../../../scripts/compile/target.ts";
 import { checkAddon } from "../../../scripts/release/addons_inside.ts";
@@ -39,6 +39,7 @@ Deno.test("a release has an archive for each system, and a digest for each file"
     const reported: string[] = [];
     await makeRelease(folder, {
       root: ROOT,
+      repository: "https://example.org/lab/rtc",
       compile: (target, output) => writeProgram(output, target),
       addons,
       report: (name) => void reported.push(name),
@@ -56,6 +57,10 @@ Deno.test("a release has an archive for each system, and a digest for each file"
     ]);
     const sums = await Deno.readTextFile(join(folder, "SHA256SUMS"));
     deepEqual([...sums.match(/(?<=^[0-9a-f]{64} {2}).*$/gm) ?? []], reported.slice(0, -1));
+    const read = (name: string) => Deno.readTextFile(join(folder, name));
+    match(await read("install.sh"), /from='https:\/\/example.org\/lab\/rtc\/releases'/);
+    match(await read("install.ps1"), /From = 'https:\/\/example.org\/lab\/rtc\/releases'/);
+    match(await read("sleap-rtc.cdx.json"), /"url": "https:\/\/example.org\/lab\/rtc"/);
   }));
 
 Deno.test("a binary with the addon of another system, with two or none is refused", () =>
