@@ -34,10 +34,10 @@ function relaySignals(pid) {
     shell.stdin.on("error", () => shell.kill());
     return shell.on("exit", () => setTimeout(() => relay = start(), RELAY_RESTART_MS));
   };
-  let relay = start();
   for (const name of ["INT", "TERM", "HUP"]) {
     process.on(`SIG${name}`, () => relay.stdin?.write(`${name}\n`));
   }
+  let relay = start();
   return () => relay.kill("SIGKILL");
 }
 

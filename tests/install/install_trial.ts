@@ -101,7 +101,7 @@ for (const [name, install] of Object.entries(INSTALLS)) {
     });
 
     await t.step("serves the dashboard, and leaves no process behind when killed", async () => {
-      const dashboard = start("top", "--web", "--no-open", "--json");
+      const dashboard = start("top", "--web", "--json");
       const url = await urlOf(dashboard);
       assert.match(await (await fetch(url)).text(), /<script/);
       dashboard.signal("SIGKILL");

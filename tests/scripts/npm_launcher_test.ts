@@ -1,0 +1,52 @@
+/** Runs the npm package's launcher under Node, with a bundle that reports the signals it receives. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { dirname, join } from "node:path";
+import process from "node:process";
+
+const LAUNCHER = "scripts/npm/sleap_rtc.mjs";
+const FILES = {
+  [LAUNCHER]: await Deno.readTextFile(new URL(`../../${LAUNCHER}`, import.meta.url)),
+  "node_modules/deno/install_api.cjs": `exports.runInstall = () => ${
+    JSON.stringify(Deno.execPath())
+  };`,
+  "dist/bundle/launch.json": JSON.stringify(["run", "--no-config", "{bundle}/main.js"]),
+  "dist/bundle/main.js": `
+    let interrupts = 0;
+    Deno.addSignalListener("SIGINT", () => console.log(++interrupts));
+    Deno.addSignalListener("SIGTERM", () => Deno.exit(40 + interrupts));
+    // Like the real program, it starts more slowly than the launcher's relay.
+    setTimeout(() => console.log(JSON.stringify(Deno.args)), 500);
+    setTimeout(() => {}, 60_000);`,
+};
+
+for (const [receiver, sign] of [["the launcher", 1], ["its process group", -1]] as const) {
+  Deno.test(`Ctrl-C sent to ${receiver} reaches the program once`, {
+    ignore: Deno.build.os === "windows",
+  }, async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const folder = await Deno.makeTempDir({ prefix: "launcher $& " });
+    cleanup.defer(() => Deno.remove(folder, { recursive: true }));
+    for (const [path, text] of Object.entries(FILES)) {
+      await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
+      await Deno.writeTextFile(join(folder, path), text, { mode: 0o755 });
+    }
+    const args = ["two words", "{bundle}", "--help"];
+    const child = spawn(join(folder, LAUNCHER), args, {
+      detached: true,
+      stdio: ["ignore", "pipe", "inherit"],
+      env: { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
+    });
+    const closed = once(child, "close");
+    assert.deepEqual(JSON.parse(String(await once(child.stdout, "data"))), args);
+    assert.ok(child.pid);
+    process.kill(sign * child.pid, "SIGINT");
+    await once(child.stdout, "data");
+    // Repeated, because the launcher ignores signals for a moment after one to the group.
+    const stop = setInterval(() => child.kill("SIGTERM"), 100);
+    cleanup.defer(() => clearInterval(stop));
+    assert.deepEqual(await closed, [41, null]);
+  });
+}
