@@ -28,5 +28,5 @@ export function parseAddress(typed: string, scheme: "http" | "redis" = "http"): 
       `is ambiguous without a scheme or port. Write ${scheme}s://HOST or ${scheme}://HOST:PORT.`,
     );
   }
-  return { ok: false, reason: `The address is not valid. Write it like ${EXAMPLES[scheme]}.` };
+  return { ok: false, reason: `Give an address such as ${EXAMPLES[scheme]}.` };
 }

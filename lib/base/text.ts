@@ -1,6 +1,8 @@
 /** Decodes text that people saved or pasted, and quotes it safely in error messages. */
 
 const QUOTE_PAIRS = ['""', "''", "``", "“”", "‘’", "„“", "«»"];
+/** An invite, even a damaged one. Paths such as `sleap1.4_models` and `sleap1.slp` do not match. */
+const INVITE = /[Ss]leap\d{1,4}\.(?:A[\w-]{2}7I[\w-]*|[A-Za-z][\w-]{6,}(?![\w./\\-]))/g;
 /** Characters of a value that an error message repeats. */
 const QUOTED_LENGTH_MAX = 80;
 
@@ -48,9 +50,14 @@ export function unquote(text: string): string {
   return isQuoted ? trimmed.slice(1, -1) : trimmed;
 }
 
+/** Whether the text contains an invite, or the beginning of one. */
+export function containsInvite(text: string): boolean {
+  return text.search(INVITE) !== -1;
+}
+
 /** Hides invites and the passwords of URLs, which people paste into the wrong place. */
 export function hideSecrets(text: string): string {
-  return text.replace(/sleap\d{1,4}\.A[A-Za-z0-9_-]{2}7In[A-Za-z0-9_-]*/g, "[invite]")
+  return text.replace(INVITE, "[invite]")
     .replace(/:\/\/[^\s/]{1,512}@/g, "://[hidden]@");
 }
 

@@ -23,34 +23,6 @@ export const HOUR_MS = 60 * MINUTE_MS;
 /** Milliseconds in a day. */
 export const DAY_MS = 24 * HOUR_MS;
 
-const UNITS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: SECOND_MS,
-  m: MINUTE_MS,
-  h: HOUR_MS,
-  d: DAY_MS,
-};
-
-/**
- * Reads a duration such as `90s`, `2h` or `1h30m` into milliseconds; `undefined` where it is none.
- *
- * @example
- * ```ts
- * import { parseDuration } from "./time.ts";
- * import { equal } from "node:assert/strict";
- * equal(parseDuration("1h30m"), 5_400_000);
- * equal(parseDuration("soon"), undefined);
- * ```
- */
-export function parseDuration(text: string): number | undefined {
-  if (!/^(\d+(ms|s|m|h|d))+$/.test(text)) return undefined;
-  let sum = 0;
-  for (const [, count, unit] of text.matchAll(/(\d+)(ms|s|m|h|d)/g)) {
-    sum += Number(count) * (UNITS[unit ?? ""] ?? 0);
-  }
-  return sum;
-}
-
 /**
  * Writes milliseconds as people say them, in at most two units.
  *

@@ -7,6 +7,7 @@ import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { defineCommand } from "./command/command.ts";
 import type { MemoryReport } from "./load/memory_curve.ts";
+import { secondsValue } from "./option/duration_value.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { addressOf } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -30,7 +31,7 @@ const parser = merge(
       10,
     ),
     seconds: withDefault(
-      option("--seconds", integer({ min: 1, max: 86_400, metavar: "N" }), {
+      option("--seconds", secondsValue(1, 86_400), {
         description: message`Test duration after all workers have joined`,
       }),
       30,

@@ -6,12 +6,12 @@ import { withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { Failure } from "../base/failure.ts";
-import { formatDuration, parseDuration } from "../base/time.ts";
+import { formatDuration } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
 import { cognitoOptions, cognitoSettings } from "./option/cognito_option.ts";
+import { requireDuration } from "./option/duration_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { Mistake } from "./terminal/mistake.ts";
 import {
   type CleanupFrame,
   progressLine,
@@ -61,13 +61,8 @@ export const cleanupCognitoCommand = defineCommand({
     const { cleanUsers, NOTHING_CLEANED, OLDER_THAN_MS_MIN, PoolLost, PoolRefused, PoolThrottled } =
       await import("../../signaling/identity/user_cleanup.ts");
     const settings = cognitoSettings(flags, io.env);
-    const olderThanMs = parseDuration(olderThan);
-    if (olderThanMs === undefined || olderThanMs < OLDER_THAN_MS_MIN) {
-      const least = formatDuration(OLDER_THAN_MS_MIN);
-      throw new Mistake(
-        `Expected a time of at least ${least} such as 24h or 7d for --older-than, got \`${olderThan}\`; servers touch the users that are connected every half hour, and younger ones may be`,
-      );
-    }
+    // Servers refresh connected users every half hour, so a younger user may still be connected.
+    const olderThanMs = requireDuration("--older-than", olderThan, OLDER_THAN_MS_MIN);
     const { systemClock } = await import("../runtime/system/clock.ts");
     const { systemRandom } = await import("../runtime/system/chance.ts");
     const { CognitoPool } = await import("../../signaling/identity/user_pool.ts");

@@ -7,9 +7,10 @@ import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { WORKERS_DEFAULT, WORKERS_MAX } from "../base/limits.ts";
-import { MINUTE_MS, parseDuration, SECOND_MS } from "../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
 import { shellWord } from "./command/room_hint.ts";
+import { requireDuration } from "./option/duration_value.ts";
 import { InviteFile } from "./option/invite_file.ts";
 import { caOption, serverLayer, serverOption } from "./option/room_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -185,12 +186,6 @@ function roomLines(
 
 /** Reads a lifetime into seconds; `never` is null. */
 function secondsOf(ttl: string): number | null {
-  if (ttl === "never") return null;
-  const durationMs = parseDuration(ttl);
-  if (durationMs !== undefined && durationMs >= MINUTE_MS) {
-    return Math.round(durationMs / SECOND_MS);
-  }
-  throw new Mistake(
-    `Expected a time of at least one minute such as 2h, 30d or never for --ttl, got \`${ttl}\``,
-  );
+  if (ttl.toLowerCase() === "never") return null;
+  return Math.round(requireDuration("--ttl", ttl, MINUTE_MS) / SECOND_MS);
 }

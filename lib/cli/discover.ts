@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { choice, integer, string } from "@optique/core/valueparser";
+import { string } from "@optique/core/valueparser";
 import type { LinkedOptions } from "../client/room/linked_session.ts";
 import type { Discovery } from "../client/room/session.ts";
 import type { WorkerAnswer } from "../client/room/worker_question.ts";
@@ -16,6 +16,7 @@ import { logOptions, openLog } from "./option/log_option.ts";
 import { propertyFilter } from "./option/property_filter.ts";
 import { roomLayer, roomOptions } from "./option/room_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
+import { gpuMemoryValue, wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonText } from "./terminal/terminal_text.ts";
@@ -26,11 +27,11 @@ const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "l
 
 const parser = merge(
   object("Filters", {
-    status: optional(option("--status", choice(STATUSES, { metavar: "STATUS" }), {
+    status: optional(option("--status", wordValue(STATUSES, { metavar: "STATUS" }), {
       description: message`Only workers with this status`,
     })),
     minGpuMemory: optional(
-      option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
+      option("--min-gpu-memory", gpuMemoryValue, {
         description: message`Only workers with at least this much GPU memory`,
       }),
     ),

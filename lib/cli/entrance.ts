@@ -1,5 +1,6 @@
 /** From a command line to an exit code. Knows which command is meant; loads only that one. */
 
+import { hideSecrets } from "../base/text.ts";
 import { tellWrongLine } from "./command/error_object.ts";
 import { chooseCommand, COMMANDS, overviewLines } from "./command_list.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -45,9 +46,11 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   }
   const { findSimilar } = await import("@optique/core/suggestion");
   const known = [...COMMANDS.map(({ name }) => name), "--help", "--version"];
-  const [similar] = findSimilar(wrong, known, { maxDistance: 3 });
+  const [similar] = findSimilar(wrong.slice(0, 80), known, { maxDistance: 3 });
   const hint = similar === undefined ? "" : `; did you mean \`${similar}\`?`;
-  const message = `Expected a command, got \`${cleanText(wrong)}\`${hint}`;
+  const message = `Expected a command, got \`${
+    cleanText(hideSecrets(wrong).slice(0, 80))
+  }\`${hint}`;
   tellWrongLine(message, args, io);
   io.err(`Error: ${message}`);
   io.err("See `sleap-rtc --help`");

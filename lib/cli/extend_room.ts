@@ -5,12 +5,12 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
-import { MINUTE_MS, parseDuration, SECOND_MS } from "../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
+import { requireDuration } from "./option/duration_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { memberAccess } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { Mistake } from "./terminal/mistake.ts";
 
 const parser = merge(
   object({
@@ -34,12 +34,7 @@ export const extendRoomCommand = defineCommand({
   parser,
   async run(given, io) {
     const { extendRoom } = await import("../client/room/room_api.ts");
-    const byMs = parseDuration(given.by);
-    if (byMs === undefined || byMs < MINUTE_MS) {
-      throw new Mistake(
-        `Expected a time of at least one minute such as 2h or 30d for --by, got \`${given.by}\``,
-      );
-    }
+    const byMs = requireDuration("--by", given.by, MINUTE_MS);
     const room = await memberAccess(given, io);
     const expiresAt = await extendRoom(room, {
       bySeconds: Math.round(byMs / SECOND_MS),

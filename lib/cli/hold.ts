@@ -11,8 +11,11 @@ import { personOf } from "../protocol/member/person.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import { defineCommand } from "./command/command.ts";
+import { requireDuration } from "./option/duration_value.ts";
+import { parseTime } from "./option/time_value.ts";
+import { requireValue } from "./option/typed_value.ts";
 import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
-import { localTime, parseSpan, parseUntil } from "./record/local_time.ts";
+import { localTime } from "./record/local_time.ts";
 import { ownedRoomAccess, roomAccess } from "./room/owned_room.ts";
 import { withRoomLinks } from "./room/room_links.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -86,8 +89,8 @@ function untilMsOf(
   nowMs: number,
 ): number {
   const [untilMs, ...others] = [
-    ...(until === undefined ? [] : [parseUntil(until, nowMs)]),
-    ...(span === undefined ? [] : [nowMs + parseSpan("--for", span)]),
+    ...(until === undefined ? [] : [requireValue("--until", parseTime(until, nowMs, "future"))]),
+    ...(span === undefined ? [] : [nowMs + requireDuration("--for", span, 1)]),
     ...(end ? [0] : []),
   ];
   if (untilMs === undefined || others.length > 0) {

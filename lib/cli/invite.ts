@@ -6,12 +6,14 @@ import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import { MINUTE_MS, parseDuration, SECOND_MS } from "../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { MACHINES_MAX, memberNameSchema } from "../protocol/member/pass.ts";
 import { encodeInvite } from "../protocol/signal/invite.ts";
 import { defineCommand } from "./command/command.ts";
 import { InviteFile } from "./option/invite_file.ts";
 import { roomOptions } from "./option/room_option.ts";
+import { parseTimeOrDuration } from "./option/time_value.ts";
+import { requireValue } from "./option/typed_value.ts";
 import { ownedRoomAccess } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { Mistake } from "./terminal/mistake.ts";
@@ -78,10 +80,10 @@ export const inviteCommand = defineCommand({
 });
 
 /** When that time is over, in seconds since 1970. */
-function endOf(text: string): number {
-  const ms = parseDuration(text);
-  if (ms !== undefined && ms >= MINUTE_MS) return Math.ceil((Date.now() + ms) / SECOND_MS);
-  throw new Mistake(
-    `Expected a time of at least one minute such as 2h or 7d for --expires, got \`${text}\``,
-  );
+function endOf(text: string): number | null {
+  if (text.toLowerCase() === "never") return null;
+  const nowMs = Date.now();
+  const endMs = requireValue("--expires", parseTimeOrDuration(text, nowMs, "future"));
+  if (endMs - nowMs >= MINUTE_MS) return Math.ceil(endMs / SECOND_MS);
+  throw new Mistake("--expires is too soon. Give the invite at least one minute.");
 }

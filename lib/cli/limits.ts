@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
-import { float, string } from "@optique/core/valueparser";
+import { string } from "@optique/core/valueparser";
 import type { LedgerReading } from "../client/record/room_ledger.ts";
 import { allowanceOf, limitsIn, spentBy } from "../mesh/ledger/allowance.ts";
 import { spansByPerson } from "../mesh/ledger/usage.ts";
@@ -16,6 +16,7 @@ import {
   type LimitsRecord,
 } from "../protocol/record/ledger_record.ts";
 import { defineCommand } from "./command/command.ts";
+import { hoursValue } from "./option/duration_value.ts";
 import {
   ledgerFor,
   RECORD_EXITS,
@@ -30,7 +31,7 @@ import { Mistake } from "./terminal/mistake.ts";
 import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 import { tableLines } from "./view/table.ts";
 
-const hours = float({ min: 0, max: LIMIT_HOURS_MAX, metavar: "HOURS" });
+const hours = hoursValue(LIMIT_HOURS_MAX);
 
 const parser = merge(
   object("Limits", {

@@ -4,12 +4,13 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
-import { choice, string } from "@optique/core/valueparser";
+import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "./command/command.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
+import { wordValue } from "./option/typed_value.ts";
 import type { RoomGiven } from "./room/given.ts";
 import { Mistake } from "./terminal/mistake.ts";
 
@@ -18,7 +19,7 @@ const NAMES_MAX = 64;
 
 const parser = merge(
   object("Room", {
-    action: argument(choice(["members", "kick", "rotate", "forget"], { metavar: "ACTION" }), {
+    action: argument(wordValue(["members", "kick", "rotate", "forget"], { metavar: "ACTION" }), {
       description:
         message`members: list the members. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
     }),

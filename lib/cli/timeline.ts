@@ -8,8 +8,9 @@ import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { mergeTimelines } from "../mesh/timeline/merge.ts";
 import { defineCommand } from "./command/command.ts";
+import { parseTimeOrDuration } from "./option/time_value.ts";
+import { requireValue } from "./option/typed_value.ts";
 import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
-import { parseSpan } from "./record/local_time.ts";
 import { clockNotes, timelineLines } from "./record/timeline_view.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonText } from "./terminal/terminal_text.ts";
@@ -46,10 +47,12 @@ export const timelineCommand = defineCommand({
   exits: RECORD_EXITS,
   parser,
   async run(given, io) {
-    const spanMs = given.since === undefined ? Infinity : parseSpan("--since", given.since);
+    const sinceMs = given.since === undefined
+      ? -Infinity
+      : requireValue("--since", parseTimeOrDuration(given.since, Date.now(), "past"));
     const { gatherTimelines } = await import("./record/timeline_source.ts");
     const all = mergeTimelines(await gatherTimelines(given, io));
-    const entries = all.filter(({ at_ms }) => at_ms >= Date.now() - spanMs);
+    const entries = all.filter(({ at_ms }) => at_ms >= sinceMs);
     if (given.json) io.out(jsonText({ entries }));
     else if (all.length === 0 && !given.merge) {
       io.out("No worker has recorded anything on this machine; --merge asks the room's workers");

@@ -4,8 +4,9 @@ import { merge, object } from "@optique/core/constructs";
 import { message, metavar } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
-import { choice, float, integer, string } from "@optique/core/valueparser";
+import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import type { Prepare } from "./batch/batch_submission.ts";
 import { EXPORT_FORMATS } from "../job/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";
@@ -14,6 +15,7 @@ import { trackingOptions } from "./option/tracking_option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption } from "./option/runner_option.ts";
+import { requireValue, wordValue } from "./option/typed_value.ts";
 import { Mistake } from "./terminal/mistake.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
@@ -43,7 +45,7 @@ const parser = merge(
       }),
     ),
     only: optional(
-      option("--only", choice(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
+      option("--only", wordValue(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
         description: message`Only suggested, user-labeled or previously predicted frames`,
       }),
     ),
@@ -57,7 +59,7 @@ const parser = merge(
       description: message`Only these frames, such as 0-99,150`,
     })),
     exports: multiple(
-      option("--export", choice(EXPORT_FORMATS, { metavar: "FORMAT" }), {
+      option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description:
           message`Also export the predictions as a table (csv), a SLEAP analysis file (h5) or Neurodata Without Borders (nwb); may be repeated`,
       }),
@@ -104,7 +106,8 @@ export const trackCommand = defineCommand({
     "terminated",
   ],
   parser,
-  run: unattended(async (given, io) => {
+  run: unattended(async (typed, io) => {
+    const given = { ...typed, frames: selectedFrames(typed.frames, io.err) };
     const { namedFiles } = await import("./batch/named_files.ts");
     const prepare: Prepare = async (file, maps) => {
       const { prepareTracking } = await import("./job/tracking_request.ts");
@@ -126,3 +129,15 @@ export const trackCommand = defineCommand({
     return await sendJob({ ...given, file }, io, (maps) => prepare(file, maps));
   }),
 });
+
+/** Returns `--frames` in the form that workers take. */
+function selectedFrames(
+  typed: string | undefined,
+  warn: (line: string) => void,
+): string | undefined {
+  if (typed === undefined) return undefined;
+  const ranges = requireValue("--frames", parseFrames(typed));
+  const note = framesNote(typed);
+  if (note !== undefined) warn(note);
+  return formatFrames(ranges);
+}

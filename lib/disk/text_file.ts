@@ -28,20 +28,25 @@ export class TextFileError extends Error {
  */
 export async function readText(path: string, kind: TextKind): Promise<string> {
   try {
-    if ((await Deno.stat(path)).isDirectory) {
-      throw new TextFileError(`The ${kind.what} ${path} is a folder. Give the path of a file.`);
-    }
+    const { isDirectory, size } = await Deno.stat(path);
+    if (isDirectory) throw new Deno.errors.IsADirectory();
+    if (size > kind.bytesMax) throw tooLarge(path, kind);
     return await readTextStream((await Deno.open(path)).readable, path, kind);
   } catch (cause) {
-    if (cause instanceof TextFileError) throw cause;
-    if (cause instanceof Deno.errors.NotFound) {
-      const message = `The ${kind.what} ${path} does not exist. Check the path.`;
-      throw new TextFileError(message, { isMissing: true });
-    }
-    if (cause instanceof Deno.errors.PermissionDenied) {
-      throw new TextFileError(`Cannot read the ${kind.what} ${path}. Check its permissions.`);
-    }
-    throw new TextFileError(`Cannot read the ${kind.what} ${path}`, { cause });
+    throw explain(cause, `${kind.what} ${path}`);
+  }
+}
+
+/** {@linkcode readText} for small files, in code that cannot wait. */
+export function readTextSync(path: string, kind: TextKind): string {
+  try {
+    using file = Deno.openSync(path);
+    const bytes = new Uint8Array(kind.bytesMax + 1);
+    let size = 0;
+    for (let count; (count = file.readSync(bytes.subarray(size)));) size += count;
+    return toText(bytes.subarray(0, size), path, kind);
+  } catch (cause) {
+    throw explain(cause, `${kind.what} ${path}`);
   }
 }
 
@@ -54,21 +59,48 @@ export async function readText(path: string, kind: TextKind): Promise<string> {
 export async function readTextStream(
   stream: AsyncIterable<Uint8Array>,
   source: string,
-  { what, bytesMax }: TextKind,
+  kind: TextKind,
 ): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of stream) {
-    size += chunk.length;
-    if (size > bytesMax) {
-      const limit = `${bytesMax / 1024} KiB`;
-      throw new TextFileError(
-        `The ${what} ${source} is larger than the limit of ${limit}. Check that it is the right file.`,
-      );
-    }
+    // A video given by mistake is refused at its first bytes, however high the limit is.
+    if (size === 0 && Buffer.from(chunk).includes("\0\0\0\0")) throw notText(source, kind);
     chunks.push(chunk.slice());
+    size += chunk.length;
+    if (size > kind.bytesMax) throw tooLarge(source, kind);
   }
-  const text = decodeText(Buffer.concat(chunks));
+  return toText(Buffer.concat(chunks), source, kind);
+}
+
+function toText(bytes: Uint8Array, source: string, kind: TextKind): string {
+  if (bytes.length > kind.bytesMax) throw tooLarge(source, kind);
+  const text = decodeText(bytes);
   if (text !== undefined) return text;
-  throw new TextFileError(`The ${what} ${source} is not plain text. Save it as UTF-8 text.`);
+  throw notText(source, kind);
+}
+
+function notText(source: string, { what }: TextKind): TextFileError {
+  return new TextFileError(`The ${what} ${source} is not plain text. Save it as UTF-8 text.`);
+}
+
+function tooLarge(source: string, { what, bytesMax }: TextKind): TextFileError {
+  const limit = bytesMax < 2 ** 20 ? `${bytesMax / 1024} KiB` : `${bytesMax / 2 ** 20} MiB`;
+  return new TextFileError(
+    `The ${what} ${source} is larger than the limit of ${limit}. Check that it is the right file.`,
+  );
+}
+
+function explain(cause: unknown, file: string): TextFileError {
+  if (cause instanceof TextFileError) return cause;
+  if (cause instanceof Deno.errors.NotFound) {
+    return new TextFileError(`The ${file} does not exist. Check the path.`, { isMissing: true });
+  }
+  if (cause instanceof Deno.errors.IsADirectory) {
+    return new TextFileError(`The ${file} is a folder. Give the path of a file.`);
+  }
+  if (cause instanceof Deno.errors.PermissionDenied) {
+    return new TextFileError(`Cannot read the ${file}. Check its permissions.`);
+  }
+  return new TextFileError(`Cannot read the ${file}`, { cause });
 }

@@ -17,7 +17,7 @@ Deno.test("a server elsewhere wants its owner's word, and no address is none", a
   );
   const nowhere = fakeIo();
   equal(await enter(["bench-server", "lab"], nowhere), 2);
-  match(nowhere.errLines.join("\n"), /Expected an address such as https/);
+  match(nowhere.errLines.join("\n"), /Give an address such as http/);
 });
 
 Deno.test("a load is measured, and leaves no room behind", async () => {

@@ -144,10 +144,16 @@ Deno.test("cleanup-cognito that is stopped says what it did, and the next run do
 Deno.test("cleanup-cognito that is refused, or given nonsense, says what to do", async () => {
   const cases: [string[], FakeCognitoOptions["trouble"], Record<string, string>, number, RegExp][] =
     [
-      [[], undefined, {}, 2, /got none; give --user-pool-id ID, or set COGNITO_USER_POOL_ID/],
-      [["--user-pool-id", "x"], undefined, {}, 2, /such as eu-west-1_AbCdEfGhI, got `x`/],
+      [[], undefined, {}, 2, /Give --user-pool-id ID, or set COGNITO_USER_POOL_ID/],
+      [["--user-pool-id", "x"], undefined, {}, 2, /"x" is not a user pool ID/],
       [["--older-than", "59m"], undefined, { COGNITO_USER_POOL_ID: POOL }, 2, /at least 1h/],
-      [["--older-than", "soon"], undefined, { COGNITO_USER_POOL_ID: POOL }, 2, /got `soon`/],
+      [
+        ["--older-than", "soon"],
+        undefined,
+        { COGNITO_USER_POOL_ID: POOL },
+        2,
+        /"soon" is not a duration/,
+      ],
       [["--region", "%"], undefined, { COGNITO_USER_POOL_ID: POOL }, 2, /a region such as/],
       [
         [],

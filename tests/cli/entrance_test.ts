@@ -101,9 +101,12 @@ Deno.test("a wrong value names the option, what was wanted and what was got", as
     [["train", "x.slp", "--learning-rate", "0"], /--learning-rate.*above 0.*got "0"/],
     [["train", "x.slp", "--rtc", "fast"], /--rtc.*"auto", "native", and "werift".*"fast"/],
     [["signal", "--port", "http"], /--port.*integer.*"http"/],
-    [["create-room", "--server", "http://127.0.0.1:9", "--ttl", "soon"], /--ttl, got `soon`/],
-    [["extend-room", "--by", "1s"], /at least one minute.*--by, got `1s`/],
-    [["discover", "--property", "cuda"], /--property, got `cuda`/],
+    [
+      ["create-room", "--server", "http://127.0.0.1:9", "--ttl", "soon"],
+      /--ttl: "soon" is not a duration/,
+    ],
+    [["extend-room", "--by", "1s"], /--by: "1s" is too short. Give at least 1m/],
+    [["discover", "--property", "cuda"], /--property: "cuda" is not a condition/],
   ];
   for (const [args, message] of cases) {
     const io = fakeIo({ env: { HOME: "." } });
@@ -126,7 +129,7 @@ Deno.test("secrets are refused among the arguments and never repeated", async ()
     const io = fakeIo();
     equal(await enter(args, io), 2, args.join(" "));
     const said = [...io.errLines, ...io.outLines].join("\n");
-    match(said, /-file FILE.*can be read by everybody on this machine/);
+    match(said, /can read command lines.*-file FILE/);
     ok(!said.includes("hunter2"), said);
   }
 });

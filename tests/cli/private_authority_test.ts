@@ -99,7 +99,7 @@ Deno.test({
 
 const distrusted: [string, Parameters<typeof withServer>[0], string | undefined, RegExp][] = [
   ["no authority", GOOD, undefined, /authority that is not trusted here; if it is your lab's own/],
-  ["another authority", GOOD, OTHER_AUTHORITY, /not trusted here; the file that --ca .* another/],
+  ["another authority", GOOD, OTHER_AUTHORITY, /not trusted here; the file in --ca .* another/],
   ["a certificate of 2020", EXPIRED, OTHER_AUTHORITY, /a certificate that has expired; .*renew/],
   ["another name", ELSEWHERE, OTHER_AUTHORITY, /a certificate for elsewhere\.example; use the/],
 ];
@@ -121,7 +121,7 @@ for (const [what, tls, authority, message] of distrusted) {
 Deno.test("an address with the wrong scheme is named as that, both ways", async () => {
   const parts = { SLEAP_RTC_ROOM_TOKEN: "a", SLEAP_RTC_ROOM_SECRET: "a".repeat(26) };
   const schemes: [Parameters<typeof withServer>[0], string, string, RegExp][] = [
-    [GOOD, "https:", "http:", /got:? an answer that is no HTTP.*begin its address with https:/],
+    [GOOD, "https:", "http:", /got:? an answer that is not HTTP.*begin its address with https:/],
     [undefined, "http:", "https:", /got:? an answer without TLS; begin its address with http:/],
   ];
   for (const [tls, right, wrong, message] of schemes) {
@@ -141,6 +141,6 @@ Deno.test("a file that is no certificate is refused before anybody is asked", ()
     for (const file of [ca, `${ca}.none`]) {
       const { code, err } = await run(["create-room", "--server", url], { SLEAP_RTC_CA: file });
       equal(code, 2);
-      match(err, /Expected the certificate of an authority, as PEM, in .*from SLEAP_RTC_CA\), got/);
+      match(err, /SLEAP_RTC_CA: .*(is not a PEM certificate|does not exist|is a folder)/);
     }
   }));

@@ -7,6 +7,7 @@ import { runParser } from "@optique/core/facade";
 import { text } from "@optique/core/message";
 import type { Parser } from "@optique/core/parser";
 import type { Usage, UsageTerm } from "@optique/core/usage";
+import { containsInvite, hideSecrets } from "../../base/text.ts";
 import {
   EXIT,
   EXIT_MEANINGS,
@@ -17,6 +18,7 @@ import type { Io } from "../terminal/io.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 import { errorObject, tellWrongLine } from "./error_object.ts";
 import { type FailureReport, failureReportOf } from "./failure_report.ts";
+import { packArguments, unpackArguments } from "./long_line.ts";
 import { withRoomFlags } from "./room_hint.ts";
 
 /** What is written down of a subcommand. */
@@ -58,6 +60,9 @@ const EXITS_OF_ALL: readonly ExitName[] = ["ok", "usage", "fault", "interrupted"
 const SECRET_FLAG = /^--(invite|token|secret)(=|$)/;
 /** The narrowest that help is laid out for. Lower: columns of single words. */
 const HELP_COLUMNS_MIN = 60;
+/** Options and their values in one command line. A list of files counts as five words. */
+const WORDS_MAX = 400;
+const COMPLAINT_LENGTH_MAX = 1_000;
 
 /** Makes a subcommand of its definition. */
 export function defineCommand<T extends object>(definition: CommandDefinition<T>): Command {
@@ -74,15 +79,16 @@ async function execute<T extends object>(
   args: readonly string[],
   io: Io,
 ): Promise<number> {
-  const secret = secretIn(args);
-  if (secret !== undefined) {
-    tellWrongLine(secret, args, io);
-    io.err(`Error: ${secret}`);
+  const words = packArguments(args);
+  const refusal = secretIn(args) ?? lengthProblem(words);
+  if (refusal !== undefined) {
+    tellWrongLine(refusal, args, io);
+    io.err(`Error: ${refusal}`);
     return EXIT.usage;
   }
   let ended: number | undefined;
   let complaint = "";
-  const given = runParser(definition.parser, `sleap-rtc ${definition.name}`, args, {
+  const given = runParser(definition.parser, `sleap-rtc ${definition.name}`, words, {
     colors: io.isColored,
     maxWidth: Math.max(HELP_COLUMNS_MIN, io.columns),
     termWidth: "auto",
@@ -101,8 +107,9 @@ async function execute<T extends object>(
     aboveError: "none",
     stdout: io.out,
     stderr: (text) => {
-      complaint += `${text}\n`;
-      io.err(text);
+      const shown = hideSecrets(text).slice(0, COMPLAINT_LENGTH_MAX);
+      complaint += `${shown}\n`;
+      io.err(shown);
     },
     onError: () => void (ended = EXIT.usage),
   });
@@ -113,7 +120,7 @@ async function execute<T extends object>(
     return ended;
   }
   try {
-    return await definition.run(given, io);
+    return await definition.run(unpackArguments(given), io);
   } catch (error) {
     // Nobody reads any more, and so nobody is there to be told.
     if (error instanceof Deno.errors.BrokenPipe) throw error;
@@ -134,8 +141,11 @@ export async function tellFailure(error: unknown, given: object, io: Io): Promis
     : withHint(await failureReportOf(error), given);
   if (isJson) io.out(errorObject(verdict));
   io.err(interruption.aborted ? verdict.message : `Error: ${verdict.message}`);
-  if (verdict.kind === "fault" && error instanceof Error && error.stack !== undefined) {
-    for (const line of error.stack.split("\n")) io.err(cleanText(line));
+  const isVerbose = "verbose" in given && given.verbose === true;
+  if (
+    isVerbose && verdict.kind === "fault" && error instanceof Error && error.stack !== undefined
+  ) {
+    for (const line of hideSecrets(error.stack).split("\n")) io.err(cleanText(line));
   }
   return verdict.exitCode;
 }
@@ -147,17 +157,22 @@ function withHint(verdict: FailureReport, given: object): FailureReport {
 
 /** Why these arguments cannot be taken, where one of them is a secret. Never repeats it. */
 function secretIn(args: readonly string[]): string | undefined {
-  const everybody = "a secret among the arguments can be read by everybody on this machine";
+  const everybody = "other users of this computer can read command lines";
   for (const word of args) {
     const flag = SECRET_FLAG.exec(word)?.[1];
     if (flag !== undefined) {
-      return `Expected --${flag}-file FILE (or - for the standard input), got --${flag}: ${everybody}`;
+      return `There is no --${flag} option, because ${everybody}. Use --${flag}-file FILE, or - for standard input.`;
     }
-    if (word.includes("sleap1.")) {
-      return `Expected --invite-file FILE or SLEAP_RTC_INVITE, got an invite: ${everybody}; if you have just typed one, make a new room`;
+    if (containsInvite(word)) {
+      return `Do not pass an invite as an argument: ${everybody}. Run \`sleap-rtc join\` and paste it, or use --invite-file FILE. If this computer is shared, ask for a new invite.`;
     }
   }
   return undefined;
+}
+
+function lengthProblem(words: readonly string[]): string | undefined {
+  if (words.length <= WORDS_MAX) return undefined;
+  return `The command has more than ${WORDS_MAX} options and values. Split it into several commands.`;
 }
 
 /** What must be given, and `[OPTION]...` in place of all that may be. */

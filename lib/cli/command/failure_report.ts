@@ -17,6 +17,8 @@ export interface FailureReport {
 
 /** Causes that are told. Higher: more of the story; lower: less noise. */
 const CAUSES_MAX = 4;
+/** System errors that a wrong path causes. */
+const PATH_ERROR = /^E(NOENT|ACCES|NOTDIR|ISDIR|NAMETOOLONG|LOOP|ROFS|EXIST)$/;
 
 /** Judges what a command threw. Errors of modules that a command loads itself are asked for here. */
 export async function failureReportOf(error: unknown): Promise<FailureReport> {
@@ -33,6 +35,10 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
   if (error instanceof ConfigError) return { exitCode: EXIT.usage, kind: "settings", message };
   const { IdentityError } = await import("../../runtime/config/credentials.ts");
   if (error instanceof IdentityError) return { exitCode: EXIT.refused, kind: "identity", message };
+  if ("code" in error && PATH_ERROR.test(String(error.code))) {
+    const advice = "Check the path and its permissions.";
+    return { exitCode: EXIT.usage, kind: "mistake", message: `${message}. ${advice}` };
+  }
   return {
     exitCode: EXIT.fault,
     kind: "fault",
@@ -49,5 +55,7 @@ function storyOf(error: Error): string {
     if (part !== "" && !parts.some((known) => known.includes(part))) parts.push(part);
     cause = cause.cause;
   }
-  return parts.join(": ");
+  const [first = "", ...causes] = parts;
+  const isSentence = first.endsWith(".") && causes.length > 0;
+  return isSentence ? `${first} (${causes.join(": ")})` : parts.join(": ");
 }

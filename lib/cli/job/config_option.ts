@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { z } from "zod";
+import { readText, TextFileError } from "../../disk/text_file.ts";
 import { type BroughtKey, SENT_KEYS, type SentKey } from "../../job/config/config_files.ts";
 import { defaultConfigs } from "../../job/config/default_config.ts";
 import { CONFIG_BYTES_MAX } from "../../job/runner/sleap_nn_job.ts";
@@ -93,7 +94,7 @@ function checkedConfig(
   if (!("message" in config)) {
     return { file, text, modelType: config.modelType, epochsMax: config.maxEpochs, files };
   }
-  throw new Mistake(`${config.message} (${file}, line ${config.line})`, {
+  throw new Mistake(`${file}, line ${config.line}: ${config.message}`, {
     exitCode: EXIT.badInput,
   });
 }
@@ -136,6 +137,8 @@ async function configsAmong(bundle: InputBundle): Promise<InputFile[]> {
   const files: InputFile[] = [];
   for (const file of bundle.withEndings([".yaml", ".yml", ".json"])) {
     const isSmall = (await Deno.stat(file.local)).size <= CONFIG_BYTES_MAX;
+    // macOS leaves a binary `._config.yaml` beside each file on a share.
+    if (basename(file.path).startsWith("._")) continue;
     if (isSmall && !trained.has(dirname(file.path))) files.push(file);
   }
   return files;
@@ -152,18 +155,10 @@ function isMeantForTraining(text: string): boolean {
 
 /** @throws {Mistake} Where `file` cannot be read, or is no configuration by its size. */
 export async function readConfig(file: string): Promise<string> {
-  const exitCode = EXIT.badInput;
   try {
-    const { size } = await Deno.stat(file);
-    if (size <= CONFIG_BYTES_MAX) return await Deno.readTextFile(file);
+    return await readText(file, { what: "training configuration", bytesMax: CONFIG_BYTES_MAX });
   } catch (cause) {
-    throw new Mistake(
-      `Expected a readable configuration at ${file} (from --config), got an error`,
-      { cause, exitCode },
-    );
+    if (!(cause instanceof TextFileError)) throw cause;
+    throw new Mistake(cause.message, { cause, exitCode: EXIT.badInput });
   }
-  throw new Mistake(
-    `Expected a configuration of at most ${CONFIG_BYTES_MAX} bytes at ${file} (from --config), got more`,
-    { exitCode },
-  );
 }

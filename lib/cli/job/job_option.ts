@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
-import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobRecord } from "../../client/job/job_records.ts";
+import { secondsValue } from "../option/duration_value.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
@@ -35,7 +35,7 @@ export const lastJobArgument = optional(argument(nameValue("JOB"), {
 
 /** `--reattach SECONDS`. */
 export const reattachOption = withDefault(
-  option("--reattach", integer({ min: 0, max: 86_400, metavar: "SECONDS" }), {
+  option("--reattach", secondsValue(0, 86_400), {
     description: message`How long to try reconnecting to a disconnected worker (0 for no retries)`,
   }),
   REATTACH_MS / SECOND_MS,

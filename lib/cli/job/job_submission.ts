@@ -9,8 +9,9 @@ import { giveUpRights } from "../../runtime/system/rights.ts";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { choice, integer, string } from "@optique/core/valueparser";
+import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { gpuMemoryValue, wordValue } from "../option/typed_value.ts";
 import { Detachment } from "./detachment.ts";
 import { showJob } from "./shown_job.ts";
 import { dryRunReport } from "../view/dry_run.ts";
@@ -38,10 +39,12 @@ export const submissionOptions = {
     description:
       message`Worker to use, as shown by sleap-rtc discover (default: the best free worker)`,
   })),
-  priority: optional(option("--priority", choice(["low", "normal", "high"], { metavar: "LEVEL" }), {
-    description: message`Queue priority; high-priority hours are limited`,
-  })),
-  minGpuMemory: optional(option("--min-gpu-memory", integer({ min: 0, metavar: "MB" }), {
+  priority: optional(
+    option("--priority", wordValue(["low", "normal", "high"], { metavar: "LEVEL" }), {
+      description: message`Queue priority; high-priority hours are limited`,
+    }),
+  ),
+  minGpuMemory: optional(option("--min-gpu-memory", gpuMemoryValue, {
     description: message`Only workers with at least this much GPU memory`,
   })),
   durationMs: jobTimeOption,

@@ -5,9 +5,12 @@ import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
+import { parseAddress } from "../../base/address.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
+import { secondsValue } from "./duration_value.ts";
+import { requireValue } from "./typed_value.ts";
 
 const LEASE_SECONDS = 5;
 
@@ -27,7 +30,7 @@ export const clusterOptions = object("Server cluster", {
     }),
   ),
   leaseSeconds: optional(
-    option("--cluster-lease", integer({ min: 1, max: 30, metavar: "SECONDS" }), {
+    option("--cluster-lease", secondsValue(1, 30), {
       description:
         message`How long an unresponsive server keeps its rooms; must be the same on all servers (default: 5)`,
     }),
@@ -54,19 +57,19 @@ export function clusterOf(
   if (cluster === undefined) {
     if ((hostname ?? port ?? leaseSeconds) === undefined) return undefined;
     throw new Mistake(
-      "Expected --cluster redis://HOST besides the other --cluster options, got none",
+      "The other --cluster options need a Redis server. Add --cluster redis://HOST.",
     );
   }
-  const url = URL.parse(cluster);
-  if (!url?.hostname || !/^rediss?:$/.test(url.protocol) || !/^\/?\d*$/.test(url.pathname)) {
+  const url = new URL(requireValue("--cluster", parseAddress(cluster, "redis")));
+  if (!/^\/?\d*$/.test(url.pathname)) {
     // What was given may hold a password.
     throw new Mistake(
-      "Expected redis://HOST[:PORT][/DATABASE] for --cluster, or rediss:// for TLS, got something else",
+      "--cluster: The database must be a number. Write it like redis://HOST[:PORT][/DATABASE].",
     );
   }
   if (hostname === "0.0.0.0" || hostname === "::") {
     throw new Mistake(
-      `Expected an address that other servers can dial for --cluster-host, got ${hostname}`,
+      `Other servers cannot connect to ${hostname}. Give --cluster-host the address of this computer.`,
     );
   }
   const password = env("SLEAP_RTC_REDIS_PASSWORD");
@@ -75,7 +78,7 @@ export function clusterOf(
     decodeURIComponent(`${url.username}:${url.password}`);
   } catch (cause) {
     throw new Mistake(
-      "Expected a percent-encoded user and password in --cluster, got a stray %; put the password into SLEAP_RTC_REDIS_PASSWORD",
+      "The user or password in --cluster has a stray %. Put the password in SLEAP_RTC_REDIS_PASSWORD.",
       { cause },
     );
   }

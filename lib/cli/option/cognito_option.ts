@@ -5,8 +5,11 @@ import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import { parseAddress } from "../../base/address.ts";
+import { quote } from "../../base/text.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
+import { requireValue } from "./typed_value.ts";
 
 /** `--region`, `--user-pool-id` and `--endpoint`. */
 export const cognitoOptions = object("Amazon Cognito", {
@@ -44,22 +47,25 @@ export function cognitoSettings(flags: CognitoFlags, env: Io["env"]): CognitoSet
   const userPoolId = flags.userPoolId ?? env("COGNITO_USER_POOL_ID");
   if (userPoolId === undefined) {
     throw new Mistake(
-      "Expected a Cognito user pool, got none; give --user-pool-id ID, or set COGNITO_USER_POOL_ID",
+      "No Cognito user pool is set. Give --user-pool-id ID, or set COGNITO_USER_POOL_ID.",
     );
   }
   const beginning = /^([\w-]+)_[0-9A-Za-z]+$/.exec(userPoolId)?.[1];
   if (beginning === undefined) {
     throw new Mistake(
-      `Expected a user pool id such as eu-west-1_AbCdEfGhI, got \`${userPoolId}\`; the AWS console shows it`,
+      `${
+        quote(userPoolId)
+      } is not a user pool ID such as eu-west-1_AbCdEfGhI. Copy it from the AWS console.`,
     );
   }
   const region = flags.region ?? env("COGNITO_REGION") ?? beginning;
   if (!/^[a-z0-9-]+$/.test(region)) {
-    throw new Mistake(`Expected a region such as eu-west-1, got \`${region}\``);
+    throw new Mistake(`${quote(region)} is not an AWS region. Give one such as eu-west-1.`);
   }
-  const { endpoint } = flags;
-  if (endpoint !== undefined && !URL.canParse(endpoint)) {
-    throw new Mistake(`Expected an address such as http://127.0.0.1:9229, got \`${endpoint}\``);
-  }
-  return { userPoolId, region, ...(endpoint === undefined ? {} : { endpoint }) };
+  if (flags.endpoint === undefined) return { userPoolId, region };
+  return {
+    userPoolId,
+    region,
+    endpoint: requireValue("Cognito endpoint", parseAddress(flags.endpoint)),
+  };
 }

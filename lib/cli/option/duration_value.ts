@@ -1,26 +1,56 @@
 /** The value of an option that takes a duration. */
 
-import { message, text } from "@optique/core/message";
 import type { ValueParser } from "@optique/core/valueparser";
-import { DAY_MS, formatDuration, parseDuration, SECOND_MS } from "../../base/time.ts";
+import { type Parsed, refuse } from "../../base/parsed.ts";
+import { parseDuration } from "../../base/quantity.ts";
+import { DAY_MS, formatDuration, HOUR_MS, SECOND_MS } from "../../base/time.ts";
+import { requireValue, typedValue } from "./typed_value.ts";
 
 /** Below the 2³¹ ms that a timer can wait. */
-const DURATION_MAX_MS = 24 * DAY_MS;
+const TIMER_MAX_MS = 24 * DAY_MS;
 
-/** Reads `90s`, `10m` or `1h30m` into milliseconds, `minMs` at least. */
-export function durationValue(minMs = SECOND_MS): ValueParser<"sync", number> {
-  const format = (durationMs: number) => formatDuration(durationMs).replace(/ |\.0/, "");
-  return {
-    mode: "sync",
-    metavar: "DURATION",
-    placeholder: minMs,
-    format,
-    parse(input) {
-      const value = parseDuration(input) ?? NaN;
-      if (value >= minMs && value <= DURATION_MAX_MS) return { success: true, value };
-      const range = text(`${format(minMs)} to ${format(DURATION_MAX_MS)}`);
-      const error = message`Expected a duration of ${range}, such as 10m or 1h30m, got ${input}`;
-      return { success: false, error };
-    },
-  };
+/** A duration in milliseconds. It needs a unit. */
+export function durationValue(
+  minMs = SECOND_MS,
+  maxMs = TIMER_MAX_MS,
+): ValueParser<"sync", number> {
+  return { ...typedValue("DURATION", minMs, (typed) => parseWithin(typed, minMs, maxMs)), format };
+}
+
+/** A duration in whole seconds, which are also the unit of a bare number. */
+export function secondsValue(min: number, max: number): ValueParser<"sync", number> {
+  return typedValue<number>("SECONDS", min, (typed) => {
+    const parsed = parseWithin(typed, min * SECOND_MS, max * SECOND_MS, SECOND_MS);
+    return parsed.ok ? { ok: true, value: Math.ceil(parsed.value / SECOND_MS) } : parsed;
+  });
+}
+
+/** A duration in hours, which are also the unit of a bare number. */
+export function hoursValue(max: number): ValueParser<"sync", number> {
+  return typedValue<number>("HOURS", 0, (typed) => {
+    const parsed = parseWithin(typed, 0, max * HOUR_MS, HOUR_MS);
+    return parsed.ok ? { ok: true, value: parsed.value / HOUR_MS } : parsed;
+  });
+}
+
+/** Returns the milliseconds typed for `option`. @throws {Mistake} If invalid or too short. */
+export function requireDuration(option: string, typed: string, minMs: number): number {
+  return requireValue(option, parseWithin(typed, minMs, Infinity));
+}
+
+function parseWithin(
+  typed: string,
+  minMs: number,
+  maxMs: number,
+  bareUnitMs?: number,
+): Parsed<number> {
+  const parsed = parseDuration(typed, bareUnitMs);
+  if (!parsed.ok) return parsed;
+  if (parsed.value < minMs) return refuse(typed, `is too short. Give at least ${format(minMs)}.`);
+  if (parsed.value > maxMs) return refuse(typed, `is too long. Give at most ${format(maxMs)}.`);
+  return parsed;
+}
+
+function format(durationMs: number): string {
+  return formatDuration(durationMs).replace(/ |\.0/, "");
 }

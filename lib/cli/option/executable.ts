@@ -13,11 +13,11 @@ import { Mistake } from "../terminal/mistake.ts";
 export async function requireExecutable(path: string, from: string): Promise<string> {
   if (!isAbsolute(path)) {
     throw new Mistake(
-      `Expected the absolute path of a program, got ${path} (from ${from}); \`which sleap-nn\` tells it`,
+      `${path} (from ${from}) is not an absolute path. Find the full path with \`which\`.`,
     );
   }
   if (await isExecutable(path)) return path;
-  throw new Mistake(`Expected a program at ${path} (from ${from}), got ${await whatIsAt(path)}`);
+  throw new Mistake(`${path} (from ${from}) ${await whatIsAt(path)}`);
 }
 
 /** What is at `path` in place of a program, and what to do. */
@@ -25,10 +25,12 @@ async function whatIsAt(path: string): Promise<string> {
   try {
     const { isFile } = await Deno.stat(path);
     return isFile
-      ? `a file that may not be run; if it is the right one, run: chmod +x ${path}`
-      : "a folder; name the program in it";
+      ? `is not executable. If it is the right file, run: chmod +x ${path}`
+      : "is a folder. Give the path of the program in it.";
   } catch (error) {
-    if (error instanceof Deno.errors.PermissionDenied) return "a folder that you may not look into";
-    return "no such file; `which sleap-nn` tells where it is";
+    if (error instanceof Deno.errors.PermissionDenied) {
+      return "is in a folder that you cannot open. Check its permissions.";
+    }
+    return "does not exist. Find the program with `which`.";
   }
 }

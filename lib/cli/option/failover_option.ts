@@ -3,9 +3,9 @@
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { integer } from "@optique/core/valueparser";
 import { SECOND_MS } from "../../base/time.ts";
 import { Mistake } from "../terminal/mistake.ts";
+import { secondsValue } from "./duration_value.ts";
 
 /** Higher: a dead machine costs more time; lower: restarting a worker moves its jobs. */
 const FAILOVER_AFTER_S = 30;
@@ -13,7 +13,7 @@ const FAILOVER_AFTER_S = 30;
 /** `--failover-after SECONDS` and `--no-failover`. */
 export const failoverOptions = {
   failoverAfter: optional(
-    option("--failover-after", integer({ min: 2, max: 86_400, metavar: "SECONDS" }), {
+    option("--failover-after", secondsValue(2, 86_400), {
       description:
         message`How long a worker can be offline before the job moves to another worker (default: 30)`,
     }),
@@ -46,5 +46,5 @@ export function failoverMsOf(given: FailoverFlags, kind: string): number | undef
     return stays ? undefined : FAILOVER_AFTER_S * SECOND_MS;
   }
   if (!noFailover) return failoverAfter * SECOND_MS;
-  throw new Mistake("Expected --failover-after or --no-failover, got both; leave one out");
+  throw new Mistake("--failover-after and --no-failover cannot be combined. Leave one out.");
 }

@@ -61,7 +61,7 @@ async function findSlots(
   const why = inventory.why.join("; ");
   if (inventory.state === "failed") {
     throw new Mistake(
-      `Expected the NVIDIA driver to tell of its GPUs, got: ${why}; repair the driver, or state the GPU with --gpu-memory MB, 0 for none`,
+      `The NVIDIA driver cannot list its GPUs: ${why}. Repair the driver, or give --gpu-memory SIZE (0 for no GPU).`,
     );
   }
   const none = (reason: string) => {
@@ -71,16 +71,16 @@ async function findSlots(
   if (inventory.state === "none") {
     if (isAll) return none(why);
     throw new Mistake(
-      `Expected the NVIDIA driver to tell of GPU ${
+      `Cannot find GPU ${
         indexes[0]
-      }, got: ${why}; install the driver, or give --gpu-memory MB instead of --gpu`,
+      }: ${why}. Install the NVIDIA driver, or give --gpu-memory SIZE instead of --gpu.`,
     );
   }
   const { source, by, gpus, visible } = inventory;
   search.held.defer(() => source.close());
   if (namesSlice(by)) {
     throw new Mistake(
-      `Expected a whole GPU, got a slice of one in ${by}; state its memory with --gpu-memory MB and without --gpu, and jobs use that slice`,
+      `${by} names a slice of a GPU. To use it, give its memory with --gpu-memory SIZE and leave out --gpu.`,
     );
   }
   const wanted = isAll ? visible : indexes.map((index) => gpuNumbered(index, inventory));
@@ -103,7 +103,7 @@ async function lockGpus(
 ): Promise<readonly Gpu[]> {
   if (wanted.length > SLOTS_MAX) {
     throw new Mistake(
-      `Expected at most ${SLOTS_MAX} GPUs for one worker, got ${wanted.length}; divide them among workers with --gpu N`,
+      `One worker can offer at most ${SLOTS_MAX} GPUs, not ${wanted.length}. Divide them among workers with --gpu N.`,
     );
   }
   const locked: Gpu[] = [];
@@ -123,13 +123,12 @@ async function lockGpus(
 function unusable(gpu: GpuReading): Error {
   if (gpu.state === "failed") {
     return new Mistake(
-      `Expected GPU ${gpu.index} to work, got: ${gpu.reason}; choose another with --gpu N, or state it with --gpu-memory MB, 0 for none`,
+      `GPU ${gpu.index} does not work: ${gpu.reason}. Choose another with --gpu N, or give --gpu-memory SIZE (0 for no GPU).`,
     );
   }
   return new Failure(
     "no_place",
-    `Expected GPU ${gpu.index} for this worker alone, got one that another worker of this machine offers; ` +
-      "a worker takes all GPUs unless it is given --gpu N: stop that one, or share the GPU with --gpu-memory MB",
+    `Another worker on this computer already offers GPU ${gpu.index}. Stop it, give each worker its own --gpu N, or share the GPU with --gpu-memory SIZE.`,
   );
 }
 
@@ -142,7 +141,7 @@ function gpuNumbered(
   const has = gpus.some((gpu) => gpu.index === index)
     ? `${numbers(visible)}, since ${by} hides the others`
     : numbers(gpus);
-  throw new Mistake(`Expected one of this machine's GPUs for --gpu (${has}), got ${index}`);
+  throw new Mistake(`GPU ${index} is not available. Choices for --gpu: ${has}.`);
 }
 
 function numbers(gpus: readonly GpuReading[]): string {

@@ -24,8 +24,8 @@ export class InviteFile implements Disposable {
       const isThere = cause instanceof Deno.errors.AlreadyExists;
       throw new Mistake(
         isThere
-          ? `Expected a new file for the invite, got ${path}, which is there already: it may open another room; give another name`
-          : `Expected to make the file ${path} for the invite, got refused by the system; give another name`,
+          ? `${path} already exists and may hold the invite of another room. Choose another name.`
+          : `Cannot create the invite file ${path}. Choose another path.`,
         { cause },
       );
     }
@@ -36,8 +36,8 @@ export class InviteFile implements Disposable {
       this[Symbol.dispose]();
       throw new Mistake(
         isFullDisk(cause)
-          ? `Expected room for the invite in ${path}, got a full disk; make room on it, or give another name`
-          : `Expected to write the invite to ${path}, got refused by the system; give another name`,
+          ? `The disk is too full for the invite file ${path}. Free some space, or choose another path.`
+          : `Cannot write the invite to ${path}. Choose another path.`,
         { cause },
       );
     }

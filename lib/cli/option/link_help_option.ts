@@ -6,9 +6,10 @@ import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { readText } from "../../disk/text_file.ts";
 import type { LinkHelp } from "../../protocol/signal/ice_server.ts";
 import { Mistake } from "../terminal/mistake.ts";
-import { textOf } from "./signal_option.ts";
+import { rateValue } from "./typed_value.ts";
 
 /** What the server does for links that cross networks. */
 export const linkHelpOptions = object("Connections across networks", {
@@ -21,7 +22,7 @@ export const linkHelpOptions = object("Connections across networks", {
       message`TOML file with the STUN and TURN servers ([[ice_servers]]) for all workers and clients`,
   })),
   relayRate: withDefault(
-    option("--relay-rate", integer({ min: 1, max: 1_000_000, metavar: "MB/S" }), {
+    option("--relay-rate", rateValue, {
       description:
         message`Total bandwidth for connections relayed through this server, shared by all rooms`,
     }),
@@ -60,10 +61,12 @@ export async function linkHelpOf(
 
 async function iceServersIn(file: string): Promise<IceServers> {
   const { Config, parseLayer } = await import("../../runtime/config/config.ts");
-  const servers = new Config([parseLayer(await textOf("--ice-servers", file), file)])
+  const { SETTINGS_FILE } = await import("../../runtime/config/config_file.ts");
+  const text = await readText(file, { ...SETTINGS_FILE, what: "file for --ice-servers" });
+  const servers = new Config([parseLayer(text, file)])
     .get("ice_servers")?.value ?? [];
   if (servers.length > 0) return servers;
   throw new Mistake(
-    `Expected [[ice_servers]] in ${file} (for --ice-servers), got none; docs/settings.md has an example`,
+    `${file} has no [[ice_servers]] section. See docs/settings.md for an example.`,
   );
 }

@@ -4,11 +4,11 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { choice } from "@optique/core/valueparser";
 import type { Log, LogLevel } from "../../base/log.ts";
 import type { Notice } from "../../runtime/system/logging.ts";
 import type { Io } from "../terminal/io.ts";
 import { cleanText, escapeHarmful, paint, type Style } from "../terminal/terminal_text.ts";
+import { wordValue } from "./typed_value.ts";
 
 /** `--verbose` and `--log-level`. */
 export const logOptions = object("Logging", {
@@ -17,7 +17,7 @@ export const logOptions = object("Logging", {
     false,
   ),
   logLevel: optional(
-    option("--log-level", choice(["debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
+    option("--log-level", wordValue(["debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
       description: message`Minimum level to log`,
     }),
   ),

@@ -4,9 +4,9 @@ import { message } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import { quote } from "../../base/text.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { Mistake } from "../terminal/mistake.ts";
-import { cleanText } from "../terminal/terminal_text.ts";
 
 /** `--mount LABEL=PATH`. */
 export const mountOption = multiple(option("--mount", string({ metavar: "LABEL=PATH" }), {
@@ -45,5 +45,5 @@ function halves(text: string, flag: string, form: string): [string, string] {
   const at = text.indexOf("=");
   const [one, other] = [text.slice(0, Math.max(0, at)).trim(), text.slice(at + 1).trim()];
   if (one !== "" && other !== "") return [one, other];
-  throw new Mistake(`Expected ${form} for ${flag}, got \`${cleanText(text)}\``);
+  throw new Mistake(`${flag}: ${quote(text)} is incomplete. Write it as ${form}.`);
 }

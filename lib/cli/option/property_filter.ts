@@ -1,5 +1,6 @@
 /** Conditions on properties as people type them: `cuda>=12`, `gpu_model in A5000,A6000`. */
 
+import { quote } from "../../base/text.ts";
 import type { Condition, Filters } from "../../protocol/worker/query.ts";
 import type { Property } from "../../protocol/worker/worker.ts";
 import { Mistake } from "../terminal/mistake.ts";
@@ -29,7 +30,7 @@ export function propertyFilter(conditions: readonly string[]): Filters["properti
     const known = properties[name] ?? {};
     const key = OPERATORS[operator];
     if (known[key] !== undefined) {
-      throw new Mistake(`Expected one condition ${operator} on ${name}, got two; leave one out`);
+      throw new Mistake(`--property has two ${operator} conditions on ${name}. Leave one out.`);
     }
     properties[name] = { ...known, [key]: value };
   }
@@ -50,7 +51,9 @@ function parse(
     name === undefined || operator === undefined || value === undefined || !isOperator(operator)
   ) {
     throw new Mistake(
-      `Expected a condition such as gpu_model=A5000, cuda>=12 or "cuda in 11,12" for --property, got \`${text}\`; quote it, since the shell reads > and <`,
+      `--property: ${
+        quote(text)
+      } is not a condition. Write it in quotes, like "gpu_model=A5000", "cuda>=12" or "cuda in 11,12".`,
     );
   }
   if (operator !== "=" && operator !== "!=") return { name, operator, value: numberOr(value) };

@@ -6,13 +6,14 @@ import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { readText } from "../../disk/text_file.ts";
 import type { Layer } from "../../runtime/config/config.ts";
 import { warnIfShared } from "../../runtime/system/private_file.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
 
-/** Bytes of a file that holds one secret. Higher: a wrong path reads more before it is refused. */
-const SECRET_FILE_BYTES_MAX = 8 * 1024;
+/** Leaves room for a saved mail around an invite. */
+const SECRET_FILE_BYTES_MAX = 1024 * 1024;
 
 /** `--server`. */
 export const serverOption = optional(
@@ -79,7 +80,7 @@ export async function roomLayer(flags: RoomFlags, io: Io): Promise<Layer> {
     ["secret", "--secret-file", flags.secretFile],
   ] as const;
   if (files.filter(([, , file]) => file === "-").length > 1) {
-    throw new Mistake("Expected at most one secret on the standard input, got two flags with `-`");
+    throw new Mistake("Only one option can read from standard input. Give a file for the others.");
   }
   let layer: Layer = {
     ...serverLayer(flags),
@@ -96,21 +97,15 @@ export async function roomLayer(flags: RoomFlags, io: Io): Promise<Layer> {
 }
 
 async function readSecret(flag: string, file: string, io: Io): Promise<string> {
-  const text = file === "-" ? await io.stdin() : await readSmallFile(flag, file);
+  const text = file === "-"
+    ? await io.stdin()
+    : await readText(file, { what: `file for ${flag}`, bytesMax: SECRET_FILE_BYTES_MAX });
   if (file !== "-") await warnIfShared(file, `the secret of ${flag}`, io.err);
   const secret = text.trim();
-  if (secret === "") throw new Mistake(`Expected a secret in ${file} (from ${flag}), got nothing`);
-  return secret;
-}
-
-async function readSmallFile(flag: string, file: string): Promise<string> {
-  try {
-    const { size } = await Deno.stat(file);
-    if (size <= SECRET_FILE_BYTES_MAX) return await Deno.readTextFile(file);
-  } catch (cause) {
-    throw new Mistake(`Expected a readable file at ${file} (from ${flag}), got an error`, {
-      cause,
-    });
+  if (secret === "") {
+    throw new Mistake(
+      `${flag}: ${file === "-" ? "standard input" : file} is empty. Put the secret in it.`,
+    );
   }
-  throw new Mistake(`Expected one secret in ${file} (from ${flag}), got a file too large for one`);
+  return secret;
 }

@@ -3,12 +3,12 @@
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
-import { choice } from "@optique/core/valueparser";
 import type { Layer, RtcChoice } from "../../runtime/config/config.ts";
+import { wordValue } from "./typed_value.ts";
 
 /** `--rtc auto|native|werift`. */
 export const rtcOption = optional(
-  option("--rtc", choice(["auto", "native", "werift"], { metavar: "BACKEND" }), {
+  option("--rtc", wordValue(["auto", "native", "werift"], { metavar: "BACKEND" }), {
     description: message`WebRTC implementation; auto uses native if it is available`,
   }),
 );

@@ -3,13 +3,13 @@
 import { message, text } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
-import { choice } from "@optique/core/valueparser";
 import { RUNNERS } from "../../job/runner/registry.ts";
+import { wordValue } from "./typed_value.ts";
 
 const NAMES = RUNNERS.map(({ name }) => name);
 
 /** The runners that a command line may name. */
-export const runnerChoice = choice(NAMES, { metavar: "RUNNER" });
+export const runnerChoice = wordValue(NAMES, { metavar: "RUNNER" });
 
 /** `--runner RUNNER` of `train`. */
 export const trainRunnerOption = runnerOption("train");
@@ -20,10 +20,10 @@ export const trackRunnerOption = runnerOption("track");
 function runnerOption(kind: string) {
   const runners = RUNNERS.filter(({ kinds }) => kinds.includes(kind));
   const [first] = runners;
-  if (first === undefined) throw new Error(`Expected a runner for jobs of ${kind}, got none`);
+  if (first === undefined) throw new Error(`No runner supports ${kind} jobs`);
   const known = runners.map(({ name, purpose }) => `${name} (${purpose})`).join(", ");
   return withDefault(
-    option("--runner", choice(runners.map(({ name }) => name), { metavar: "RUNNER" }), {
+    option("--runner", wordValue(runners.map(({ name }) => name), { metavar: "RUNNER" }), {
       description: message`Runner for the job: ${text(known)}`,
     }),
     first.name,

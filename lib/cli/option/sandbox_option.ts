@@ -4,7 +4,6 @@ import { resolve } from "node:path";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
-import { choice } from "@optique/core/valueparser";
 import type { Log } from "../../base/log.ts";
 import type { Config, Environment } from "../../runtime/config/config.ts";
 import { LOCAL_CONFIG } from "../../runtime/config/config_file.ts";
@@ -12,17 +11,18 @@ import { userFolders } from "../../runtime/config/user_folders.ts";
 import { Sandbox, type SandboxOptions } from "../../runtime/trainer/sandbox.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import type { RoomFlags } from "./room_option.ts";
+import { wordValue } from "./typed_value.ts";
 
 /** `--sandbox auto|on|off`. */
 export const sandboxOption = optional(
-  option("--sandbox", choice(["auto", "on", "off"], { metavar: "WHEN" }), {
+  option("--sandbox", wordValue(["auto", "on", "off"], { metavar: "WHEN" }), {
     description:
       message`Restrict each job to its own files with bubblewrap (auto: if available; on: required)`,
   }),
 );
 
 /** What jobs could read of the machine's user without a sandbox, to begin a sentence. */
-const OPEN = "Jobs can read all that this worker's user can, its keys too";
+const OPEN = "Jobs can read all files of this worker's user, including its keys";
 
 /**
  * The sandbox for the worker's jobs; `undefined` where there is to be none, or none works, which is said.
@@ -44,7 +44,7 @@ export async function openSandbox(
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     if (wanted?.value === "on") {
-      throw new Mistake(`Expected a sandbox for jobs (from ${wanted.from}), got none: ${why}`, {
+      throw new Mistake(`${wanted.from} requires a sandbox for jobs, but none works: ${why}`, {
         cause,
       });
     }

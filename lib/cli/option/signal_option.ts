@@ -5,18 +5,22 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { choice, float, integer, string } from "@optique/core/valueparser";
+import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { parseAddress } from "../../base/address.ts";
+import { quote } from "../../base/text.ts";
+import { readText } from "../../disk/text_file.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { type CognitoSettings, cognitoSettings } from "./cognito_option.ts";
+import { requireValue, wordValue } from "./typed_value.ts";
 
 const TABLE_DEFAULT = "sleap-rtc-rooms";
 
 /** `--store`, `--identity` and what belongs to either. */
 export const backendOptions = object("Storage and identity", {
   store: optional(
-    option("--store", choice(["sqlite", "memory", "dynamodb", "redis"], { metavar: "STORE" }), {
+    option("--store", wordValue(["sqlite", "memory", "dynamodb", "redis"], { metavar: "STORE" }), {
       description:
         message`Storage for rooms (default: sqlite, or redis with --cluster); memory loses them on exit`,
     }),
@@ -32,7 +36,7 @@ export const backendOptions = object("Storage and identity", {
     false,
   ),
   identity: withDefault(
-    option("--identity", choice(["local", "cognito"], { metavar: "PROVIDER" }), {
+    option("--identity", wordValue(["local", "cognito"], { metavar: "PROVIDER" }), {
       description:
         message`Sign-in provider: this server, or the Cognito pool set by COGNITO_USER_POOL_ID, COGNITO_REGION and COGNITO_APP_CLIENT_ID`,
     }),
@@ -127,18 +131,17 @@ export function storeOf(
   if (store !== "dynamodb" && redisUrl !== undefined) {
     if (store === undefined || store === "redis") return { kind: "redis", url: redisUrl };
     throw new Mistake(
-      `Expected a store that all servers share for --cluster, got ${store}; leave --store out to keep rooms in Redis, or give dynamodb`,
+      `Servers in a cluster cannot share a ${store} store. Leave out --store to use Redis, or use --store dynamodb.`,
     );
   }
   if (store === "redis") {
-    throw new Mistake("Expected --cluster redis://HOST for --store redis, got none");
+    throw new Mistake("--store redis needs a server. Add --cluster redis://HOST.");
   }
   if (store !== "dynamodb") return store ?? "sqlite";
   const region = env("AWS_REGION") ?? env("AWS_DEFAULT_REGION");
   if (region === undefined || !/^[a-z0-9-]+$/.test(region)) {
-    const got = region === undefined ? "none" : `\`${region}\``;
     throw new Mistake(
-      `Expected a region such as eu-west-1 for --store dynamodb, got ${got}; set AWS_REGION`,
+      "--store dynamodb needs a valid region. Set AWS_REGION to one such as eu-west-1.",
     );
   }
   return {
@@ -167,7 +170,7 @@ export function identityProviderOf(
   const clientId = env("COGNITO_APP_CLIENT_ID");
   if (clientId === undefined) {
     throw new Mistake(
-      "Expected the pool's app client for --identity cognito, got none; set COGNITO_APP_CLIENT_ID",
+      "--identity cognito needs the pool's app client. Set COGNITO_APP_CLIENT_ID.",
     );
   }
   return { kind: "cognito", ...settings, clientId } as const;
@@ -189,7 +192,7 @@ export async function tlsOf(
     const [given, missing] = tlsKey === undefined
       ? ["--tls-cert", "--tls-key"]
       : ["--tls-key", "--tls-cert"];
-    throw new Mistake(`Expected ${missing} besides ${given}, got none; TLS needs both`);
+    throw new Mistake(`${given} also needs ${missing}. Give both to turn on TLS.`);
   }
   const cert = await pemOf("--tls-cert", tlsCert);
   const key = await pemOf("--tls-key", tlsKey);
@@ -203,7 +206,7 @@ export async function tlsOf(
   // The listener would take both, and no handshake would ever end well.
   if (certificate.checkPrivateKey(privateKey)) return { cert, key };
   throw new Mistake(
-    `Expected the key of the certificate in ${tlsCert} for --tls-key, got another in ${tlsKey}`,
+    `The key in ${tlsKey} does not belong to the certificate in ${tlsCert}. Check --tls-key.`,
   );
 }
 
@@ -211,7 +214,7 @@ function readAs<T>(what: string, from: string, path: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new Mistake(`Expected ${what} for ${from}, got something else in ${path}`, { cause });
+    throw new Mistake(`${path} does not contain ${what}. Check ${from}.`, { cause });
   }
 }
 
@@ -227,7 +230,7 @@ export function rolloutOf(
   const text = env("ENABLE_ROOM_REGISTRY")?.toLowerCase() ?? "true";
   if (["true", "1", "yes", "on"].includes(text)) return { isEnabled: true, percent };
   if (["false", "0", "no", "off"].includes(text)) return { isEnabled: false, percent };
-  throw new Mistake(`Expected ENABLE_ROOM_REGISTRY to be true or false, got \`${text}\``);
+  throw new Mistake(`ENABLE_ROOM_REGISTRY is ${quote(text)}. Set it to true or false.`);
 }
 
 /**
@@ -236,11 +239,7 @@ export function rolloutOf(
  * @throws {Mistake} Where it is none of `http` or `https`.
  */
 export function addressOf(from: string, text: string): string {
-  const scheme = URL.canParse(text) ? new URL(text).protocol : "";
-  if (scheme === "http:" || scheme === "https:") return text.replace(/\/+$/, "");
-  throw new Mistake(
-    `Expected an address such as https://lab.example.org for ${from}, got \`${text}\``,
-  );
+  return requireValue(from, parseAddress(text));
 }
 
 /**
@@ -253,21 +252,16 @@ export async function metricsTokenOf(path: string | undefined): Promise<string |
   const token = (await textOf("--metrics-token-file", path)).trim();
   if (/^[\x21-\x7e]{16,512}$/.test(token)) return token;
   throw new Mistake(
-    `Expected one word of 16 characters or more for --metrics-token-file, got something else in ${path}; \`openssl rand -hex 16\` makes one`,
+    `The metrics token in ${path} must be one word of 16 to 512 characters. Create one with \`openssl rand -hex 16\`.`,
   );
 }
 
-/** @throws {Mistake} Where it cannot be read. */
-export async function textOf(from: string, path: string): Promise<string> {
-  try {
-    return await Deno.readTextFile(path);
-  } catch (cause) {
-    throw new Mistake(`Expected a file that can be read for ${from}, got ${path}`, { cause });
-  }
+function textOf(option: string, path: string): Promise<string> {
+  return readText(path, { what: `file for ${option}`, bytesMax: 1024 * 1024 });
 }
 
 async function pemOf(from: string, path: string): Promise<string> {
   const text = await textOf(from, path);
   if (text.includes("-----BEGIN ")) return text;
-  throw new Mistake(`Expected PEM, which begins with -----BEGIN, for ${from}, got ${path}`);
+  throw new Mistake(`${path} is not a PEM file. Give ${from} a file that begins with -----BEGIN.`);
 }

@@ -4,8 +4,9 @@ import { object } from "@optique/core/constructs";
 import { type Message, message, text } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { choice, float, integer } from "@optique/core/valueparser";
+import { float, integer } from "@optique/core/valueparser";
 import { TRACKING_OPTIONS, type TrackingOptionKind } from "../../job/runner/tracking_option.ts";
+import { wordValue } from "./typed_value.ts";
 
 /** `--tracking`, `--max-instances N` and the others. What is left out is `undefined`, or `false`. */
 export const trackingOptions = object(
@@ -31,6 +32,6 @@ function parserOf(name: `--${string}`, kind: TrackingOptionKind, help: Help) {
     case "part":
       return optional(option(name, float({ min: 0, max: 1, metavar: "PART" }), help));
     default:
-      return optional(option(name, choice(kind, { metavar: "WORD" }), help));
+      return optional(option(name, wordValue(kind, { metavar: "WORD" }), help));
   }
 }

@@ -14,8 +14,8 @@ export async function prepareUserFiles(io: Pick<Io, "env" | "err">): Promise<boo
   } catch (error) {
     const { legacy, data } = folders;
     io.err(
-      `Error: Expected to move keys and settings from ${legacy} to ${data}, got ${error}; ` +
-        `set SLEAP_RTC_HOME=${legacy} to keep using the old folder`,
+      `Error: Cannot move keys and settings from ${legacy} to ${data} (${error}). ` +
+        `Set SLEAP_RTC_HOME=${legacy} to keep using the old folder.`,
     );
     return false;
   }

@@ -44,7 +44,7 @@ export async function runnerSetup(
   const runners = [...new Set([...asked, ...(commands === undefined ? [] : [command.name])])];
   if (commands === undefined && runners.includes(command.name)) {
     throw new Mistake(
-      "Expected commands in the settings for --runner command, got none; name some with [[worker.commands]]",
+      "--runner command needs commands. Add [[worker.commands]] to the settings.",
     );
   }
   const programs: Record<string, InstalledProgram> = {};
@@ -67,13 +67,14 @@ async function installed(
     : await requireExecutable(String(configured.value), configured.from);
   if (path === undefined) {
     throw new Mistake(
-      `Expected ${program.name} on PATH, beside ${program.besides.join(" or ")}, or in an ` +
-        `environment of uv, pipx or conda, got none; ${program.advice}`,
+      `Cannot find ${program.name} on PATH, beside ${
+        program.besides.join(" or ")
+      }, or in a uv, pipx or conda environment: ${program.advice}`,
     );
   }
   if (configured !== undefined && await isSelf(path)) {
     throw new Mistake(
-      `Expected the real ${program.name} at ${path} (from ${configured.from}), got sleap-rtc under its name; name the one in SLEAP's environment`,
+      `${path} (from ${configured.from}) is sleap-rtc itself. Give the path of the real ${program.name} in SLEAP's environment.`,
     );
   }
   const version = await packageVersion(path, program.name);

@@ -2,12 +2,7 @@
 
 import { ENTRY_MESSAGE_MAX, type TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import type { Config } from "../../runtime/config/config.ts";
-import {
-  ConfigError,
-  isSetting,
-  type Setting,
-  SETTING_NAMES,
-} from "../../runtime/config/setting.ts";
+import { isSetting, type Setting, SETTING_NAMES } from "../../runtime/config/setting.ts";
 import { WITHHELD, withoutSecrets } from "../../runtime/system/redaction.ts";
 
 /** Settings whose values are shown. Of all others, future ones too, only the source is. */
@@ -104,8 +99,6 @@ export class SupportBundle {
   }
 }
 
-/** An error about a setting repeats its value, which may be one of those that are not shown. */
 function reasonOf(error: unknown): string {
-  if (error instanceof ConfigError) return error.message.replace(/, got .* \(from /s, " (from ");
   return error instanceof Error ? error.message : String(error);
 }

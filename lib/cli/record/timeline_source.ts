@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
+import { readText } from "../../disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
 import { installationFolder } from "../../runtime/config/config.ts";
@@ -48,16 +49,12 @@ export async function gatherTimelines(
 }
 
 async function entriesIn(path: string): Promise<TimelineEntry[]> {
-  const wanted = `Expected a support bundle or a timeline at ${path}`;
-  const unreadable = (cause: unknown): never => {
-    throw new Mistake(`${wanted}, got no file that can be read`, { cause });
-  };
-  const { size } = await Deno.stat(path).catch(unreadable);
-  if (size > FILE_BYTES_MAX) throw new Mistake(`${wanted}, got a file too large for either`);
-  const text = await Deno.readTextFile(path).catch(unreadable);
+  const text = await readText(path, { what: "timeline", bytesMax: FILE_BYTES_MAX });
   const bundle = decodeJson(text, bundleSchema);
   if (bundle.ok) return bundle.value.timeline;
   const entries = parseTimeline(text);
   if (entries.length > 0) return entries;
-  throw new Mistake(`${wanted}, got something else; \`sleap-rtc support-bundle\` makes one`);
+  throw new Mistake(
+    `${path} is not a support bundle or a timeline. Create one with \`sleap-rtc support-bundle\`.`,
+  );
 }

@@ -1,5 +1,6 @@
 /** What a command may touch of the process that it runs in, so that tests can give it something else. */
 
+import { readTextStream } from "../../disk/text_file.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
 /** Where a command's lines go. */
@@ -112,18 +113,9 @@ function terminalSize(): { columns: number; rows: number } {
   }
 }
 
-async function readStdin(): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
-  let bytes = 0;
-  for await (const piece of Deno.stdin.readable) {
-    bytes += piece.length;
-    if (bytes > STDIN_BYTES_MAX) {
-      throw new Error(`Expected at most ${STDIN_BYTES_MAX} bytes on the standard input, got more`);
-    }
-    text += decoder.decode(piece, { stream: true });
-  }
-  return text + decoder.decode();
+function readStdin(): Promise<string> {
+  const kind = { what: "text", bytesMax: STDIN_BYTES_MAX };
+  return readTextStream(Deno.stdin.readable, "on standard input", kind);
 }
 
 function listen(insistence: () => AbortController | undefined): AbortSignal {

@@ -18,7 +18,8 @@ export function formatBytes(bytes: number): string {
 /** Megabytes of GPU memory as gigabytes: `24 GB`. Nothing stated is a dash. */
 export function formatMemory(megabytes: number): string {
   if (megabytes <= 0) return "-";
-  return megabytes < 1_000 ? `${megabytes} MB` : `${Number((megabytes / 1_000).toFixed(1))} GB`;
+  // Rounded down, so that the printed amount selects this GPU in --min-gpu-memory.
+  return megabytes < 1_000 ? `${megabytes} MB` : `${Math.floor(megabytes / 100) / 10} GB`;
 }
 
 /** A loss in four significant digits. */

@@ -30,7 +30,7 @@ export function healthOf(
   }
   const memory = gpuMemoryMb(metadata);
   const card = typeof model === "string" && model !== "none" ? `${model}, ` : "";
-  const has = memory === 0 ? "no GPU" : `${card}${Math.round(memory / 1_000)} GB of GPU memory`;
+  const has = memory === 0 ? "no GPU" : `${card}${Math.floor(memory / 1_000)} GB of GPU memory`;
   const count = metadata.properties["gpu_count"];
   const of = typeof count === "number" ? ` (the largest of ${count} GPUs)` : "";
   return { part: "worker", is: "ok", says: `${name} is ${status}: ${has}${of}` };

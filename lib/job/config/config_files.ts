@@ -31,12 +31,13 @@ const RUNNER_KEYS: readonly string[] = [
 
 /** What to do instead, where there is something. */
 const ADVICE: ReadonlyMap<string, string> = new Map([
-  ["data_config.val_labels_path", "send them with --val-labels FILE"],
-  ["trainer_config.resume_ckpt_path", "send it with --resume FILE"],
+  ["data_config.val_labels_path", "Send the labels with --val-labels FILE."],
+  ["trainer_config.resume_ckpt_path", "Send it with --resume FILE."],
 ]);
 
 /** Files that are sent where they are here: one that is refused is not. */
-const SENT_ADVICE = "there is no such file here either: copy it to that path, or say null";
+const SENT_ADVICE =
+  "The file is not on this computer. Copy it to that path, or set the key to null.";
 
 /** Whether a key of this name is one of a file, also in a sleap-nn that is younger than this. */
 const NAMES_A_FILE =
@@ -54,7 +55,7 @@ export function fileFault(
   const section = HYDRA_SECTIONS.find((name) => name in top);
   if (section !== undefined) {
     const message =
-      `Expected no ${section}, by which Hydra reads or writes elsewhere, got it; leave it out`;
+      `The ${section} section is not allowed, because it makes Hydra use other files. Remove it.`;
     return { line: read.lineOf([section]), message };
   }
   const allowed = [...RUNNER_KEYS, ...replaced];
@@ -65,8 +66,9 @@ export function fileFault(
   const advice = isSent ? SENT_ADVICE : ADVICE.get(name);
   return {
     line: read.lineOf(found.path),
-    message: `Expected null for ${name}, got ${describe(found.value)}, which no worker has` +
-      (advice === undefined ? "" : `; ${advice}`),
+    message: `${name} is ${describe(found.value)}, which workers cannot read. ${
+      advice ?? "Set it to null."
+    }`,
   };
 }
 

@@ -10,9 +10,9 @@ export function hydraText(text: string): string {
   // deno-lint-ignore no-control-regex -- control characters are what is refused
   if (/[\u0000-\u001f\u007f]|\$\{/.test(text)) {
     throw new Error(
-      `Expected a path or name without control characters and \`\${\`, got ${
+      `${
         JSON.stringify(text)
-      }; rename it`,
+      } contains a control character or \`\${\`, which sleap-nn cannot take. Rename it.`,
     );
   }
   const isPlain = /^[A-Za-z_/][A-Za-z0-9_./-]*$/.test(text) &&

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import type { ConfigFault } from "./config_fault.ts";
+import { choiceFault, type ConfigFault } from "./config_fault.ts";
 import type { YamlText } from "./yaml_text.ts";
 
 const legacySchema = z.looseObject({
@@ -26,10 +26,7 @@ export function readLegacyConfig(read: YamlText): LegacyConfig | ConfigFault | u
   const filled = Object.keys(heads).filter((name) => heads[name] !== null);
   const [head] = filled;
   if (head === undefined || filled.length > 1) {
-    const message = `Expected one of model.heads that is filled in, got ${
-      filled.join(" and ") || "none"
-    }`;
-    return { line: read.lineOf(["model", "heads"]), message };
+    return choiceFault(read, ["model", "heads"], filled);
   }
   return {
     modelType: head === "multi_instance" ? "bottomup" : head,

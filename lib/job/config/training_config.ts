@@ -5,7 +5,9 @@
  */
 
 import { z } from "zod";
-import { type ConfigFault, describe } from "./config_fault.ts";
+import { quote } from "../../base/text.ts";
+import { schemaProblem } from "../../protocol/name/schema_problem.ts";
+import { choiceFault, type ConfigFault, describe } from "./config_fault.ts";
 import { type BroughtKey, fileFault } from "./config_files.ts";
 import { readLegacyConfig } from "./legacy_config.ts";
 import { keyFault } from "./wandb.ts";
@@ -41,8 +43,12 @@ const configSchema = z.looseObject({
   sleap_nn_version: z.string().max(64).nullish(),
   data_config: z.looseObject({ validation_fraction: z.number().min(0).max(1).nullish() }).nullish(),
   model_config: z.looseObject({
-    backbone_config: z.union([z.string(), z.looseObject({})], { error: "a backbone" }),
-    head_configs: z.union([z.string(), z.record(z.string(), headSchema)], { error: "a model" }),
+    backbone_config: z.union([z.string(), z.looseObject({})], {
+      error: "Give the name of a backbone or a section.",
+    }),
+    head_configs: z.union([z.string(), z.record(z.string(), headSchema)], {
+      error: "Give the name of a model type or a section.",
+    }),
   }),
   trainer_config: z.looseObject({
     max_epochs: z.int().min(1).nullish(),
@@ -70,7 +76,7 @@ export function readTrainingConfig(
   if ("reason" in read) {
     return {
       line: read.line,
-      message: `Expected YAML or JSON, got text that is not: ${read.reason}`,
+      message: `Cannot read the configuration as YAML or JSON. ${read.reason}.`,
     };
   }
   const legacy = readLegacyConfig(read);
@@ -90,16 +96,18 @@ export function readTrainingConfig(
     ? [heads]
     : Object.keys(heads).filter((name) => heads[name] !== null);
   const [modelType] = filled;
-  if (modelType === undefined || filled.length > 1) return modelFault(read, filled);
+  if (modelType === undefined || filled.length > 1) {
+    return choiceFault(read, ["model_config", "head_configs"], filled);
+  }
   const head = typeof heads === "string" ? undefined : heads[modelType];
   const stranger = strangerTo(nodes, head?.confmaps ?? undefined);
   if (stranger !== undefined) {
     const path = ["model_config", "head_configs", modelType, "confmaps", stranger.key];
     return {
       line: read.lineOf(path),
-      message: `Expected parts of the skeleton (${nodes?.join(", ")}) for ${path.join(".")}, got ${
-        JSON.stringify(stranger.part)
-      }`,
+      message: `${path.join(".")} names ${
+        quote(stranger.part)
+      }, which is not in the skeleton. Use one of: ${nodes?.join(", ")}.`,
     };
   }
   const { sleap_nn_version: version } = decoded.data;
@@ -114,15 +122,15 @@ export function readTrainingConfig(
 
 function faultOf(read: YamlText, issue: z.core.$ZodIssue | undefined): ConfigFault {
   const path = (issue?.path ?? []).map(String);
-  const got = read.value === null || typeof read.value !== "object"
-    ? "no mapping"
-    : describe(valueAt(read.value, path));
-  const where = path.length === 0 ? "a configuration of sleap-nn" : path.join(".");
-  const wanted = path.length === 0
-    ? "data_config, model_config and trainer_config"
-    : issue?.message.replace(/^Invalid input: expected /, "").replace(/, received .*$/, "") ??
-      "something else";
-  return { line: read.lineOf(path), message: `Expected ${wanted} for ${where}, got ${got}` };
+  const line = read.lineOf(path);
+  if (path.length === 0) {
+    const message =
+      "This is not a sleap-nn configuration. It needs the sections data_config, model_config and trainer_config.";
+    return { line, message };
+  }
+  const [key, value] = [path.join("."), valueAt(read.value, path)];
+  if (value === undefined) return { line, message: `${key} is missing. Add it.` };
+  return { line, message: `${schemaProblem(key, issue)} It is ${describe(value)}.` };
 }
 
 /** A backbone is named by its size, as `unet_large_rf`, or has the one section that is filled in. */
@@ -133,21 +141,7 @@ function backboneFault(
   if (typeof backbone === "string") return undefined;
   const names = Object.keys(backbone).filter((name) => backbone[name] !== null);
   if (names.length === 1) return undefined;
-  return {
-    line: read.lineOf(["model_config", "backbone_config"]),
-    message: `Expected one section that is filled in of model_config.backbone_config, got ${
-      names.join(" and ") || "none"
-    }`,
-  };
-}
-
-function modelFault(read: YamlText, filled: readonly string[]): ConfigFault {
-  return {
-    line: read.lineOf(["model_config", "head_configs"]),
-    message: `Expected one section that is filled in of model_config.head_configs, got ${
-      filled.join(" and ") || "none"
-    }`,
-  };
+  return choiceFault(read, ["model_config", "backbone_config"], names);
 }
 
 /** Compares models by the order in which they are trained: those that find animals come first. */
@@ -175,7 +169,10 @@ function strangerTo(
 
 function valueAt(value: unknown, path: readonly string[]): unknown {
   return path.reduce<unknown>(
-    (inner, key) => z.record(z.string(), z.unknown()).safeParse(inner).data?.[key],
+    (inner, key) =>
+      Array.isArray(inner)
+        ? inner[Number(key)]
+        : z.record(z.string(), z.unknown()).safeParse(inner).data?.[key],
     value,
   );
 }

@@ -56,7 +56,8 @@ export function keyFault({ value, lineOf }: YamlText): ConfigFault | undefined {
   if (key === "") return undefined;
   return {
     line: lineOf(KEY_PATH),
-    message: `Expected no key in ${KEY_PATH.join(".")}, got one, which a job must not carry; ` +
-      "leave it out, and send the run with `wandb sync` when it is home",
+    message: `${
+      KEY_PATH.join(".")
+    } must not be sent to a worker. Remove it, and upload the downloaded run with \`wandb sync\`.`,
   };
 }

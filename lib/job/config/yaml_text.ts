@@ -1,12 +1,27 @@
 /** YAML and JSON as values with the lines they stand in. The one door to `yaml`. */
 
-import { isCollection, isMap, isNode, LineCounter, parseDocument, visit, type YAMLMap } from "yaml";
+import {
+  isCollection,
+  isMap,
+  isNode,
+  Lexer,
+  LineCounter,
+  parseDocument,
+  Parser,
+  visit,
+  type YAMLMap,
+} from "yaml";
+import { quote } from "../../base/text.ts";
 
 /** Aliases that may be expanded: a few lines can stand for billions. */
 const ALIASES_MAX = 100;
 
 /** Nesting: what stands above a value. Higher: to read a few lines takes minutes; lower: models fail. */
 const LEVELS_MAX = 64;
+
+/** About 8,000 lines. sleap-nn writes 200, and 1,000 for a large skeleton. */
+const TOKENS_MAX = 64_000;
+const TOO_DEEP = `It is nested more than ${LEVELS_MAX} levels deep`;
 
 const OPTIONS = {
   prettyErrors: false,
@@ -31,11 +46,15 @@ export interface YamlFault {
 
 /** Reads `text`, which may also be JSON. */
 export function readYaml(text: string): YamlText | YamlFault {
+  const oversized = sizeFault(text);
+  if (oversized !== undefined) return oversized;
   const counter = new LineCounter();
   const document = parseDocument(text, { ...OPTIONS, lineCounter: counter });
   const lineAt = (offset: number) => Math.max(1, counter.linePos(offset).line);
   const [error] = document.errors;
-  if (error !== undefined) return { line: lineAt(error.pos[0]), reason: error.message };
+  if (error !== undefined) {
+    return { line: lineAt(error.pos[0]), reason: withoutContent(error.message) };
+  }
   const strange = faultIn(document);
   if (strange !== undefined) return { line: lineAt(strange.offset), reason: strange.reason };
   let value: unknown;
@@ -43,7 +62,7 @@ export function readYaml(text: string): YamlText | YamlFault {
     value = document.toJS({ maxAliasCount: ALIASES_MAX });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    return { line: 1, reason };
+    return { line: 1, reason: withoutContent(reason) };
   }
   return {
     value,
@@ -61,6 +80,25 @@ export function readYaml(text: string): YamlText | YamlFault {
   };
 }
 
+/** Refuses a text that would take seconds or overflow the stack, before any value is built. */
+function sizeFault(text: string): YamlFault | undefined {
+  let [line, tokens] = [1, 0];
+  const parser = new Parser(() => line++);
+  for (const token of new Lexer().lex(text)) {
+    if (++tokens > TOKENS_MAX) return { line, reason: "It has too many values" };
+    for (const parsed of parser.next(token)) {
+      if (parsed.type === "error") return { line, reason: withoutContent(parsed.message) };
+    }
+    if (parser.stack.length > 2 * LEVELS_MAX) return { line, reason: TOO_DEEP };
+  }
+  return undefined;
+}
+
+/** The library appends the offending text after a colon. It may be long, or an API key. */
+function withoutContent(message: string): string {
+  return message.replace(/(?<=\S): .*|; please use .*/s, "").slice(0, 200);
+}
+
 /**
  * What `document` may not have. A list or a table as a key is written out as text, with all keys in it:
  * thirty within each other take minutes.
@@ -73,21 +111,25 @@ function faultIn(
   visit(document, {
     Collection(key, node, path) {
       offset = node.range?.[0] ?? 0;
-      if (key === "key") reason = "Expected names as keys, got a list or a table";
+      if (key === "key") reason = "A list or a section is used as a key";
       else if (path.filter(isCollection).length >= LEVELS_MAX) {
-        reason = `Expected at most ${LEVELS_MAX} levels, got more`;
-      } else if (isMap(node)) reason = repetitionIn(node);
+        reason = TOO_DEEP;
+      } else if (isMap(node)) {
+        const repeated = repeatedKey(node);
+        if (repeated !== undefined) reason = `The key ${quote(String(repeated))} appears twice`;
+        if (isNode(repeated)) offset = repeated.range?.[0] ?? offset;
+      }
       return reason === undefined ? undefined : visit.BREAK;
     },
   });
   return reason === undefined ? undefined : { offset, reason };
 }
 
-function repetitionIn({ items }: YAMLMap): string | undefined {
+function repeatedKey({ items }: YAMLMap): unknown {
   const names = new Set<string>();
   for (const { key } of items) {
     const name = String(key);
-    if (names.has(name)) return `Expected each key once, got ${JSON.stringify(name)} again`;
+    if (names.has(name)) return key;
     names.add(name);
   }
   return undefined;
@@ -122,6 +164,8 @@ export interface YamlEdit {
  * @throws {Error} Where a value is no YAML, or an edit does not fit what is there.
  */
 export function editYaml(text: string, edits: readonly YamlEdit[]): string {
+  const oversized = [text, ...edits.map(({ yaml = "" }) => yaml)].map(sizeFault).find(Boolean);
+  if (oversized !== undefined) throw new Error(oversized.reason);
   const document = parseDocument(text, OPTIONS);
   const set = (path: readonly string[], node: unknown): void => {
     if (isMap(node) && isMap(document.getIn(path))) {
@@ -136,7 +180,7 @@ export function editYaml(text: string, edits: readonly YamlEdit[]): string {
   for (const { path, yaml } of edits) {
     const value = yaml === undefined ? undefined : parseDocument(yaml, OPTIONS);
     const [error] = value?.errors ?? [];
-    if (error !== undefined) throw new Error(`${path.join(".")}: ${error.message}`);
+    if (error !== undefined) throw new Error(`${path.join(".")}: ${withoutContent(error.message)}`);
     if (value === undefined) document.deleteIn(path);
     else set(path, value.contents);
   }

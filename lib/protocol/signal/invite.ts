@@ -31,13 +31,13 @@ export const serverUrlSchema: z.ZodType<string, string> = z.string().max(512)
   .refine(isServerUrl, "Expected an address such as http://lab.example.org:8080");
 
 /** What lets one into a room; the server keeps only its digest. */
-export const roomTokenSchema: z.ZodType<string> = z.string().regex(
+export const roomTokenSchema: z.ZodType<string, string> = z.string().regex(
   /^[\x21-\x7e]{1,128}$/,
   "Expected a room token (1 to 128 characters without spaces)",
 );
 
 /** What peers prove each other with: 128 bits in base32. The server never sees it. */
-export const roomSecretSchema: z.ZodType<string> = z.string().regex(
+export const roomSecretSchema: z.ZodType<string, string> = z.string().regex(
   /^[a-z2-7]{26}$/,
   "Expected a room secret (26 characters of a-z 2-7)",
 );

@@ -3,13 +3,13 @@
  * value came from; knows nothing of what the commands do with them.
  */
 
+import { schemaProblem } from "../../protocol/name/schema_problem.ts";
 import { fileLayer } from "./config_file.ts";
 import {
   ConfigError,
   type Environment,
   isSetting,
   type Layer,
-  SECRET_SETTINGS,
   type Setting,
   SETTINGS,
   type Settings,
@@ -31,7 +31,7 @@ export {
 } from "./setting.ts";
 
 /** The environment variables that are read. */
-const VARIABLES: Readonly<Partial<Record<Setting, string>>> = {
+export const VARIABLES: Readonly<Partial<Record<Setting, string>>> = {
   server: "SLEAP_RTC_SERVER",
   invite: "SLEAP_RTC_INVITE",
   room_id: "SLEAP_RTC_ROOM_ID",
@@ -71,15 +71,10 @@ export class Config {
     const result = SETTINGS[key].safeParse(given.value);
     if (result.success) return { value: result.data, from: given.from };
     const issue = result.error.issues[0];
-    const part = issue === undefined || issue.path.length === 0
-      ? ""
-      : ` at ${issue.path.join(".")}`;
-    const got = SECRET_SETTINGS.has(key) ? "something else" : JSON.stringify(given.value);
-    throw new ConfigError(
-      `${
-        issue?.message ?? "Expected another value"
-      }${part} for ${key}, got ${got} (from ${given.from})`,
-    );
+    const subject = [key, ...issue?.path ?? []]
+      .map((step) => typeof step === "number" ? `entry ${step + 1}` : String(step)).join(", ");
+    // The value is not repeated: a secret may have been pasted into any setting.
+    throw new ConfigError(`${schemaProblem(subject, issue)} Check ${given.from}.`);
   }
 }
 

@@ -1,7 +1,9 @@
 /** The configuration file: where it is, and the settings in its TOML. Knows no other source. */
 
 import { join } from "node:path";
-import { parse as parseToml } from "smol-toml";
+import { parse as parseToml, TomlError } from "smol-toml";
+import { quote } from "../../base/text.ts";
+import { readText, TextFileError, type TextKind } from "../../disk/text_file.ts";
 import { warnIfShared } from "../system/private_file.ts";
 import {
   ConfigError,
@@ -21,8 +23,8 @@ export const LOCAL_CONFIG = "sleap-rtc.toml";
 /** The tables of the Python original, whose files have the same names as ours. */
 const ORIGINAL_KEYS = ["default", "environments", "path_mappings", "worker.io"];
 
-/** The configuration file, in bytes. Higher: a wrong path reads more before it is refused. */
-const FILE_BYTES_MAX = 256 * 1024;
+/** A file in the format of the settings. */
+export const SETTINGS_FILE: TextKind = { what: "settings file", bytesMax: 256 * 1024 };
 
 /**
  * The settings of the file that `SLEAP_RTC_CONFIG` names, or else of `sleap-rtc.toml` here, or else of
@@ -39,7 +41,7 @@ export async function fileLayer(
     const text = await readIfThere(named);
     if (text !== undefined) return await watched(parseLayer(text, named), named, warn);
     throw new ConfigError(
-      `Expected a configuration file at ${named} (from SLEAP_RTC_CONFIG), got none; create it or unset the variable`,
+      `The settings file ${named} does not exist. Create it, or unset SLEAP_RTC_CONFIG.`,
     );
   }
   for (const path of [LOCAL_CONFIG, join(settingsFolder(env), "config.toml")]) {
@@ -57,7 +59,8 @@ async function watched(
   warn: (sentence: string) => void,
 ): Promise<Layer> {
   const secrets = Object.keys(layer).filter((key) => SECRET_SETTINGS.has(key));
-  if (JSON.stringify(layer.ice_servers?.value)?.includes('"credential"')) {
+  const servers = layer.ice_servers?.value;
+  if (Array.isArray(servers) && servers.some((server) => "credential" in Object(server))) {
     secrets.push("ice_servers");
   }
   if (secrets.length > 0) await warnIfShared(path, secrets.join(", "), warn);
@@ -66,19 +69,11 @@ async function watched(
 
 async function readIfThere(path: string): Promise<string | undefined> {
   try {
-    const { size } = await Deno.stat(path);
-    if (size > FILE_BYTES_MAX) {
-      throw new ConfigError(
-        `Expected a configuration file of at most ${FILE_BYTES_MAX} bytes at ${path}, got ${size}`,
-      );
-    }
-    return await Deno.readTextFile(path);
+    return await readText(path, SETTINGS_FILE);
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    if (error instanceof ConfigError) throw error;
-    throw new ConfigError(`Expected a readable configuration file at ${path}, got an error`, {
-      cause: error,
-    });
+    if (!(error instanceof TextFileError)) throw error;
+    if (error.isMissing) return undefined;
+    throw new ConfigError(error.message, { cause: error });
   }
 }
 
@@ -92,8 +87,7 @@ export function parseLayer(text: string, path: string): Layer {
   for (const [name, value] of entriesOf(text, path)) {
     if (ORIGINAL_KEYS.includes(name)) continue;
     if (!isSetting(name)) {
-      const known = [...SETTING_NAMES].join(", ");
-      throw new ConfigError(`Expected one of ${known} in ${path}, got the key ${name}`);
+      throw new ConfigError(`${path}: unknown setting ${quote(name)}. ${keyAdvice(name)}`);
     }
     layer[name] = { value, from: `${path}, key ${name}` };
   }
@@ -110,12 +104,33 @@ export function isOfOriginal(text: string, path: string): boolean {
   return names.some((name) => ORIGINAL_KEYS.includes(name)) && !names.some(isSetting);
 }
 
+function keyAdvice(name: string): string {
+  const bare = name.toLowerCase().replaceAll("-", "_").replace(/^worker\./, "");
+  if (isSetting(bare)) return `Write it as ${bare}, above the first [section].`;
+  if (isSetting(`worker.${bare}`)) return `Write it as ${bare}, under [worker].`;
+  return `The settings are ${[...SETTING_NAMES].join(", ")}.`;
+}
+
+function syntaxAdvice(problem: string, line: string): string {
+  if (problem.includes("redefine")) return "Set each key only once.";
+  if (/[“”‘’„]/.test(line)) return "Replace the curly quotes with straight ones.";
+  if (/[^\S \t]|\p{Cf}/u.test(line)) {
+    return "The line has a non-breaking or invisible space. Retype it.";
+  }
+  if (line.includes("\\")) return "Put Windows paths in single quotes.";
+  return 'Write settings in TOML, with text in quotes: key = "value".';
+}
+
 function entriesOf(text: string, path: string): [string, unknown][] {
   let table: Record<string, unknown>;
   try {
     table = parseToml(text);
   } catch (error) {
-    throw new ConfigError(`Expected TOML in ${path}, got text that is not`, { cause: error });
+    if (!(error instanceof TomlError)) throw error;
+    // The library's message quotes the neighbouring lines, which may hold the invite.
+    const [problem = ""] = error.message.replace("Invalid TOML document: ", "").split(/[\n.]/, 1);
+    const advice = syntaxAdvice(problem, text.split("\n")[error.line - 1] ?? "");
+    throw new ConfigError(`${path}, line ${error.line}: ${problem}. ${advice}`);
   }
   return Object.entries(table).flatMap(([name, value]): [string, unknown][] =>
     name === "worker" && typeof value === "object" && value !== null && !Array.isArray(value)

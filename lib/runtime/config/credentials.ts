@@ -42,6 +42,7 @@ export class IdentityError extends Error {
 }
 
 const FILE_NAME = "identity.json";
+const RESTORE = "Restore it from a backup, or move it away to create a new identity.";
 const key = z.string().regex(/^[A-Za-z0-9_-]{43}$/, "Expected 43 characters of base64url");
 const identityFileSchema = z.strictObject({
   version: z.literal(1),
@@ -67,7 +68,9 @@ export async function loadIdentity(folder: string): Promise<PeerIdentity> {
   await createIdentity(folder, path);
   const made = await readIdentity(path);
   if (made === undefined) {
-    throw new IdentityError(`Expected the identity that was just written to ${path}, got no file`);
+    throw new IdentityError(
+      `The new identity file ${path} has disappeared. Run the command again.`,
+    );
   }
   return identityOf(made, path, signIns);
 }
@@ -88,21 +91,21 @@ async function readIdentity(path: string): Promise<IdentityFile | undefined> {
     const mode = await modeForOthers(path);
     if (mode !== undefined) {
       throw new IdentityError(
-        `Expected ${path} to be readable by its owner only, got mode ${mode}; run: chmod 600 ${path}`,
+        `Other users can read ${path} (mode ${mode}). Run: chmod 600 ${path}`,
       );
     }
     text = await Deno.readTextFile(path);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     if (error instanceof IdentityError) throw error;
-    throw new IdentityError(`Expected a readable identity at ${path}, got an error`, {
+    throw new IdentityError(`Cannot read the identity file ${path}`, {
       cause: error,
     });
   }
   const decoded = decodeJson(text, identityFileSchema);
   if (decoded.ok) return decoded.value;
   throw new IdentityError(
-    `Expected an identity of version 1 in ${path}, got something else; restore it, or move it away to become somebody new`,
+    `The identity file ${path} is damaged. ${RESTORE}`,
   );
 }
 
@@ -123,7 +126,7 @@ async function createIdentity(folder: string, path: string): Promise<void> {
   } catch (error) {
     if (error instanceof Deno.errors.AlreadyExists) return;
     throw new IdentityError(
-      `Expected to write an identity to ${path}, got an error; set SLEAP_RTC_HOME to a folder that is yours`,
+      `Cannot write the identity file ${path}. Set SLEAP_RTC_HOME to a folder that you own.`,
       { cause: error },
     );
   }
@@ -157,11 +160,11 @@ function privateKeyOf(file: IdentityFile, path: string): KeyObject {
     const publicKey = createPublicKey(privateKey).export({ format: "jwk" }).x;
     if (publicKey === file.public_key) return privateKey;
   } catch (error) {
-    throw new IdentityError(`Expected an Ed25519 key in ${path}, got another one`, {
+    throw new IdentityError(`The identity file ${path} has no valid Ed25519 key. ${RESTORE}`, {
       cause: error,
     });
   }
   throw new IdentityError(
-    `Expected the two halves of one key in ${path}, got halves of two; move it away to become somebody new`,
+    `The public and private keys in ${path} do not match. ${RESTORE}`,
   );
 }

@@ -7,6 +7,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { readText } from "../../disk/text_file.ts";
 import { writeWhole } from "../../disk/whole_file.ts";
 import type { UserFolders } from "./user_folders.ts";
 
@@ -41,13 +42,13 @@ export async function migrate(
 }
 
 async function hasOurSettings(path: string): Promise<boolean> {
-  const { isOfOriginal } = await import("./config_file.ts");
-  return !isOfOriginal(await Deno.readTextFile(path), path);
+  const { isOfOriginal, SETTINGS_FILE } = await import("./config_file.ts");
+  return !isOfOriginal(await readText(path, SETTINGS_FILE), path);
 }
 
 async function copyFile(from: string, to: string): Promise<string> {
   await Deno.mkdir(dirname(to), { recursive: true, mode: 0o700 });
-  await writeWhole(to, await Deno.readTextFile(from));
+  await writeWhole(to, await readText(from, { what: "file", bytesMax: 1024 * 1024 }));
   return `Copied ${from} to ${to}, which is used from now on`;
 }
 

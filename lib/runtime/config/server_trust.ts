@@ -7,6 +7,7 @@
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 import { SECOND_MS } from "../../base/time.ts";
+import { readTextSync, TextFileError } from "../../disk/text_file.ts";
 import { ConfigError, type Sourced } from "./setting.ts";
 
 /** A file of authorities. Higher: a wrong path reads more before it is refused; bundles of systems have 250 kB. */
@@ -27,21 +28,15 @@ export interface ServerTrouble {
  * @throws {ConfigError} Where it cannot be read, or has none in it.
  */
 export function readAuthority({ value: path, from }: Sourced<string>): string {
-  const wanted = `Expected the certificate of an authority, as PEM, in ${path} (from ${from})`;
-  let text: string;
   try {
-    const { size } = Deno.statSync(path);
-    if (size > FILE_BYTES_MAX) throw new ConfigError(`${wanted}, got ${size} bytes`);
-    text = Deno.readTextFileSync(path);
-  } catch (cause) {
-    if (cause instanceof ConfigError) throw cause;
-    throw new ConfigError(`${wanted}, got a file that cannot be read`, { cause });
-  }
-  try {
+    const text = readTextSync(path, { what: "CA certificate", bytesMax: FILE_BYTES_MAX });
     new X509Certificate(text);
     return text;
   } catch (cause) {
-    throw new ConfigError(`${wanted}, got something else`, { cause });
+    const problem = cause instanceof TextFileError
+      ? cause.message
+      : `${path} is not a PEM certificate. Ask the server's administrator for the CA certificate.`;
+    throw new ConfigError(`${from}: ${problem}`, { cause });
   }
 }
 
@@ -102,7 +97,7 @@ export function tlsTroubleIn(error: unknown, hasAuthority: boolean): ServerTroub
     }
     if (/invalid HTTP version|Expected HTTP\//.test(cause.message)) {
       return {
-        reason: "an answer that is no HTTP, as of a server with TLS",
+        reason: "an answer that is not HTTP, so it probably uses TLS",
         next: "begin its address with https:// in place of http://",
       };
     }
@@ -116,14 +111,14 @@ function troubleOf(fault: string, hasAuthority: boolean): ServerTrouble {
     return {
       reason: "a certificate of an authority that is not trusted here",
       next: hasAuthority
-        ? "the file that --ca (SLEAP_RTC_CA, ca) names is of another one: ask whoever runs the server for the right one"
+        ? "the file in --ca (SLEAP_RTC_CA, ca) belongs to another authority: ask the server's administrator for the right one"
         : "if it is your lab's own, give its certificate with --ca FILE or SLEAP_RTC_CA",
     };
   }
   if (/expired/i.test(fault)) {
     return {
       reason: "a certificate that has expired",
-      next: "whoever runs the server must renew it; if it is new, set this computer's clock",
+      next: "the server's administrator must renew it; if it is new, set this computer's clock",
     };
   }
   if (/not valid yet|NotValidYet/i.test(fault)) {
@@ -137,11 +132,11 @@ function troubleOf(fault: string, hasAuthority: boolean): ServerTrouble {
       .map(([, name]) => name);
     return {
       reason: `a certificate for ${names.length === 0 ? "another name" : names.join(", ")}`,
-      next: "use the name that it is for in the server's address",
+      next: "use the certificate's name in the server's address",
     };
   }
   return {
     reason: `a certificate that cannot be trusted (${fault})`,
-    next: "whoever runs the server must give it one for its name, signed by an authority",
+    next: "the server's administrator must give it one for its name, signed by an authority",
   };
 }

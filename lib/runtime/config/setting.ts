@@ -4,6 +4,10 @@
  */
 
 import { z } from "zod";
+import { parseAddress } from "../../base/address.ts";
+import type { Parsed } from "../../base/parsed.ts";
+import { parseGpuMemory } from "../../base/quantity.ts";
+import { unquote } from "../../base/text.ts";
 import { ICE_SERVERS_MAX, iceServerSchema } from "../../protocol/signal/ice_server.ts";
 import type { RoomId } from "../../base/id.ts";
 import { commandNameSchema } from "../../job/runner/command.ts";
@@ -18,6 +22,20 @@ import { type UserFolders, userFolders } from "./user_folders.ts";
 
 /** Mounts of one worker: their labels are in its entry. */
 const MOUNTS_MAX = 32;
+
+const pastedText = z.string().transform(unquote);
+const anyCase = z.string().trim().toLowerCase();
+/** In TOML's double quotes, `C:\new\tools` contains a line break and a tab. */
+const pathSchema = z.string().min(1).max(4_096).regex(
+  /^\P{Cc}*$/u,
+  "It contains a control character. Put Windows paths in single quotes.",
+);
+
+function valueOf<T>(parsed: Parsed<T>, context: z.RefinementCtx): T {
+  if (parsed.ok) return parsed.value;
+  context.addIssue(parsed.reason);
+  return z.NEVER;
+}
 
 /** How a link's backend may be chosen. */
 export const rtcChoiceSchema = z.enum(["auto", "native", "werift"]);
@@ -43,10 +61,10 @@ const COMMANDS_MAX = 32;
 const commandSchema = z.strictObject({
   name: commandNameSchema,
   /** Absolute. */
-  program: z.string().min(1).max(4_096),
+  program: pathSchema,
   args: z.array(z.string().max(4_096)).max(100).refine(
     (args) => args.includes("{files}"),
-    "Expected `{files}` among the arguments, which stands for the files of a job",
+    "Add `{files}` where the job's files belong.",
   ),
 });
 
@@ -78,32 +96,37 @@ export type Setting = keyof Settings;
 
 /** What each setting may be. */
 export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } = {
-  server: serverUrlSchema,
-  invite: z.string().max(4_096),
+  server: z.string().transform((text, context) => valueOf(parseAddress(text), context)).pipe(
+    serverUrlSchema,
+  ),
+  invite: z.string(),
   room_id: roomIdSchema,
-  token: roomTokenSchema,
-  secret: roomSecretSchema,
-  ca: z.string().min(1).max(4_096),
-  rtc: rtcChoiceSchema,
+  token: pastedText.pipe(roomTokenSchema),
+  secret: pastedText.pipe(roomSecretSchema),
+  ca: pathSchema,
+  rtc: anyCase.pipe(rtcChoiceSchema),
   ice_servers: z.array(iceServerSchema).max(ICE_SERVERS_MAX),
   maps: z.array(pathMapSchema).max(32),
   "worker.name": z.string().min(1).max(40),
-  "worker.folder": z.string().min(1).max(4_096),
-  "worker.gpu_memory_mb": z.number().min(0).max(10_000_000),
+  "worker.folder": pathSchema,
+  "worker.gpu_memory_mb": z.preprocess(
+    (value, context) => typeof value === "string" ? valueOf(parseGpuMemory(value), context) : value,
+    z.number().min(0).max(10_000_000),
+  ),
   "worker.gpu_model": z.string().min(1).max(200),
-  "worker.sleap_nn": z.string().min(1).max(4_096),
-  "worker.sandbox": sandboxChoiceSchema,
+  "worker.sleap_nn": pathSchema,
+  "worker.sandbox": anyCase.pipe(sandboxChoiceSchema),
   "worker.tags": z.array(z.string().min(1).max(64)).max(32),
   "worker.mounts": z.array(z.strictObject({
     label: mountLabelSchema,
-    path: z.string().min(1).max(4_096),
+    path: pathSchema,
   })).max(MOUNTS_MAX).refine(
     (mounts) => new Set(mounts.map(({ label }) => label)).size === mounts.length,
-    "Expected each mount to have a label of its own",
+    "Give each mount a different label.",
   ),
   "worker.commands": z.array(commandSchema).max(COMMANDS_MAX).refine(
     (commands) => new Set(commands.map(({ name }) => name)).size === commands.length,
-    "Expected each command to have a name of its own",
+    "Give each command a different name.",
   ),
 };
 
@@ -149,6 +172,6 @@ function requireFolders(env: Environment): UserFolders {
   const folders = userFolders(env);
   if (folders !== undefined) return folders;
   throw new ConfigError(
-    "Expected HOME or SLEAP_RTC_HOME in the environment, got neither; set SLEAP_RTC_HOME to a folder of your own",
+    "Neither HOME nor SLEAP_RTC_HOME is set. Set SLEAP_RTC_HOME to a folder that you own.",
   );
 }

@@ -58,16 +58,16 @@ export async function loadSignIns(folder: string): Promise<SavedSignIn[]> {
     text = await Deno.readTextFile(path);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return [];
-    throw new Error(`Expected readable sign-ins at ${path}, got an error`, { cause: error });
+    throw new Error(`Cannot read the sign-ins in ${path}`, { cause: error });
   }
   if (mode !== undefined) {
     throw new Error(
-      `Expected ${path} to be readable by its owner only, got mode ${mode}; run: chmod 600 ${path}`,
+      `Other users can read ${path} (mode ${mode}). Run: chmod 600 ${path}`,
     );
   }
   const decoded = decodeJson(text, fileSchema);
   if (decoded.ok) return decoded.value.sign_ins;
-  throw new Error(`Expected sign-ins of version 1 in ${path}, got something else; remove the file`);
+  throw new Error(`The sign-ins in ${path} are damaged. Remove the file.`);
 }
 
 /**

@@ -21,11 +21,11 @@ Deno.test("a cluster takes its password from the environment", () => {
 
 Deno.test("options that make no cluster are refused", () => {
   const cases = [
-    [{ cluster: "db:6379" }, /Expected redis:\/\/HOST/],
-    [{ cluster: "redis://:secret@db/rooms" }, /got something else$/],
+    [{ cluster: "http://db:6379" }, /such as redis:\/\/HOST/],
+    [{ cluster: "redis://:secret@db/rooms" }, /^(?!.*secret).*database must be a number/],
     [{ cluster: "redis://:100%sure@db" }, /^(?!.*sure).*SLEAP_RTC_REDIS_PASSWORD/],
-    [{ clusterPort: 9 }, /Expected --cluster/],
-    [{ cluster: "redis://db", clusterHost: "0.0.0.0" }, /other servers can dial/],
+    [{ clusterPort: 9 }, /Add --cluster/],
+    [{ cluster: "redis://db", clusterHost: "0.0.0.0" }, /Other servers cannot connect/],
   ] as const;
   for (const [flags, text] of cases) {
     throws(() => clusterOf({ ...NONE, ...flags }, () => undefined), text);

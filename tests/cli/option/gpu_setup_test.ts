@@ -50,7 +50,10 @@ test("a machine without a driver says so and works", [], async (take, notes) => 
   deepEqual(await offered(take([], { config: STATED })), ["- 9 A5000"]);
   deepEqual(await offered(take([])), ["- 0 -"]);
   match(notes.join(), /^No GPU: .*There is no program nvidia-smi$/);
-  await rejects(take([0]), { exitCode: 2, message: /tell of GPU 0, .*--gpu-memory MB instead/ });
+  await rejects(take([0]), {
+    exitCode: 2,
+    message: /Cannot find GPU 0: .*--gpu-memory SIZE instead/,
+  });
 });
 
 test("all that are visible, or those that are named", [0, 1, 2].map(t4), async (take, notes) => {
@@ -59,7 +62,7 @@ test("all that are visible, or those that are named", [0, 1, 2].map(t4), async (
   deepEqual(await offered(take([], { visible: "2,1" })), ["GPU-1 15360 T4", "GPU-2 15360 T4"]);
   deepEqual(await offered(take([2, 0, 2])), ["GPU-0 15360 T4", "GPU-2 15360 T4"]);
   deepEqual(await offered(take([1], { config: STATED })), ["GPU-1 9 A5000"]);
-  await rejects(take([0, 3]), { exitCode: 2, message: /\(0, 1, 2\), got 3/ });
+  await rejects(take([0, 3]), { exitCode: 2, message: /GPU 3 is not available.*0, 1, 2/ });
 });
 
 test(
@@ -68,14 +71,14 @@ test(
   async (take, notes) => {
     deepEqual(await offered(take([])), ["GPU-1 15360 T4"]);
     match(notes.join(), /GPU 0 is left out: .*lost/);
-    const broken = { exitCode: 2, message: /GPU 0 to work, got: .*lost/ };
+    const broken = { exitCode: 2, message: /GPU 0 does not work: .*lost/ };
     await rejects(take([0, 1]), broken);
     await rejects(take([], { visible: "0" }), broken);
   },
 );
 
 test("no GPU is offered twice", [0, 1].map(t4), async (take, notes) => {
-  const taken = { kind: "no_place", message: /another worker of this machine offers/ };
+  const taken = { kind: "no_place", message: /Another worker on this computer already offers/ };
   await using _perCard = await take([1]);
   await rejects(take([0, 1]), taken);
   deepEqual(await offered(take([])), ["GPU-0 15360 T4"]);
@@ -89,7 +92,7 @@ test("a MIG slice needs its memory stated", [0, 1].map(t4), async (take) => {
   const visible = "MIG-41b8-0";
   const slice = {
     exitCode: 2,
-    message: /a slice of one in CUDA_VISIBLE_DEVICES=MIG-41b8-0; .*--gpu-mem/,
+    message: /CUDA_VISIBLE_DEVICES=MIG-41b8-0 names a slice.*--gpu-mem/,
   };
   for (const indexes of [[], [1]]) await rejects(take(indexes, { visible }), slice);
   deepEqual(await offered(take([], { visible, config: STATED })), ["- 9 A5000"]);
@@ -99,6 +102,6 @@ test(
   "more GPUs than a worker has slots are refused",
   [...Array(17).keys()].map(t4),
   async (take) => {
-    await rejects(take([]), { exitCode: 2, message: /at most 16 GPUs for one worker, got 17/ });
+    await rejects(take([]), { exitCode: 2, message: /at most 16 GPUs, not 17/ });
   },
 );

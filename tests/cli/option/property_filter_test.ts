@@ -23,7 +23,7 @@ Deno.test("conditions become filters", () => {
 
 Deno.test("a condition without name, operator or value is refused, and a contradiction too", () => {
   for (const text of ["cuda", ">=12", "cuda>=", "", "a b=c", "cuda in", "in in"]) {
-    throws(() => propertyFilter([text]), /Expected a condition such as/, text);
+    throws(() => propertyFilter([text]), /is not a condition/, text);
   }
-  throws(() => propertyFilter(["a=1", "a=2"]), /Expected one condition = on a, got two/);
+  throws(() => propertyFilter(["a=1", "a=2"]), /two = conditions on a/);
 });

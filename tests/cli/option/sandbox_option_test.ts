@@ -22,7 +22,7 @@ async function said(path: string, choice?: string): Promise<string[]> {
 }
 
 Deno.test("a worker without a sandbox says what jobs can read, and what to do", async () => {
-  const open = "warning: Jobs can read all that this worker's user can, its keys too";
+  const open = "warning: Jobs can read all files of this worker's user, including its keys";
   deepEqual(await said("/no-such", "off"), [`${open}: the sandbox is off (--sandbox)`]);
   const todo = Deno.build.os === "linux"
     ? "bwrap is not installed; install the package bubblewrap"
@@ -31,7 +31,7 @@ Deno.test("a worker without a sandbox says what jobs can read, and what to do", 
     deepEqual(await said("/no-such", choice), [`${open}: ${todo}`]);
   }
   await rejects(said("/no-such", "on"), (error) => {
-    match(String(error), /Expected a sandbox for jobs \(from --sandbox\), got none: /);
+    match(String(error), /--sandbox requires a sandbox for jobs, but none works: /);
     return error instanceof Mistake;
   });
 });
@@ -45,7 +45,7 @@ Deno.test({
       await Deno.writeTextFile(join(folder, "bwrap"), script, { mode: 0o755 });
       match(
         (await said(folder)).join(),
-        /too: bwrap: setting up uid map.* denied; let it make user/,
+        /keys: bwrap: setting up uid map.* denied; let it make user/,
       );
     }),
 });

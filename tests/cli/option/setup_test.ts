@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { failureReportOf } from "../../../lib/cli/command/failure_report.ts";
 import { type RoomFlags, roomLayer } from "../../../lib/cli/option/room_option.ts";
 import { runnerSetup, slotPlace } from "../../../lib/cli/option/worker_setup.ts";
 import { Mistake } from "../../../lib/cli/terminal/mistake.ts";
@@ -83,15 +84,20 @@ Deno.test({
 Deno.test("secret files that are missing, empty, too large or doubled are refused", () =>
   withFolder(async (folder) => {
     const large = join(folder, "large");
-    await Deno.writeTextFile(large, "x".repeat(10_000));
+    await Deno.writeTextFile(large, "x".repeat(2_000_000));
     const cases: [Partial<RoomFlags>, RegExp][] = [
-      [{ inviteFile: join(folder, "none") }, /readable file at .*from --invite-file/],
-      [{ tokenFile: large }, /one secret in .*too large/],
-      [{ tokenFile: "-" }, /Expected a secret in - \(from --token-file\), got nothing/],
-      [{ tokenFile: "-", secretFile: "-" }, /at most one secret on the standard input/],
+      [{ inviteFile: join(folder, "none") }, /--invite-file .* does not exist/],
+      [{ tokenFile: large }, /--token-file .* larger than the limit/],
+      [{ tokenFile: "-" }, /--token-file: standard input is empty/],
+      [{ tokenFile: "-", secretFile: "-" }, /Only one option can read from standard input/],
     ];
     for (const [flags, message] of cases) {
-      await rejects(roomLayer({ ...NO_FLAGS, ...flags }, fakeIo()), isMistake(2, message));
+      const report = await roomLayer({ ...NO_FLAGS, ...flags }, fakeIo()).then(
+        () => undefined,
+        failureReportOf,
+      );
+      deepEqual([report?.exitCode, report?.kind], [2, "mistake"]);
+      match(report?.message ?? "", message);
     }
   }));
 
@@ -121,13 +127,13 @@ Deno.test({
       ]);
       await rejects(
         runnerSetup(["sleap-nn", "demo"], configured, env),
-        isMistake(2, /absolute path .*relative\/sleap-nn \(from --sleap-nn\)/),
+        isMistake(2, /relative\/sleap-nn \(from --sleap-nn\) is not an absolute path/),
       );
       await Deno.chmod(program, 0o644);
       const wrong: [path: string, message: RegExp][] = [
-        [join(folder, "gone"), /a program at .*gone \(from --sleap-nn\), got no such file/],
-        [program, /got a file that may not be run; .*chmod \+x .*sleap-nn/],
-        [folder, /got a folder/],
+        [join(folder, "gone"), /gone \(from --sleap-nn\) does not exist/],
+        [program, /is not executable.*chmod \+x .*sleap-nn/],
+        [folder, /is a folder/],
       ];
       for (const [value, message] of wrong) {
         const given = new Config([{ "worker.sleap_nn": { value, from: "--sleap-nn" } }]);

@@ -44,8 +44,8 @@ Deno.test("a store needs no more than its name, but for DynamoDB, which needs a 
     table: "t",
     endpoint,
   });
-  throws(() => storeOf(dynamo, env({})), /Expected a region.*got none; set AWS_REGION/);
-  throws(() => storeOf(dynamo, env({ AWS_REGION: "../x" })), /got `..\/x`/);
+  throws(() => storeOf(dynamo, env({})), /needs a valid region. Set AWS_REGION/);
+  throws(() => storeOf(dynamo, env({ AWS_REGION: "../x" })), /needs a valid region/);
 });
 
 Deno.test("Cognito needs a pool and its client", () => {
@@ -58,8 +58,8 @@ Deno.test("Cognito needs a pool and its client", () => {
     region: "eu-west-1",
     clientId: "app",
   });
-  throws(() => identityProviderOf(cognito, env({})), /Expected a Cognito user pool/);
-  throws(() => identityProviderOf(cognito, env(pool)), /set COGNITO_APP_CLIENT_ID/);
+  throws(() => identityProviderOf(cognito, env({})), /No Cognito user pool/);
+  throws(() => identityProviderOf(cognito, env(pool)), /Set COGNITO_APP_CLIENT_ID/);
 });
 
 Deno.test("the registry is on unless the environment says otherwise in a word that means it", () => {
@@ -68,7 +68,7 @@ Deno.test("the registry is on unless the environment says otherwise in a word th
     equal(found, isEnabled, String(word));
   }
   deepEqual(rolloutOf(10, env({})), { isEnabled: true, percent: 10 });
-  throws(() => rolloutOf(10, env({ ENABLE_ROOM_REGISTRY: "maybe" })), /got `maybe`/);
+  throws(() => rolloutOf(10, env({ ENABLE_ROOM_REGISTRY: "maybe" })), /is "maybe"/);
 });
 
 Deno.test("TLS wants a certificate and the key of it, both as PEM", async () => {
@@ -84,27 +84,27 @@ Deno.test("TLS wants a certificate and the key of it, both as PEM", async () => 
       cert: CERTIFICATE,
       key: CERTIFICATE_KEY,
     });
-    await rejects(tlsOf({ tlsCert: file, tlsKey: file }), /a private key for --tls-key, got/);
+    await rejects(tlsOf({ tlsCert: file, tlsKey: file }), /a private key. Check --tls-key/);
     await rejects(
       tlsOf({ tlsCert: keyFile, tlsKey: keyFile }),
-      /a certificate for --tls-cert, got/,
+      /a certificate. Check --tls-cert/,
     );
     await Deno.writeTextFile(keyFile, OTHER_KEY);
     await rejects(
       tlsOf({ tlsCert: file, tlsKey: keyFile }),
-      /the key of the certificate .* another/,
+      /does not belong to the certificate/,
     );
     await rejects(
       tlsOf({ tlsCert: file, tlsKey: undefined }),
-      /Expected --tls-key besides --tls-cert/,
+      /--tls-cert also needs --tls-key/,
     );
     await rejects(
       tlsOf({ tlsCert: undefined, tlsKey: file }),
-      /Expected --tls-cert besides --tls-key/,
+      /--tls-key also needs --tls-cert/,
     );
-    await rejects(tlsOf({ tlsCert: file, tlsKey }), /can be read for --tls-key/);
+    await rejects(tlsOf({ tlsCert: file, tlsKey }), /--tls-key .* does not exist/);
     await Deno.writeTextFile(tlsKey, "no key");
-    await rejects(tlsOf({ tlsCert: file, tlsKey }), /Expected PEM/);
+    await rejects(tlsOf({ tlsCert: file, tlsKey }), /is not a PEM file/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -113,7 +113,7 @@ Deno.test("TLS wants a certificate and the key of it, both as PEM", async () => 
 Deno.test("an address is one of the web, without a slash at its end", () => {
   equal(addressOf("--public-url", "https://lab.example.org/"), "https://lab.example.org");
   for (const text of ["lab", "ftp://lab", ""]) {
-    throws(() => addressOf("--public-url", text), /Expected an address .* for --public-url/);
+    throws(() => addressOf("--public-url", text), /--public-url: Give an address/);
   }
 });
 
@@ -125,8 +125,8 @@ Deno.test("the metrics' token is one long word, and is not repeated where it is 
     await Deno.writeTextFile(file, "0123456789abcdef\n");
     equal(await metricsTokenOf(file), "0123456789abcdef");
     await Deno.writeTextFile(file, "hunter2\n");
-    await rejects(metricsTokenOf(file), /16 characters or more .*, got something else in/);
-    await rejects(metricsTokenOf(join(folder, "none")), /can be read for --metrics-token-file/);
+    await rejects(metricsTokenOf(file), /one word of 16 to 512 characters/);
+    await rejects(metricsTokenOf(join(folder, "none")), /--metrics-token-file .* does not exist/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -137,7 +137,7 @@ Deno.test("a cluster wants a store that all its servers share", () => {
   deepEqual(storeOf({ ...FLAGS, store: undefined }, env({}), url), { kind: "redis", url });
   equal(storeOf({ ...FLAGS, store: undefined }, env({})), "sqlite");
   for (const store of ["sqlite", "memory"] as const) {
-    throws(() => storeOf({ ...FLAGS, store }, env({}), url), /a store that all servers share/);
+    throws(() => storeOf({ ...FLAGS, store }, env({}), url), /cannot share a \w+ store/);
   }
-  throws(() => storeOf({ ...FLAGS, store: "redis" }, env({})), /Expected --cluster/);
+  throws(() => storeOf({ ...FLAGS, store: "redis" }, env({})), /Add --cluster/);
 });

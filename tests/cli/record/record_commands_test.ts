@@ -4,7 +4,9 @@ import { deepEqual, equal, throws } from "node:assert/strict";
 import { HOUR_MS } from "../../../lib/base/time.ts";
 import { pastRuns } from "../../../lib/cli/history.ts";
 import { changedLimits } from "../../../lib/cli/limits.ts";
-import { localTime, parseUntil } from "../../../lib/cli/record/local_time.ts";
+import { parseTime } from "../../../lib/cli/option/time_value.ts";
+import { requireValue } from "../../../lib/cli/option/typed_value.ts";
+import { localTime } from "../../../lib/cli/record/local_time.ts";
 import { usageLines } from "../../../lib/cli/usage.ts";
 import { weekStarts } from "../../../lib/client/record/week.ts";
 import { allowanceOf, limitsIn } from "../../../lib/mesh/ledger/allowance.ts";
@@ -13,13 +15,14 @@ import { MONDAY, runRecord } from "../../mesh/ledger/records.ts";
 const SUNDAY_NOON = new Date("2026-03-29T12:00").getTime();
 
 Deno.test("--until is the next such time, or the date that is given", () => {
-  const until = (text: string) => localTime(parseUntil(text, SUNDAY_NOON), "minute");
+  const until = (text: string) =>
+    localTime(requireValue("--until", parseTime(text, SUNDAY_NOON, "future")), "minute");
   deepEqual(["18:00", "9:30", "2026-04-01T08:00"].map(until), [
     "2026-03-29 18:00",
     "2026-03-30 09:30",
     "2026-04-01 08:00",
   ]);
-  for (const text of ["6pm", "24:00", "", "2026-04-31T08:00"]) {
+  for (const text of ["13pm", "24:00", "", "2026-04-31T08:00"]) {
     throws(() => until(text), /like 18:00/);
   }
   throws(() => until("2026-03-29 11:00"), /in the future/);

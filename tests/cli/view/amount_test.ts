@@ -26,7 +26,7 @@ Deno.test("bytes, memory, losses and remaining times", () => {
     [formatBytes(123_456_789), "123 MB"],
     [formatBytes(2e15), "2000 TB"],
     [formatMemory(0), "-"],
-    [formatMemory(24_564), "24.6 GB"],
+    [formatMemory(24_564), "24.5 GB"],
     [formatMemory(800), "800 MB"],
     [formatLoss(0.123456), "0.1235"],
     [formatLoss(0.00001234), "1.23e-5"],

@@ -51,7 +51,7 @@ const ADMIN = { via: "admin", tookMs: 3.21 } as const;
 Deno.test("the table tells who is there and who answered", () => {
   deepEqual(workerLines(LIST, ADMIN, { columns: 100, isColored: false }), [
     "WORKER   STATUS              GPU MEMORY  MODEL      JOB           OWNER       HEARD",
-    "gpu-a *  available              24.6 GB  RTX A5000  -             -           0ms ago",
+    "gpu-a *  available              24.5 GB  RTX A5000  -             -           0ms ago",
     "gpu-b    busy                     16 GB  RTX A5000  job-12345678  ann@laptop  340ms ago",
     "gpu-c    available (silent)           -  -          -             -           -",
     "",

@@ -42,7 +42,6 @@ Deno.test("a worker refuses a configuration with a key, and does not repeat it",
   equal(fault.line, REPORTS.split("\n").findIndex((line) => line.includes(KEY)) + 1);
   equal(
     fault.message,
-    "Expected no key in trainer_config.wandb.api_key, got one, which a job must not carry; " +
-      "leave it out, and send the run with `wandb sync` when it is home",
+    "trainer_config.wandb.api_key must not be sent to a worker. Remove it, and upload the downloaded run with `wandb sync`.",
   );
 });

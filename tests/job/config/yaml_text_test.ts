@@ -9,16 +9,16 @@ const refused: readonly [what: string, text: string, line: number, reason: RegEx
     "tables as keys",
     `a: 1\n${"? ".repeat(12)}x`,
     2,
-    /^Expected names as keys, got a list or a table/,
+    /used as a key/,
   ],
-  ["lists as keys", "a: 1\n[b, c]: 2", 2, /^Expected names as keys/],
+  ["lists as keys", "a: 1\n[b, c]: 2", 2, /used as a key/],
   [
     "what goes deeper than a configuration",
     `a:\n  ${"[".repeat(70)}${"]".repeat(70)}`,
     2,
     /64 levels/,
   ],
-  ["a key that comes twice", "a: 1\nb:\n  c: 1\n  d: 2\n  c: 3", 3, /each key once, got "c" again/],
+  ["a key that comes twice", "a: 1\nb:\n  c: 1\n  d: 2\n  c: 3", 5, /"c" appears twice/],
 ];
 for (const [what, text, line, reason] of refused) {
   Deno.test(`yaml: refuses ${what}`, () => {

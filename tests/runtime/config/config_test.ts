@@ -52,7 +52,7 @@ Deno.test("where a file's name stands in place of an invite, the flag for files 
     });
     await rejects(
       () => accessOf(join(folder, "none")),
-      /begins with `sleap1\.`, got something else; copy it again, or ask whoever runs the room/,
+      /No invite found.*Copy it again/,
     );
   } finally {
     await Deno.remove(folder, { recursive: true });
@@ -127,15 +127,15 @@ Deno.test("a room that is missing, halved or named twice is refused in words", (
   }
 });
 
-Deno.test("a wrong value names its key, its source, what was wanted and what was got", () => {
+Deno.test("a wrong value names its key, its source and the problem", () => {
   const cases: [string, RegExp][] = [
-    [`server = "lab"`, /such as http:.*for server, got "lab" \(from a\.toml, key server\)/],
-    [`rtc = "fast"`, /for rtc, got "fast" \(from a\.toml, key rtc\)/],
-    [`[worker]\ngpu_memory_mb = "24 GB"`, /for worker\.gpu_memory_mb, got "24 GB"/],
-    [`ice_servers = [{ url = "http://x" }]`, /stun:host:3478 at 0\.url for ice_servers/],
-    [`severs = "x"`, /in a\.toml, got the key severs/],
-    [`[worker]\nnmae = "x"`, /got the key worker\.nmae/],
-    [`server =`, /Expected TOML in a\.toml/],
+    [`server = "lab"`, /such as http:.*Check a\.toml, key server/],
+    [`rtc = "fast"`, /rtc must be one of auto, native, werift\. Check a\.toml, key rtc/],
+    [`[worker]\ngpu_memory_mb = "24"`, /gpu_memory_mb.*Write 24GB or 24MB/],
+    [`ice_servers = [{ url = "http://x" }]`, /ice_servers, entry 1, url .*stun:host:3478/],
+    [`severs = "x"`, /a\.toml: unknown setting "severs"/],
+    [`[worker]\nnmae = "x"`, /unknown setting "worker\.nmae"/],
+    [`server =`, /a\.toml, line 1: .*in quotes/],
   ];
   for (const [text, message] of cases) {
     throws(() => new Config([parseLayer(text, "a.toml")]), { name: "ConfigError", message });
@@ -165,7 +165,7 @@ Deno.test("the file is the named one, or the installation's", async () => {
     equal(await server({ ...home, SLEAP_RTC_SERVER: "http://variable:1" }), "http://variable:1");
     await rejects(server({ ...home, SLEAP_RTC_CONFIG: join(folder, "none.toml") }), {
       name: "ConfigError",
-      message: /from SLEAP_RTC_CONFIG\), got none/,
+      message: /does not exist.*unset SLEAP_RTC_CONFIG/,
     });
   } finally {
     await Deno.remove(folder, { recursive: true });
@@ -192,10 +192,10 @@ Deno.test("mounts and maps are read of the file, and a label is used once", () =
   deepEqual(config.get("maps")?.value, [{ from: "C:/ann", to: "lab:ann" }]);
   const mount = { label: "lab", path: "/a" };
   const wrong: [unknown, RegExp][] = [
-    [[mount, { ...mount, path: "/b" }], /a label of its own.*worker\.mounts/],
+    [[mount, { ...mount, path: "/b" }], /worker\.mounts.*a different label/],
     [[{ ...mount, label: "c" }], /label of 2 to 32/],
     [[{ ...mount, label: "../x" }], /label of 2 to 32/],
-    ["lab=/mnt", /worker\.mounts, got "lab=\/mnt"/],
+    ["lab=/mnt", /worker\.mounts must be a list/],
   ];
   for (const [value, message] of wrong) {
     throws(() => new Config([layer("--mount", { "worker.mounts": value })]), message);

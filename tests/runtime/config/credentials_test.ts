@@ -52,7 +52,7 @@ Deno.test({
       await rejects(
         loadIdentity(folder),
         (error) =>
-          error instanceof IdentityError && error.message.includes(`got mode 640; run: chmod 600`),
+          error instanceof IdentityError && error.message.includes(`(mode 640). Run: chmod 600`),
       );
     }),
 });

@@ -57,10 +57,10 @@ Deno.test("sign-ins: a file that is none of ours is refused, with what to do", (
     await rejects(
       loadIdentity(folder),
       (error) =>
-        error instanceof IdentityError && /remove the file$/.test(error.message) &&
+        error instanceof IdentityError && /Remove the file\.$/.test(error.message) &&
         !error.message.includes("hunter2"),
     );
     if (Deno.build.os === "windows") return;
     await Deno.chmod(path, 0o644);
-    await rejects(loadIdentity(folder), /by its owner only, got mode 644; run: chmod 600/);
+    await rejects(loadIdentity(folder), /Other users can read .*mode 644\)\. Run: chmod 600/);
   }));
