@@ -133,7 +133,9 @@ async function tellAnswer(
   if (isJson) {
     const answerer = via === "worker" ? { peer_id: answer.worker } : {};
     const room = { room_name: roomName ?? null, server_version: serverVersion ?? null };
-    return io.out(jsonText({ ...list, via, ...answerer, ...room, took_ms: tookMs }));
+    return io.out(
+      jsonText({ ...list, epoch: list.term, via, ...answerer, ...room, took_ms: tookMs }),
+    );
   }
   const { workerLines } = await import("./view/worker_table.ts");
   for (const line of workerLines(list, answer, io)) io.out(line);

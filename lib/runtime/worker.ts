@@ -31,7 +31,7 @@ import { selfCommand } from "./system/self_command.ts";
 import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
 import { describeWorker, type WorkerFacts, type WorkerNews } from "./worker_description.ts";
-import { holdWorkerFolder } from "./worker_folder.ts";
+import { adoptOldFolder, holdWorkerFolder } from "./worker_folder.ts";
 import { WorkerSlots } from "./worker_slots.ts";
 import type { CopyClient } from "./failover/copy_client.ts";
 import { FailoverService } from "./failover/failover_service.ts";
@@ -91,6 +91,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);
   const peerId = identity.peerIdOf(options.name);
+  await adoptOldFolder(folder.path, peerId, log);
   const over = Promise.withResolvers<void>();
   // Until there is a room to tell, changes are only kept.
   let tellRoom = (_work: readonly SlotWork[]) => {};

@@ -1,8 +1,14 @@
 /** The folder that one worker keeps across its lives: who holds it now, and which life this is. */
 
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { cp } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { Failure } from "../base/failure.ts";
+import type { PeerId } from "../base/id.ts";
+import type { Log } from "../base/log.ts";
 import { writeWhole } from "../disk/whole_file.ts";
+import { shortPeerId } from "../protocol/name/identity.ts";
+import { namesIn, removeTree } from "./system/folder_content.ts";
 
 /** A folder that this process holds until it is disposed of. */
 export interface WorkerFolder extends Disposable {
@@ -34,6 +40,50 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
     lock.close();
     throw error;
   }
+}
+
+/**
+ * Moves the data that a worker stored under its protocol 1 id into its default folder, which the caller
+ * holds. Overwrites nothing, and finishes at the next start if it is interrupted.
+ *
+ * @throws {Failure} If the old worker is still running.
+ */
+export async function adoptOldFolder(path: string, peerId: PeerId, log: Log): Promise<void> {
+  const old = join(dirname(path), shortPeerId(peerId));
+  if (basename(path) !== peerId || !existsSync(old)) return;
+  if (await Deno.realPath(old) === await Deno.realPath(path)) return;
+  (await holdWorkerFolder(old, 0))[Symbol.dispose]();
+  for (const name of ["lock", "incarnation"]) await Deno.remove(join(old, name));
+  await moveEntries(old, path);
+  for (const name of ["cache", "parts"]) await removeTree(join(old, name));
+  if ((await namesIn(old)).length > 0) {
+    return log.write("warning", `Some files stay in ${old} because ${path} has newer ones.`);
+  }
+  await Deno.remove(old);
+  // Scripts may still name the old folder. On Windows only a junction needs no privileges.
+  await Deno.symlink(path, old, { type: "junction" });
+  log.write("info", `Moved this worker's jobs and cache from ${old} to ${path}`);
+}
+
+async function moveEntries(from: string, to: string): Promise<void> {
+  for (const name of await namesIn(from)) {
+    const [source, target] = [join(from, name), join(to, name)];
+    if (!existsSync(target)) await move(source, target);
+    else if (["jobs", "cache"].includes(name)) {
+      await moveEntries(source, target);
+      if ((await namesIn(source)).length === 0) await Deno.remove(source);
+    }
+  }
+}
+
+/** The old folder may be a link to another disk. */
+async function move(source: string, target: string): Promise<void> {
+  if ((await Deno.lstat(source)).dev === (await Deno.stat(dirname(target))).dev) {
+    return await Deno.rename(source, target);
+  }
+  await cp(source, `${target}.new`, { recursive: true, preserveTimestamps: true });
+  await Deno.rename(`${target}.new`, target);
+  await removeTree(source);
 }
 
 /** A life that was counted stays counted. */

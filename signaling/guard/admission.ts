@@ -13,6 +13,7 @@ import type { Store, StoredRoom } from "../store/store.ts";
 import type { AuthThrottle } from "./auth_throttle.ts";
 import { tooMany } from "./http_refusal.ts";
 import { type Entry, entryOf, type Newcomer, readMembers, writeMembers } from "./member_list.ts";
+import { upgradeRoom } from "./room_upgrade.ts";
 
 /** Whom an admission asks. */
 export interface Gate {
@@ -63,7 +64,13 @@ export async function admit(
   }
   const isMember = isSignedBy(registration.member_key, claim, registration.member_signature);
   const atSeconds = Math.floor(clock.wallMs() / SECOND_MS);
-  const found = await store.findRoom(room_id, atSeconds);
+  const claims = [{ key: registration.member_key, proof: registration.token_proof }];
+  const found = await upgradeRoom(
+    await store.findRoom(room_id, atSeconds),
+    claims,
+    store,
+    atSeconds,
+  );
   const newcomer = { memberKey: registration.member_key, machineKey: public_key, atSeconds };
   const entered = found !== undefined && isMember ? await enter(found, newcomer, store) : undefined;
   if (entered !== undefined) {

@@ -6,16 +6,19 @@ import {
   askerBytes,
   type Authorization,
   questionBytes,
+  roomKeyOf,
   type SignedQuestion,
 } from "../../lib/protocol/member/room_key.ts";
 import { isSignedBy } from "../../lib/protocol/name/identity.ts";
 import { isOut } from "../../lib/protocol/member/removal.ts";
-import { tokenMatches } from "../identity/credential.ts";
+import { isSame } from "../identity/credential.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import { type Store, type StoredRoom, StoreUnavailable } from "../store/store.ts";
 import type { AuthThrottle } from "./auth_throttle.ts";
 import { HttpRefusal, retryAfter, tooMany } from "./http_refusal.ts";
 import { readMembers } from "./member_list.ts";
+import { tokenProof } from "../../lib/protocol/member/token_proof.ts";
+import { upgradeRoom } from "./room_upgrade.ts";
 
 /** What a request shows. */
 export interface Credentials {
@@ -25,6 +28,8 @@ export interface Credentials {
   readonly token: string | undefined;
   /** What the request asks, as a member of the room has signed it. */
   readonly question: (SignedQuestion & Authorization) | undefined;
+  /** Sent with a signed request, for rooms that have only their token's hash. */
+  readonly proof?: string | undefined;
   readonly address: string;
 }
 
@@ -104,15 +109,19 @@ export class Authority {
 
   async #find(
     roomId: RoomId,
-    { bearer, token, question }: Credentials,
+    { bearer, token, question, proof }: Credentials,
   ): Promise<EnteredRoom | undefined> {
     const { store, clock } = this.#ports;
     const nowSeconds = Math.floor(clock.wallMs() / SECOND_MS);
     // The same questions are asked whether the room exists or not, so that time tells nothing.
-    const room = await answered(
-      store.findRoom(roomId, nowSeconds),
-    );
-    const byToken = [bearer, token].map((text) => text !== undefined && tokenMatches(room, text));
+    const stored = await answered(store.findRoom(roomId, nowSeconds));
+    const tokens = [bearer, token].filter((text) => text !== undefined)
+      .map((text) => ({ key: roomKeyOf(text).publicKey, proof: tokenProof(text) }));
+    const claims = question === undefined
+      ? tokens
+      : [...tokens, { key: question.memberKey, proof }];
+    const room = await answered(upgradeRoom(stored, claims, store, nowSeconds));
+    const byToken = tokens.map(({ key }) => isSame(key, room?.token_key ?? ""));
     const owner = bearer === undefined ? undefined : await this.#subjectOf(bearer);
     const byOwner = owner !== undefined && owner === room?.owner;
     const isSigned = question !== undefined &&
@@ -121,7 +130,9 @@ export class Authority {
     if (room === undefined) return undefined;
     const isOwner = byOwner || byToken.includes(true) ||
       (isSigned && question.memberKey === room.token_key);
-    return isOwner || (isSigned && isMember(room, question)) ? { room, isOwner } : undefined;
+    const isAdmitted = isOwner || tokens.some(({ key }) => isMember(room, key)) ||
+      (isSigned && isMember(room, question.memberKey, provenMachine(question)));
+    return isAdmitted ? { room, isOwner } : undefined;
   }
 
   async #subjectOf(bearer: string): Promise<string | undefined> {
@@ -137,18 +148,17 @@ interface EnteredRoom {
   readonly isOwner: boolean;
 }
 
-/** Whether who asks may come into the room, or is in it. */
-function isMember(
-  { members }: StoredRoom,
-  { memberKey, signature, machine }: Authorization,
-): boolean {
+/** Whether an invite is valid. Without a machine's key, the caller counts as a new machine. */
+function isMember({ members }: StoredRoom, memberKey: string, machineKey = ""): boolean {
   const { passes, removals } = readMembers(members);
   const known = passes.find(({ pass }) => pass.key === memberKey);
-  if (known === undefined) return false;
+  return known !== undefined && !isOut(machineKey, known.pass, removals);
+}
+
+function provenMachine({ signature, machine }: Authorization): string | undefined {
   const isProven = machine !== undefined &&
     isSignedBy(machine.key, askerBytes(signature), machine.signature);
-  // Else by a key that no machine has, as a newcomer's.
-  return !isOut(isProven ? machine.key : "", known.pass, removals);
+  return isProven ? machine.key : undefined;
 }
 
 /**

@@ -46,6 +46,6 @@ export function addDiscoveryRoutes(
     const feature = `${c.req.method} /discover-workers`;
     meter.count({ kind: "legacy_used", feature, client: c.env.program });
     meter.count({ kind: "discovered", way: "http", tookMs: clock.now() - startedAt });
-    return c.json(list, 200, DEPRECATION);
+    return c.json({ ...list, epoch: list.term }, 200, DEPRECATION);
   }
 }

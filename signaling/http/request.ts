@@ -7,6 +7,7 @@ import { readAuthorization } from "../../lib/protocol/member/room_key.ts";
 import type { Credentials } from "../guard/authority.ts";
 import type { Caller } from "../guard/caller.ts";
 import { HttpRefusal } from "../guard/http_refusal.ts";
+import { TOKEN_PROOF_HEADER } from "../../lib/protocol/member/token_proof.ts";
 
 /** What each request brings besides itself. */
 export interface AppEnv {
@@ -41,7 +42,13 @@ export async function credentialsOf(
   const bearer = /^Bearer +(\S+)$/i.exec(header)?.[1];
   const signed = readAuthorization(header);
   const question = signed && { ...signed, path: c.req.path, body: await c.req.text() };
-  return { bearer, token, question, address: c.env.address };
+  return {
+    bearer,
+    token,
+    question,
+    proof: c.req.header(TOKEN_PROOF_HEADER),
+    address: c.env.address,
+  };
 }
 
 function accepted<T>(decoded: Decoded<T>): T {

@@ -43,6 +43,9 @@ export interface Route {
 
 /** The statuses that every route may refuse with: a foreign page, too large, too many, and a fault of the server. */
 export const REFUSED_EVERYWHERE = [403, 413, 429, 500] as const;
+/** `epoch` is the earlier name of `term`. */
+const discoveredSchema = workerListSchema.extend({ epoch: workerListSchema.shape.term });
+
 const BY_ROOM = [400, 401, 403, 503] as const;
 
 /** All routes. */
@@ -124,7 +127,7 @@ export const ROUTES: readonly Route[] = [
     summary: "Lists the workers of a room by the server's own copy",
     credentials: "room",
     query: discoverQuerySchema,
-    reply: workerListSchema,
+    reply: discoveredSchema,
     refusals: BY_ROOM,
     isDeprecated: true,
   },
@@ -134,7 +137,7 @@ export const ROUTES: readonly Route[] = [
     summary: "Lists the workers of a room by the server's own copy",
     credentials: "room",
     body: discoverSchema,
-    reply: workerListSchema,
+    reply: discoveredSchema,
     refusals: BY_ROOM,
     isDeprecated: true,
   },

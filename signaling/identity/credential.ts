@@ -3,8 +3,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { base32nopad } from "@scure/base";
 import { isRoomId, type RoomId } from "../../lib/base/id.ts";
-import type { PublicKey } from "../../lib/protocol/name/identity.ts";
-import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 
 /** A source of bytes that nobody can guess. */
 export type RandomBytes = (length: number) => Uint8Array;
@@ -12,12 +10,6 @@ export type RandomBytes = (length: number) => Uint8Array;
 const ROOM_ID_LENGTH = 12;
 /** 128 bits (decision 000, 12); 26 characters of base32. */
 const TOKEN_BYTES = 16;
-/** What a store has of a token. */
-interface KeptKey {
-  readonly token_key: PublicKey;
-}
-/** Stands for a room that does not exist, so that a miss takes as long as a hit. */
-const NO_ROOM: KeptKey = { token_key: roomKeyOf("").publicKey };
 
 /** A new room's public name: 60 random bits. */
 export function newRoomId(randomBytes: RandomBytes): RoomId {
@@ -35,13 +27,4 @@ export function newToken(randomBytes: RandomBytes): string {
 export function isSame(one: string, other: string): boolean {
   const [first, second] = [one, other].map((text) => createHash("sha256").update(text).digest());
   return first !== undefined && second !== undefined && timingSafeEqual(first, second);
-}
-
-/** Whether `token` is that of `room`. Takes the same time where there is no room. */
-export function tokenMatches(room: KeptKey | undefined, token: string): boolean {
-  const same = timingSafeEqual(
-    new TextEncoder().encode((room ?? NO_ROOM).token_key),
-    new TextEncoder().encode(roomKeyOf(token).publicKey),
-  );
-  return same && room !== undefined;
 }

@@ -5,6 +5,7 @@ import { requestIdSchema } from "../../lib/protocol/name/name.ts";
 import { type ToServer, toServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { z } from "zod";
 import { type Refusal, refusal } from "../rooms/room_event.ts";
+import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
 
 /** Nesting of a frame's JSON. `JSON.stringify` is recursive: deeper frames could exhaust its stack. */
 const DEPTH_MAX = 32;
@@ -40,7 +41,14 @@ export function readFrame(text: string): DecodedFrame {
   }
   const requestId = requestIdSchema.safeParse(envelope.value["request_id"]);
   const about = requestId.success ? { request_id: requestId.data } : {};
-  const { type } = envelope.value;
+  const { type, protocol } = envelope.value;
+  // An older protocol registers with other fields.
+  if (type === "register" && typeof protocol === "number" && protocol < PROTOCOL_VERSION) {
+    const reason =
+      `This sleap-rtc uses protocol ${protocol}, but the server needs ${PROTOCOL_VERSION}. ` +
+      "Upgrade sleap-rtc on this computer; your invite stays valid.";
+    return { ok: false, refusal: refusal("PROTOCOL_VERSION", reason, about) };
+  }
   if (!KNOWN_TYPES.has(type)) {
     const reason = `Expected a known message type, got ${JSON.stringify(type.slice(0, 40))}`;
     return { ok: false, refusal: refusal("UNKNOWN_MESSAGE_TYPE", reason, about) };

@@ -114,6 +114,20 @@ export class DynamoStore implements Store {
     )) !== undefined;
   }
 
+  async replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    await applied(this.#documents.send(
+      new UpdateCommand({
+        TableName: this.#table,
+        Key: { [KEY]: roomId },
+        UpdateExpression:
+          "SET token_key = :key, #members = if_not_exists(#members, :none) REMOVE token_hash",
+        ConditionExpression: "token_hash = :hash OR token_key = :hash",
+        ExpressionAttributeNames: { "#members": "members" },
+        ExpressionAttributeValues: { ":key": key, ":hash": hash, ":none": "" },
+      }),
+    ));
+  }
+
   async deleteRoom(roomId: RoomId): Promise<boolean> {
     const { Attributes } = await answer(this.#documents.send(
       new DeleteCommand({
@@ -191,7 +205,11 @@ export class DynamoStore implements Store {
   }
 
   #read(item: Record<string, unknown>): StoredRoom {
-    const room = storedRoomSchema.safeParse({ expires_at: null, ...item });
+    const room = storedRoomSchema.safeParse({
+      expires_at: null,
+      token_key: item["token_hash"],
+      ...item,
+    });
     if (room.success) return room.data;
     throw new Error(
       `Expected only rooms of sleap-rtc in table ${this.#table}, got something else under ${

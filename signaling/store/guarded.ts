@@ -72,6 +72,10 @@ export class GuardedStore implements Store {
     return this.#ask(() => this.#inner.keepMembers(roomId, members, before));
   }
 
+  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    return this.#ask(() => this.#inner.replaceTokenHash(roomId, hash, key));
+  }
+
   deleteRoom(roomId: RoomId): Promise<boolean> {
     return this.#ask(() => this.#inner.deleteRoom(roomId));
   }

@@ -36,6 +36,12 @@ export class MemoryStore implements Store {
     return Promise.resolve(true);
   }
 
+  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    const room = this.#rooms.get(roomId);
+    if (room?.token_key === hash) this.#rooms.set(roomId, { ...room, token_key: key });
+    return Promise.resolve();
+  }
+
   deleteRoom(roomId: RoomId): Promise<boolean> {
     return Promise.resolve(this.#rooms.delete(roomId));
   }

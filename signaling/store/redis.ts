@@ -49,6 +49,12 @@ local id, members, before = unpack(ARGV)
 if field(id, 'members') ~= before then return 0 end
 call('HSET', '${ROOM}' .. id, 'members', members)
 return 1`;
+const REPLACE_HASH = `
+local id, hash, key = unpack(ARGV)
+local rest = cjson.decode(field(id, 'rest') or '{}')
+if rest.token_key ~= hash then return 0 end
+rest.token_key = key
+return call('HSET', '${ROOM}' .. id, 'rest', cjson.encode(rest))`;
 const SWEEP = `
 local ids = call('ZRANGEBYSCORE', '${ALL}', '-inf', ARGV[1], 'LIMIT', 0, ${SWEEP_MAX})
 for _, id in ipairs(ids) do delete(id) end
@@ -108,6 +114,10 @@ export class RedisStore implements Store {
 
   async keepMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
     return await this.#run(KEEP_MEMBERS, roomId, members, before) === 1;
+  }
+
+  async replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    await this.#run(REPLACE_HASH, roomId, hash, key);
   }
 
   async deleteRoom(roomId: RoomId): Promise<boolean> {

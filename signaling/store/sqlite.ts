@@ -21,20 +21,21 @@ const LOCKED_POLL_MS = 20;
 /** The lower byte of SQLite's result code where another connection is in the way. */
 const SQLITE_BUSY = 5;
 
-/** The tables of version 2. */
+/** The tables of version 1. */
 const SCHEMA = `
   CREATE TABLE rooms (
     room_id    TEXT PRIMARY KEY,
     name       TEXT NOT NULL,
     owner      TEXT NOT NULL,
-    token_key  TEXT NOT NULL,
+    token_hash TEXT NOT NULL,
     created_at INTEGER NOT NULL,
     expires_at INTEGER
   ) STRICT, WITHOUT ROWID;
   CREATE INDEX rooms_by_expiry ON rooms (expires_at);
 `;
-/** From version 2 to 3, from 3 to 4, and so on. */
+/** From version 1 to 2, from 2 to 3, and so on. */
 const MIGRATIONS = [
+  "ALTER TABLE rooms RENAME COLUMN token_hash TO token_key;",
   "ALTER TABLE rooms ADD COLUMN members TEXT NOT NULL DEFAULT '';",
   `ALTER TABLE rooms ADD COLUMN max_workers INTEGER NOT NULL DEFAULT ${WORKERS_DEFAULT};`,
 ];
@@ -124,6 +125,15 @@ export class SqliteStore implements Store {
     );
   }
 
+  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    return this.#answer(() => {
+      this.#run(
+        "UPDATE rooms SET token_key = :key WHERE room_id = :room_id AND token_key = :hash",
+        { room_id: roomId, hash, key },
+      );
+    });
+  }
+
   deleteRoom(roomId: RoomId): Promise<boolean> {
     return this.#answer(() =>
       this.#run("DELETE FROM rooms WHERE room_id = :room_id", { room_id: roomId }) === 1
@@ -186,17 +196,12 @@ export class SqliteStore implements Store {
   #migrate(path: string): void {
     const version = Number(this.#database.prepare("PRAGMA user_version").get()?.["user_version"]);
     if (version === SCHEMA_VERSION) return;
-    if (version === 1) {
-      throw new SetupError(
-        `Expected rooms of version ${SCHEMA_VERSION} in ${path}, got those of a test version, whose tokens cannot be taken over; move the file away, and make the rooms anew`,
-      );
-    }
     if (version > SCHEMA_VERSION) {
       throw new SetupError(
         `Expected rooms of version ${SCHEMA_VERSION} in ${path}, got version ${version}; use the newer program or another data folder`,
       );
     }
-    const steps = version === 0 ? [SCHEMA, ...MIGRATIONS] : MIGRATIONS.slice(version - 2);
+    const steps = version === 0 ? [SCHEMA, ...MIGRATIONS] : MIGRATIONS.slice(version - 1);
     this.#database.exec(`BEGIN; ${steps.join("")} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
   }
 }

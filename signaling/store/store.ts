@@ -5,6 +5,7 @@ import type { RoomId } from "../../lib/base/id.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
 import { publicKeySchema } from "../../lib/protocol/member/pass.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
+import { tokenHashSchema } from "../../lib/protocol/member/token_proof.ts";
 
 /** A room as it is kept. */
 export const storedRoomSchema = z.object({
@@ -12,8 +13,8 @@ export const storedRoomSchema = z.object({
   name: z.string(),
   /** Subject of the identity that made it. */
   owner: z.string(),
-  /** The public half of the room's key, which its first token is. */
-  token_key: publicKeySchema,
+  /** The public half of the room's key. A room from protocol 1 has its token's hash until next used. */
+  token_key: publicKeySchema.or(tokenHashSchema),
   /** Seconds since 1970. */
   created_at: z.int(),
   /** Seconds since 1970 from which on the room does not exist any more; null for never. */
@@ -56,6 +57,8 @@ export interface Store {
   ): Promise<StoredRoom | undefined>;
   /** Keeps `members` in the place of `before`, and says whether that was what the room had. */
   keepMembers(roomId: RoomId, members: string, before: string): Promise<boolean>;
+  /** Sets the room's `token_key` to `key` if it is still `hash`. */
+  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void>;
   /** Forgets the room, and says whether it was there. */
   deleteRoom(roomId: RoomId): Promise<boolean>;
   /** How many rooms exist, or of them are `owner`'s. */

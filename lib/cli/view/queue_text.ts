@@ -27,6 +27,7 @@ export function waitingFacts(queueStatus: QueueStatus): Readonly<Record<string, 
     waiting,
     ...(rank !== undefined && { rank }),
     turn_at: turnAt ?? null,
+    cut_off: queueStatus.isCutOff === true,
     workers: obstacles.map(obstacleFacts),
     ...(trouble !== undefined && { trouble }),
   };

@@ -32,6 +32,7 @@ export function topFacts(view: TopView): object {
   const { roomName, list, watched, trouble, links, serverVersion, progress } = view;
   return {
     ...list,
+    epoch: list.term,
     room_name: roomName ?? null,
     server_version: serverVersion ?? null,
     waiting: list.waiting ?? [],

@@ -89,7 +89,12 @@ function factsOf(news: WatchNews): object {
       };
     }
     case "admin_changed":
-      return { admin_peer_id: news.admin, before_peer_id: news.before, term: news.term };
+      return {
+        admin_peer_id: news.admin,
+        before_peer_id: news.before,
+        term: news.term,
+        epoch: news.term,
+      };
     case "staleness_changed":
       return {};
     case "watching":

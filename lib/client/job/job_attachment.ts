@@ -23,6 +23,7 @@ import { isRejection, type Rejection, rejectionBy } from "./rejection.ts";
 import { type HomeResults, ResultFolder } from "./result_folder.ts";
 import type { ResultLayout } from "./result_layout.ts";
 import { withdrawJob } from "./withdrawal.ts";
+import { currentPeerId, isShortPeerId } from "../../protocol/name/identity.ts";
 
 /** Who asks, and who is told of the steps. */
 export interface AttachOptions extends LinkedOptions {
@@ -211,7 +212,9 @@ async function askHolder<T extends object>(
       `Expected the room ${known.room_id}, where ${jobId} was sent, got ${roomId}; give the invite to that one`,
     );
   }
-  const workers = known === undefined ? await placesOf(jobId, session) : [known.worker];
+  const workers = known === undefined
+    ? await placesOf(jobId, session)
+    : [await recordedWorker(known, session)];
   const objections: Failure[] = [];
   for (const worker of workers) {
     const result = await ask(worker);
@@ -223,6 +226,11 @@ async function askHolder<T extends object>(
   if (objections.length === 1 && only !== undefined) throw only;
   const reasons = objections.map(({ message }) => message).join("; ") || "no worker responds";
   throw new Failure("no_worker", `Expected a worker that knows ${jobId}, got none: ${reasons}`);
+}
+
+async function recordedWorker({ worker }: JobRecord, session: Session): Promise<PeerId> {
+  if (!isShortPeerId(worker)) return worker;
+  return currentPeerId(worker, (await session.discover({})).list.workers);
 }
 
 /** Whom to ask for a job of which nothing is remembered. */

@@ -5,7 +5,7 @@
  */
 
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
-import { haveOneKey } from "../../protocol/name/identity.ts";
+import { currentPeerId, haveOneKey } from "../../protocol/name/identity.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
@@ -62,7 +62,8 @@ export function listJobs(
   { list, records, roomId, self }: JobSources,
 ): readonly ListedJob[] {
   const { workers, waiting = [] } = list;
-  const ofRoom = records.filter((record) => record.room_id === roomId);
+  const ofRoom = records.filter((record) => record.room_id === roomId)
+    .map((record) => ({ ...record, worker: currentPeerId(record.worker, workers) }));
   const held = workers.filter(({ alive }) => alive)
     .flatMap((view) => jobsOf(view).map((job) => ({ job, worker: view.peer_id })))
     .map(({ job, worker }): ListedJob => {

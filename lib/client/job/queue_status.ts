@@ -45,6 +45,8 @@ export interface QueueStatus {
   /** The worker that is held for it: it is its turn. */
   readonly turnAt: PeerId | undefined;
   readonly obstacles: readonly Obstacle[];
+  /** Set if the worker that answered is cut off from most of the room. */
+  readonly isCutOff?: true;
   /** Why no worker lets it wait now, where that is so: all else is how it was before. */
   readonly trouble?: string;
 }
@@ -60,6 +62,7 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
   return {
     position: index < 0 ? undefined : index + 1,
     waiting: present.length,
+    ...(list.stale && { isCutOff: true }),
     ...rankOf(present[index]),
     turnAt: holderOf(list, jobId)?.peer_id,
     obstacles: list.workers.flatMap((worker) =>

@@ -7,6 +7,7 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 import { authorizationOf, type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { tlsTroubleIn, withTrust } from "../../runtime/config/server_trust.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
+import { TOKEN_PROOF_HEADER, tokenProof } from "../../protocol/member/token_proof.ts";
 
 /** How long one answer may take. Higher: slow networks work; lower: a dead server is told sooner. */
 const ANSWER_MS_MAX = 10 * SECOND_MS;
@@ -75,6 +76,7 @@ async function ask(
         headers: {
           "content-type": "application/json",
           ...(authorization === undefined ? {} : { authorization }),
+          ...(token === undefined ? {} : { [TOKEN_PROOF_HEADER]: tokenProof(token) }),
         },
         body: text,
         redirect: "error",

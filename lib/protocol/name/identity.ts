@@ -12,6 +12,8 @@ export type PublicKey = string;
 
 /** Characters of the digest at the end of a peer id: 100 bits, too many to find another key for. */
 const BINDING_LENGTH = 20;
+/** Protocol 1 had this many. Such ids remain in stored jobs; no peer can connect with one. */
+const SHORT_BINDING_LENGTH = 10;
 /** Characters that a peer's own name may have before the digest. */
 export const PEER_NAME_LENGTH_MAX = 40;
 
@@ -52,8 +54,29 @@ export function ownsPeerId(publicKey: PublicKey, peerId: PeerId): boolean {
  */
 export function haveOneKey(one: PeerId, other: PeerId): boolean {
   if (one === other) return true;
-  const binding = bindingIn(one);
-  return binding !== "" && other.endsWith(binding);
+  const [first, second] = [bindingIn(one), bindingIn(other)];
+  if (first !== "" && second !== "") return first === second;
+  const [binding, short] = first === "" ? [second, one] : [first, other];
+  return binding !== "" && short.endsWith(shortPeerId(binding));
+}
+
+/** The id that a peer had under protocol 1. */
+export function shortPeerId(peerId: string): string {
+  return peerId.slice(0, SHORT_BINDING_LENGTH - BINDING_LENGTH);
+}
+
+/** Whether `peerId` has the form that protocol 1 used. */
+export function isShortPeerId(peerId: PeerId): boolean {
+  return /-[a-z2-7]{10}$/.test(peerId);
+}
+
+/** The current id of a stored peer, if it is short and exactly one of `peers` had it; otherwise `stored`. */
+export function currentPeerId(
+  stored: PeerId,
+  peers: readonly { readonly peer_id: PeerId }[],
+): PeerId {
+  const [only, ...others] = peers.filter(({ peer_id }) => shortPeerId(peer_id) === stored);
+  return isShortPeerId(stored) && only !== undefined && others.length === 0 ? only.peer_id : stored;
 }
 
 /** The end of `peerId` that a key has made, with its hyphen; empty where it has none. */

@@ -26,6 +26,8 @@ export const registrationSchema = z.object({
   member_key: z.string().max(64),
   /** Over the same by that key: proves that the sender has such an invite. */
   member_signature: z.string().max(128),
+  /** Ties `member_key` to the token's hash, which is all that a room from protocol 1 has. */
+  token_proof: z.string().max(64).optional(),
   /** As whom the peer signed in, where it did: that user is kept while the peer is connected. */
   id_token: z.string().min(1).max(8_192).optional(),
   metadata: metadataSchema,

@@ -14,6 +14,7 @@ import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import type { PeerIdentity } from "../config/credentials.ts";
 import { systemClock } from "../system/clock.ts";
+import { tokenProof } from "../../protocol/member/token_proof.ts";
 
 /** Who registers where. */
 export interface Registrant {
@@ -64,6 +65,7 @@ export class SignedRegistration {
       signature: identity.sign(claim),
       member_key: this.#memberKey.publicKey,
       member_signature: this.#memberKey.sign(claim),
+      token_proof: tokenProof(this.#registrant.token),
       metadata: this.#registrant.metadata(),
       can_move: true,
       ...(resumes ? { resumes } : {}),

@@ -44,12 +44,8 @@ Deno.test("store sqlite: a file of another version is left alone", async () => {
   try {
     await new SqliteStore(folder).close();
     const database = new DatabaseSync(join(folder, "signaling.sqlite"));
-    for (
-      const [version, reason] of [[99, /version 4 in .*99/], [1, /make the rooms anew/]] as const
-    ) {
-      database.exec(`PRAGMA user_version = ${version}`);
-      assert.throws(() => new SqliteStore(folder), reason);
-    }
+    database.exec("PRAGMA user_version = 99");
+    assert.throws(() => new SqliteStore(folder), /version 99/);
     database.close();
   } finally {
     await Deno.remove(folder, { recursive: true });
