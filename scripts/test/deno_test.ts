@@ -1,62 +1,60 @@
-/** One `deno test` as a process of its own: what it printed, and what it counted. Knows no other. */
+/** Starts one `deno test` process and collects its output and counts. */
 
 import { existsSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Run } from "./division.ts";
 import { countCases, type Counts, NOTHING } from "./report.ts";
 
-/** How a run went. */
-export interface Outcome {
-  readonly counts: Counts;
-  /** What it printed, where that was not shown already. */
-  readonly output: string;
-}
+/** Generous, because a low-priority run may wait for all the others. */
+const RUN_MS = 30 * 60_000;
 
-/** How a run is done. */
-export interface RunOptions {
-  /** Whether its output goes where ours goes, as it comes. */
-  readonly isShown?: boolean;
-  /** Whether others that want the processor have it first. */
-  readonly isPatient?: boolean;
-  /** Ends the run. */
+interface RunOptions {
+  readonly flags: readonly string[];
+  /** Whether to print the output as it comes instead of returning it. */
+  readonly isShown: boolean;
   readonly signal: AbortSignal;
 }
 
-/** Runs `deno test` with `args` and counts what it reports. */
+/** Runs the tests of `run`. The working directory must be the repository's root. */
 export async function runDenoTest(
-  args: readonly string[],
-  options: RunOptions,
-): Promise<Outcome> {
+  run: Run,
+  { flags, isShown, signal: interruption }: RunOptions,
+): Promise<{ readonly counts: Counts; readonly output: string }> {
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-test-" });
-  const report = join(folder, "report.xml");
   try {
-    const flags = ["test", "-A", `--junit-path=${report}`, ...args];
-    const { counts, output } = await runDeno(flags, options);
+    const report = join(folder, "report.xml");
+    const common = ["test", "-A", "--no-check", "--config=deno.json", `--junit-path=${report}`];
+    const targets = "args" in run ? run.args : [await writeEntry(folder, run.imports)];
+    const signal = isShown
+      ? interruption
+      : AbortSignal.any([interruption, AbortSignal.timeout(RUN_MS)]);
+    const child = new Deno.Command(Deno.execPath(), {
+      args: [...common, ...flags, ...targets],
+      stdin: "null",
+      stdout: isShown ? "inherit" : "piped",
+      stderr: isShown ? "inherit" : "piped",
+      signal,
+    }).spawn();
+    if (run.kind === "timeless") setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    const streams = isShown ? [] : [child.stdout, child.stderr];
+    const texts = await Promise.all(streams.map((stream) => new Response(stream).text()));
+    const { success } = await child.status;
+    if (signal.aborted) texts.push(`Stopped: ${signal.reason}\n`);
     const cases = existsSync(report) ? countCases(await Deno.readTextFile(report)) : NOTHING;
-    // A file that does not compile or that throws outside a test is in no report.
-    return { counts: cases.failed > 0 ? cases : { ...cases, failed: counts.failed }, output };
+    // The report omits a file that does not load or that throws outside a test.
+    const failed = Math.max(cases.failed, success ? 0 : 1);
+    return { counts: { ...cases, failed }, output: texts.join("") };
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
 }
 
-/** Runs `deno` with `args`. It counts as one failure, or as nothing. */
-export async function runDeno(
-  args: readonly string[],
-  { isShown = false, isPatient = false, signal }: RunOptions,
-): Promise<Outcome> {
-  const place = isShown ? "inherit" : "piped";
-  const child = new Deno.Command(Deno.execPath(), {
-    args: [...args],
-    stdin: "null",
-    stdout: place,
-    stderr: place,
-    signal,
-  }).spawn();
-  if (isPatient) setPriority(child.pid, constants.priority.PRIORITY_LOW);
-  const streams = isShown ? [] : [child.stdout, child.stderr];
-  const texts = await Promise.all(streams.map((stream) => new Response(stream).text()));
-  const { success } = await child.status;
-  if (signal.aborted) texts.push(`It was ended: ${signal.reason}\n`);
-  return { counts: success ? NOTHING : { ...NOTHING, failed: 1 }, output: texts.join("") };
+/** Deno reloads all modules for each test file, so one file that imports the others is faster. */
+async function writeEntry(folder: string, files: readonly string[]): Promise<string> {
+  const entry = join(folder, "group_test.js");
+  const lines = files.map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
+  await Deno.writeTextFile(entry, lines.join(""));
+  return entry;
 }

@@ -1,20 +1,28 @@
 /**
- * Which tests answer soon, and which take their time: `test.include` in `deno.json` names these with a
- * `!`, so that `deno test -P` leaves out the same. A file that is named itself is in, whatever becomes of
- * its folder. Runs nothing.
+ * Divides the tests into quick and slow, and into processes. `test.include` in `deno.json` marks slow
+ * paths with `!`, so `deno test -P` omits them too. A file listed without `!` is always quick.
  */
 
 import { join } from "node:path";
 import { z } from "zod";
-import type { Patience } from "./lanes.ts";
 
 const configSchema = z.object({ test: z.object({ include: z.array(z.string()) }) });
 
-/** Where tests start many processes, and where they know no real time. */
+/** Folders so large that each subfolder gets a process. */
+const SPLIT = ["tests/runtime/"];
 const PROGRAMS = ["tests/e2e/", "tests/signaling/siege_test.ts"];
-const TIMELESS = ["tests/job/", "tests/mesh/", "tests/protocol/", "tests/sim/", "tests/transfer/"];
-/** Programs that mostly wait, and can run beside others. */
-const WAITING = ["tests/e2e/worker_fault_test.ts", "tests/e2e/worker_restart_test.ts"];
+const TIMELESS = ["tests/mesh/", "tests/protocol/", "tests/sim/", "tests/transfer/"];
+
+/**
+ * `programs` start many processes, `timed` tests have deadlines, and `timeless` tests use a simulated
+ * clock and can run at low priority.
+ */
+export type RunKind = "programs" | "timed" | "timeless";
+
+/** One `deno test` process: its arguments, or the test files that share its modules. */
+export type Run =
+  & { readonly name: string; readonly kind: RunKind }
+  & ({ readonly args: readonly string[] } | { readonly imports: readonly string[] });
 
 /** Files with tests, as paths from the root of the tree. */
 export interface Division {
@@ -38,11 +46,27 @@ export async function divideTests(root: string): Promise<Division> {
   return { quick: [...all].filter((path) => !slow.includes(path)), slow };
 }
 
-/** What the tests in the file `path` can bear beside them. */
-export function patienceOf(path: string): Patience {
-  const isIn = (folders: readonly string[]) => folders.some((folder) => path.startsWith(folder));
-  if (isIn(WAITING)) return "timed";
-  return isIn(PROGRAMS) ? "programs" : isIn(TIMELESS) ? "timeless" : "timed";
+/** Gives a slow test file a process of its own. */
+export function slowRun(path: string): Run {
+  const kind = isIn(path, PROGRAMS) ? "programs" : isIn(path, TIMELESS) ? "timeless" : "timed";
+  return { name: path, kind, args: [path] };
+}
+
+/** Groups quick test files into one process per folder, largest first. */
+export function groupQuickTests(paths: readonly string[]): Run[] {
+  const folderOf = (path: string) =>
+    path.split("/").slice(0, -1).slice(0, isIn(path, SPLIT) ? 3 : 2).join("/");
+  return [...Map.groupBy(paths, folderOf)]
+    .toSorted(([, one], [, other]) => other.length - one.length)
+    .map(([name, imports]) => ({
+      name,
+      kind: isIn(`${name}/`, PROGRAMS) ? "programs" : "timed",
+      imports,
+    }));
+}
+
+function isIn(path: string, prefixes: readonly string[]): boolean {
+  return prefixes.some((prefix) => path.startsWith(prefix));
 }
 
 function testsUnder(root: string, path: string): readonly string[] {

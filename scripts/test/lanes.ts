@@ -1,43 +1,26 @@
-/** Runs many things beside each other, each in its turn. Knows nothing of what they are. */
+/** Runs test processes in parallel without starving those that have deadlines. */
 
-import type { Outcome } from "./deno_test.ts";
-import type { Progress } from "./progress.ts";
+import type { Run, RunKind } from "./division.ts";
 
-/**
- * What a run can bear beside it. `programs` are many processes with deadlines, and want no other such;
- * `timed` knows real time; `timeless` does not, and so is never late.
- */
-export type Patience = "programs" | "timed" | "timeless";
+/** The kinds that each lane takes, in order. Many tests wait, so four lanes suit two cores. */
+const LANES: readonly (readonly RunKind[])[] = [
+  ["programs", "timed", "timeless"],
+  ["programs", "timed", "timeless"],
+  ["timed", "timeless"],
+  ["timeless", "timed"],
+];
 
-/** Something to be run. */
-export interface Run {
-  readonly name: string;
-  readonly patience: Patience;
-  /** Runs it to its end, or until `signal` is aborted. */
-  start(signal: AbortSignal): Promise<Outcome>;
-}
-
-const ORDER: readonly Patience[] = ["programs", "timed", "timeless"];
-
-/**
- * Runs all of `runs`, `width` at a time. One lane begins with the least patient, the others with the most
- * patient, and none of these takes programs. What has not begun when `signal` is aborted never does.
- */
+/** Calls `start` for each run. Starts no more runs once `signal` is aborted. */
 export async function runInLanes(
   runs: readonly Run[],
-  width: number,
-  progress: Progress,
   signal: AbortSignal,
+  start: (run: Run) => Promise<void>,
 ): Promise<void> {
-  const queue = ORDER.flatMap((patience) => runs.filter((run) => run.patience === patience));
-  const drive = async (next: () => Run | undefined) => {
-    for (let run = next(); run !== undefined && !signal.aborted; run = next()) {
-      progress.begin(run.name);
-      progress.end(run.name, await run.start(signal));
+  const queues = Map.groupBy(runs, ({ kind }) => kind);
+  await Promise.all(LANES.map(async (kinds) => {
+    for (const kind of kinds) {
+      const next = () => signal.aborted ? undefined : queues.get(kind)?.shift();
+      for (let run = next(); run !== undefined; run = next()) await start(run);
     }
-  };
-  const lanes = [drive(() => queue.shift())];
-  const last = () => queue.at(-1)?.patience === "programs" ? undefined : queue.pop();
-  while (lanes.length < width) lanes.push(drive(last));
-  await Promise.all(lanes);
+  }));
 }

@@ -4,12 +4,12 @@
 export interface Counts {
   readonly passed: number;
   readonly failed: number;
-  /** Tests that were not run, because they say so. */
-  readonly skipped: number;
+  /** The names of the skipped tests and steps. */
+  readonly skipped: readonly string[];
 }
 
 /** What no test comes to. */
-export const NOTHING: Counts = { passed: 0, failed: 0, skipped: 0 };
+export const NOTHING: Counts = { passed: 0, failed: 0, skipped: [] };
 
 /** A test or step: its name, the rest of its attributes, and what came of it. */
 const CASE = /<testcase name="([^"]*)"([^>]*?)(?:\/>|>([\s\S]*?)<\/testcase>)/g;
@@ -25,15 +25,16 @@ export function countCases(report: string): Counts {
   if (!report.includes("<testsuites")) {
     throw new Error(`Expected a JUnit report, got ${JSON.stringify(report.slice(0, 80))}`);
   }
-  let [passed, failed, skipped] = [0, 0, 0];
+  let [passed, failed] = [0, 0];
+  const skipped: string[] = [];
   for (const [, suite = ""] of report.matchAll(/<testsuite ([\s\S]*?)<\/testsuite>/g)) {
     const tests: string[] = [];
     for (const [, name = "", attributes = "", body = ""] of suite.matchAll(CASE)) {
+      if (body.includes("<skipped") && attributes.includes(" time=")) skipped.push(decode(name));
       if (tests.some((test) => name.startsWith(`${test} &gt; `))) continue;
       tests.push(name);
       if (body.includes("<failure") || body.includes("<error")) failed++;
       else if (!body.includes("<skipped")) passed++;
-      else if (attributes.includes(" time=")) skipped++;
     }
   }
   return { passed, failed, skipped };
@@ -44,12 +45,16 @@ export function sumOf(counts: readonly Counts[]): Counts {
   return counts.reduce((sum, { passed, failed, skipped }) => ({
     passed: sum.passed + passed,
     failed: sum.failed + failed,
-    skipped: sum.skipped + skipped,
+    skipped: [...sum.skipped, ...skipped],
   }), NOTHING);
 }
 
 /** The line that closes a run. */
-export function summaryOf({ passed, failed, skipped }: Counts): string {
-  const line = `${passed} passed, ${failed} failed`;
-  return skipped === 0 ? line : `${line}, ${skipped} skipped`;
+export function summaryOf({ passed, failed }: Counts): string {
+  return `${passed} passed, ${failed} failed`;
+}
+
+function decode(xml: string): string {
+  const entities: Record<string, string> = { amp: "&", apos: "'", gt: ">", lt: "<", quot: '"' };
+  return xml.replace(/&([a-z]+);/g, (entity, name) => entities[name] ?? entity);
 }

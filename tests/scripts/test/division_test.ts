@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { divideTests, patienceOf } from "../../../scripts/test/division.ts";
+import { divideTests, groupQuickTests, slowRun } from "../../../scripts/test/division.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "../../..");
 
@@ -46,5 +46,11 @@ Deno.test("every test of this tree is quick or slow, and none is both", async ()
   equal(new Set(all).size, all.length);
   ok(quick.includes("tests/scripts/test/division_test.ts"));
   ok(slow.includes("tests/e2e/binary_test.ts"));
-  deepEqual([...new Set(all.map(patienceOf))].toSorted(), ["programs", "timed", "timeless"]);
+  const grouped = groupQuickTests(quick).flatMap((run) => "imports" in run ? run.imports : []);
+  deepEqual(grouped.toSorted(), quick.toSorted());
+  deepEqual([...new Set(slow.map((path) => slowRun(path).kind))].toSorted(), [
+    "programs",
+    "timed",
+    "timeless",
+  ]);
 });

@@ -1,53 +1,37 @@
-/** What runs beside what. */
+/** Tests which runs overlap. */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { type Patience, runInLanes } from "../../../scripts/test/lanes.ts";
-import { Progress } from "../../../scripts/test/progress.ts";
+import type { Run, RunKind } from "../../../scripts/test/division.ts";
+import { runInLanes } from "../../../scripts/test/lanes.ts";
 
-const OUTCOME = { counts: { passed: 1, failed: 0, skipped: 0 }, output: "" };
+const KINDS: readonly RunKind[] = ["timeless", "timed", "programs"];
+const RUNS: readonly Run[] = KINDS.flatMap((kind) =>
+  Array.from(
+    { length: kind === "programs" ? 9 : 2 },
+    (_, n) => ({ name: kind + n, kind, args: [] }),
+  )
+);
 
-/** Plays runs of these kinds in two lanes. Gives what began, in order, and how many programs at most. */
-async function play(kinds: readonly Patience[]) {
-  const order: Patience[] = [];
+Deno.test("runInLanes starts each run once, and at most two end-to-end files at a time", async () => {
+  const started: string[] = [];
   let [programs, programsMax] = [0, 0];
-  const runs = kinds.map((patience, index) => ({
-    name: String(index),
-    patience,
-    start: async () => {
-      order.push(patience);
-      if (patience === "programs") programsMax = Math.max(programsMax, ++programs);
-      await Promise.resolve();
-      if (patience === "programs") programs--;
-      return OUTCOME;
-    },
-  }));
-  const progress = new Progress(runs.length, { columns: undefined, write() {}, now: () => 0 });
-  await runInLanes(runs, 2, progress, new AbortController().signal);
-  equal(progress.counts.passed, kinds.length);
-  return { order, programsMax };
-}
-
-Deno.test("runInLanes begins with the least and the most patient", async () => {
-  const { order } = await play(["timeless", "timed", "timed", "timeless"]);
-  deepEqual(order, ["timed", "timeless", "timed", "timeless"]);
+  await runInLanes(RUNS, new AbortController().signal, async ({ name, kind }) => {
+    started.push(name);
+    if (kind === "programs") programsMax = Math.max(programsMax, ++programs);
+    await Promise.resolve();
+    if (kind === "programs") programs--;
+  });
+  deepEqual(started.slice(0, 4), ["programs0", "programs1", "timed0", "timeless0"]);
+  deepEqual(started.toSorted(), RUNS.map(({ name }) => name).toSorted());
+  equal(programsMax, 2);
 });
 
-Deno.test("runInLanes never has two of the programs beside each other", async () => {
-  const { programsMax } = await play(["programs", "timed", "programs", "programs", "programs"]);
-  equal(programsMax, 1);
-});
-
-Deno.test("runInLanes begins nothing more once it is interrupted", async () => {
+Deno.test("runInLanes starts nothing after an interruption", async () => {
   const interruption = new AbortController();
-  const runs = ["a", "b", "c"].map((name) => ({
-    name,
-    patience: "timed" as const,
-    start: () => {
-      interruption.abort();
-      return Promise.resolve(OUTCOME);
-    },
-  }));
-  const progress = new Progress(runs.length, { columns: undefined, write() {}, now: () => 0 });
-  await runInLanes(runs, 2, progress, interruption.signal);
-  equal(progress.counts.passed, 1);
+  let started = 0;
+  await runInLanes(RUNS, interruption.signal, () => {
+    started++;
+    return Promise.resolve(interruption.abort());
+  });
+  equal(started, 1);
 });

@@ -17,13 +17,13 @@ const STEP = '<testcase name="b &gt; first"><failure message="m">m</failure></te
 const EMPTY = '<testcase name="d" time="0.1"/>';
 
 Deno.test("countCases counts tests of all suites, and no steps", () => {
-  const table: readonly [string, readonly [number, number, number]][] = [
-    [reportOf(), [0, 0, 0]],
-    [reportOf(PASSED), [1, 0, 0]],
-    [reportOf(PASSED + FILTERED), [1, 0, 0]],
-    [reportOf(PASSED + FAILED + SKIPPED + STEP), [1, 1, 1]],
-    [reportOf(PASSED + EMPTY, FAILED, SKIPPED + PASSED), [3, 1, 1]],
-    [reportOf(EMPTY + FAILED), [1, 1, 0]],
+  const table: readonly [string, readonly [number, number, string[]]][] = [
+    [reportOf(), [0, 0, []]],
+    [reportOf(PASSED), [1, 0, []]],
+    [reportOf(PASSED + FILTERED), [1, 0, []]],
+    [reportOf(PASSED + FAILED + SKIPPED + STEP), [1, 1, ["c"]]],
+    [reportOf(PASSED + EMPTY, FAILED, SKIPPED + PASSED), [3, 1, ["c"]]],
+    [reportOf(EMPTY + FAILED), [1, 1, []]],
   ];
   for (const [report, [passed, failed, skipped]] of table) {
     deepEqual(countCases(report), { passed, failed, skipped }, report);
@@ -34,13 +34,17 @@ Deno.test("countCases refuses what is no report", () => {
   throws(() => countCases(""), /Expected a JUnit report, got ""/);
 });
 
-Deno.test("summaryOf names skipped tests only where there are some", () => {
-  equal(summaryOf({ passed: 123, failed: 0, skipped: 0 }), "123 passed, 0 failed");
-  equal(summaryOf({ passed: 2, failed: 1, skipped: 3 }), "2 passed, 1 failed, 3 skipped");
+Deno.test("summaryOf always has the same form", () => {
+  equal(summaryOf({ passed: 123, failed: 0, skipped: [] }), "123 passed, 0 failed");
+  equal(summaryOf({ passed: 2, failed: 1, skipped: ["a"] }), "2 passed, 1 failed");
 });
 
 Deno.test("sumOf adds up each count", () => {
-  const counts = [{ passed: 1, failed: 2, skipped: 3 }, { passed: 10, failed: 20, skipped: 30 }];
-  deepEqual(sumOf(counts), { passed: 11, failed: 22, skipped: 33 });
-  deepEqual(sumOf([]), { passed: 0, failed: 0, skipped: 0 });
+  const counts = [{ passed: 1, failed: 2, skipped: ["a"] }, {
+    passed: 10,
+    failed: 20,
+    skipped: ["b"],
+  }];
+  deepEqual(sumOf(counts), { passed: 11, failed: 22, skipped: ["a", "b"] });
+  deepEqual(sumOf([]), { passed: 0, failed: 0, skipped: [] });
 });

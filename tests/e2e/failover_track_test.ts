@@ -1,0 +1,54 @@
+/** Predictions that lose their worker obey the options they were sent with. */
+
+import { equal, match, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { eventually } from "./stage/condition.ts";
+import { killMachine, onLaptop, said, STEP_MS } from "./stage/failover_scene.ts";
+import { trackerScene } from "./stage/slow_tracker.ts";
+import { endsWith, onStage, type Stage } from "./stage/stage.ts";
+import { discover } from "./stage/training_outcome.ts";
+
+/** Workers `a` and `b`, and two videos that take `frames` tenths of a second each. */
+async function scene(stage: Stage, frames: number) {
+  const { model, trainer } = await trackerScene(stage, ["1.mp4", "2.mp4"], frames);
+  const [first] = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+  ok(first);
+  return {
+    killFirst: () => killMachine(stage, first),
+    async track(what: string, ...options: string[]) {
+      const args = [join(stage.folder, what), "--model", model, "--reattach=1", ...options];
+      const command = onLaptop(stage, "track", ...args);
+      await said(command, "started");
+      return command;
+    },
+  };
+}
+
+Deno.test("a restarted `track` still asks for its --time", () =>
+  onStage("auto", async (stage) => {
+    const { track, killFirst } = await scene(stage, 3_000);
+    await track("videos/1.mp4", "--worker=b");
+    await track("videos/2.mp4", "--time=2h", "--failover-after=2");
+    killFirst();
+    await eventually("the next run", async () => (await discover(stage)).waiting, STEP_MS);
+    match(JSON.stringify((await discover(stage)).waiting), /"duration_ms":7200000/);
+  }));
+
+Deno.test("a batch with --no-failover sends no video twice", () =>
+  onStage("auto", async (stage) => {
+    const { track, killFirst } = await scene(stage, 30);
+    const batch = await track("videos", "--no-failover");
+    killFirst();
+    await batch.exited(STEP_MS);
+    equal(batch.lines.filter(({ event }) => event === "started").length, 2);
+    match(batch.text.stderr, /got none on .*1\.mp4/);
+  }));
+
+Deno.test("a batch with --failover-after waits that long, then sends the video again", () =>
+  onStage("auto", async (stage) => {
+    const { track, killFirst } = await scene(stage, 30);
+    const batch = await track("videos", "--failover-after=4");
+    killFirst();
+    equal((await said(batch, "worker_lost"))["left_ms"], 4_000);
+    await endsWith(batch, 0, STEP_MS);
+  }));
