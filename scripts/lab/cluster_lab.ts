@@ -2,14 +2,11 @@
 
 import { join } from "node:path";
 import { type Line, Program } from "../../lib/lab/program.ts";
-import { installed, sparePort, startDaemon, waitFor } from "./daemon.ts";
-import { HAS_REDIS, RedisLab } from "./redis_lab.ts";
+import { sparePort, startDaemon, waitFor } from "./daemon.ts";
+import { RedisLab } from "./redis_lab.ts";
 import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 
 const START_MS = 120_000;
-
-/** Whether one can be started here. */
-export const HAS_CLUSTER: boolean = HAS_REDIS && installed("haproxy") !== undefined;
 
 /** How a cluster differs from the usual one. */
 export interface ClusterLabOptions {
@@ -42,7 +39,7 @@ export class ClusterLab implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** @throws {Error} Where Redis or HAProxy is not installed, or something does not come up. */
+  /** @throws {Error} Where Redis or HAProxy is not or something does not come up. */
   static async start(options: ClusterLabOptions = {}): Promise<ClusterLab> {
     await using starting = new AsyncDisposableStack();
     const lab = starting.use(new ClusterLab(await RedisLab.start("--appendonly", "yes"), options));

@@ -3,12 +3,9 @@
 import { z } from "zod";
 import type { Program } from "../../lib/lab/program.ts";
 import { RedisClient } from "../../signaling/store/redis_connection.ts";
-import { installed, sparePort, startDaemon } from "./daemon.ts";
+import { sparePort, startDaemon } from "./daemon.ts";
 
 const NAMES = ["valkey-server", "redis-server"];
-
-/** Whether one can be started here. */
-export const HAS_REDIS: boolean = installed(...NAMES) !== undefined;
 
 /** A running Redis. */
 export class RedisLab implements AsyncDisposable {

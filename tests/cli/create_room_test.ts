@@ -9,8 +9,9 @@ import { fetchWorkers } from "../../lib/client/room/room_api.ts";
 import { loadIdentity } from "../../lib/runtime/config/credentials.ts";
 import { decodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { startSignaling } from "../../signaling/server.ts";
-import { mounted, unmount } from "../runtime/small_disk.ts";
+import { mount, unmount } from "../runtime/small_disk.ts";
 import { fakeIo } from "./fake_io.ts";
+import { needsRoot } from "../requirements.ts";
 
 /** Where nothing is. */
 const HOME = { SLEAP_RTC_HOME: "no-such-folder" };
@@ -171,24 +172,30 @@ Deno.test("on a terminal, a room comes with the QR code of its invite, and elsew
     }
   }));
 
-Deno.test("an invite that has no room on the disk is told before a room is made", () =>
-  withServer(async (url, folder) => {
-    const disk = join(folder, "disk");
-    await Deno.mkdir(disk);
-    if (!await mounted(disk, "64k")) return;
-    try {
-      // An empty file needs no room: a full disk takes it, and then no invite.
-      const full = join(disk, "full");
-      await Deno.writeFile(full, new Uint8Array(64 * 1024));
-      const file = join(disk, "lab.invite");
-      const io = fakeIo({ env: homeIn(folder) });
-      equal(await enter(["create-room", "--server", url, "--invite-file", file], io), 2);
-      match(io.errLines.join("\n"), /^Error: Expected room for the invite in .*, got a full disk/);
-      ok(!existsSync(file));
-    } finally {
-      await unmount(disk);
-    }
-  }));
+Deno.test(
+  needsRoot("an invite that has no room on the disk is told before a room is made"),
+  () =>
+    withServer(async (url, folder) => {
+      const disk = join(folder, "disk");
+      await Deno.mkdir(disk);
+      mount(disk, "64k");
+      try {
+        // An empty file needs no room: a full disk takes it, and then no invite.
+        const full = join(disk, "full");
+        await Deno.writeFile(full, new Uint8Array(64 * 1024));
+        const file = join(disk, "lab.invite");
+        const io = fakeIo({ env: homeIn(folder) });
+        equal(await enter(["create-room", "--server", url, "--invite-file", file], io), 2);
+        match(
+          io.errLines.join("\n"),
+          /^Error: Expected room for the invite in .*, got a full disk/,
+        );
+        ok(!existsSync(file));
+      } finally {
+        await unmount(disk);
+      }
+    }),
+);
 
 Deno.test("a server that is none ends in the right exit code and the next step", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });

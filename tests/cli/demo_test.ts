@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { enter } from "../../lib/cli/entrance.ts";
 import { EXIT } from "../../lib/cli/terminal/exit_code.ts";
 import { inspectPackage } from "../../lib/runtime/inputs/training_package.ts";
-import { mounted, unmount } from "../runtime/small_disk.ts";
+import { mount, unmount } from "../runtime/small_disk.ts";
 import { fakeIo } from "./fake_io.ts";
+import { needsRoot } from "../requirements.ts";
 
 async function inFolder(check: (folder: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir();
@@ -48,18 +49,21 @@ Deno.test("demo --sample overwrites nothing, and says what it wants", () =>
     equal(await Deno.readTextFile(labels), "a year of work");
   }));
 
-Deno.test("demo --sample leaves nothing on a disk that is too small, and says that it is full", () =>
-  inFolder(async (folder) => {
-    if (!await mounted(folder, "16k")) return;
-    try {
-      const io = fakeIo();
-      equal(await enter(["demo", "--sample", join(folder, "animal.pkg.slp")], io), EXIT.usage);
-      match(
-        io.errLines.join("\n"),
-        /Expected room for the sample in .*, got a full disk; make room/,
-      );
-      deepEqual([...Deno.readDirSync(folder)], []);
-    } finally {
-      await unmount(folder);
-    }
-  }));
+Deno.test(
+  needsRoot("demo --sample leaves nothing on a disk that is too small, and says that it is full"),
+  () =>
+    inFolder(async (folder) => {
+      mount(folder, "16k");
+      try {
+        const io = fakeIo();
+        equal(await enter(["demo", "--sample", join(folder, "animal.pkg.slp")], io), EXIT.usage);
+        match(
+          io.errLines.join("\n"),
+          /Expected room for the sample in .*, got a full disk; make room/,
+        );
+        deepEqual([...Deno.readDirSync(folder)], []);
+      } finally {
+        await unmount(folder);
+      }
+    }),
+);

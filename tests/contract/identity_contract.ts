@@ -20,8 +20,12 @@ function claimsOf(token: string): Record<string, unknown> {
 }
 
 /** Registers the contract's tests for the identity called `name`, as steps on one that `open` gives. */
-export function testIdentity(name: string, open: () => Promise<IdentityUnderTest>): void {
-  Deno.test(`identity ${name} keeps its contract`, async (t) => {
+export function testIdentity(
+  name: string,
+  open: () => Promise<IdentityUnderTest>,
+  options: Pick<Deno.TestDefinition, "ignore"> = {},
+): void {
+  Deno.test(`identity ${name} keeps its contract`, options, async (t) => {
     const { identity, time, dispose } = await open();
     const start = time.wallMs;
     try {

@@ -25,9 +25,10 @@ function room(changes: Partial<StoredRoom> = {}): StoredRoom {
 export function testStore(
   name: string,
   open: () => Promise<{ readonly store: Store; dispose(): Promise<void> }>,
+  options: Pick<Deno.TestDefinition, "ignore"> = {},
 ): void {
   const test = (behaviour: string, body: (store: Store) => Promise<void>) =>
-    Deno.test(`store ${name}: ${behaviour}`, async () => {
+    Deno.test(`store ${name}: ${behaviour}`, options, async () => {
       const { store, dispose } = await open();
       try {
         await body(store);

@@ -4,10 +4,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Program } from "../../lib/lab/program.ts";
 import { slotsOf } from "../../lib/protocol/worker/slots.ts";
-import { COMPILER, NEEDS_COMPILER, stubLibrary } from "../runtime/gpu/stub_driver.ts";
+import { stubLibrary } from "../runtime/gpu/stub_driver.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./stage/stage.ts";
 import { discover, trained } from "./stage/training_outcome.ts";
+import { lacks } from "../requirements.ts";
 
 const SOON_MS = 90_000;
 const PEOPLE = ["ada", "bob", "cyd", "dee"];
@@ -26,9 +27,8 @@ async function gpusOf(stage: Stage) {
 }
 
 Deno.test({
-  name:
-    `e2e: four GPUs run four jobs of four people under one worker, through its restart${NEEDS_COMPILER}`,
-  ignore: COMPILER === undefined,
+  name: `e2e: four GPUs run four jobs of four people under one worker, through its restart`,
+  ignore: lacks("cc"),
   fn: () =>
     onStage("auto", async (stage) => {
       const { folder, lab } = stage;

@@ -3,10 +3,7 @@
 import assert from "node:assert/strict";
 import { endsWith, onStage } from "./stage/stage.ts";
 import { assertWhole, trained } from "./stage/training_outcome.ts";
-
-const SAMPLES = new URL("../../../shared/data/slp/", import.meta.url);
-const PACKAGE = new URL("minimal_instance.pkg.slp", SAMPLES);
-const isAbsent = await Deno.stat(PACKAGE).then(() => false, () => true);
+import { fixture } from "../fixtures/fixture.ts";
 
 Deno.test("e2e: the main job on werift alone", () =>
   onStage("werift", async (stage) => {
@@ -37,13 +34,11 @@ Deno.test("e2e: one mesh of both backends, and a client of each", () =>
   }));
 
 Deno.test({
-  name: "e2e: the main job on a package that SLEAP wrote" +
-    (isAbsent ? " (skipped: ../shared/data is absent)" : ""),
-  ignore: isAbsent,
+  name: "e2e: the main job on a package that sleap-io wrote",
   fn: () =>
     onStage("auto", async (stage) => {
       await stage.worker("gpu");
-      const { pathname } = PACKAGE;
-      await assertWhole(stage, trained(await endsWith(stage.train(pathname), 0)));
+      const file = fixture("one_frame.pkg.slp");
+      await assertWhole(stage, trained(await endsWith(stage.train(file), 0)));
     }),
 });

@@ -19,8 +19,8 @@ import { InstalledProgram } from "./stage/installed_program.ts";
 import { BIN } from "./stage/tested_program.ts";
 import { endsWith } from "./stage/stage.ts";
 import { trained } from "./stage/training_outcome.ts";
+import { fixture } from "../fixtures/fixture.ts";
 
-const LABELS_OF_VIDEO = new URL("../../../shared/data/slp/minimal_instance.slp", import.meta.url);
 const START_MS = 30_000;
 /** Detection of a dead admin (2.5 s, or 3 s of silence) and the next one's claim, on a busy machine. */
 const ELECTION_MS = 20_000;
@@ -176,11 +176,11 @@ async function bringVideo(program: InstalledProgram): Promise<void> {
   ) {
     await Deno.writeTextFile(`${programs}/${name}`, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   }
-  await Deno.copyFile(LABELS_OF_VIDEO, program.path("flies.slp"));
+  await Deno.copyFile(fixture("flies.slp"), program.path("flies.slp"));
   await Deno.writeTextFile(program.path("flies.yaml"), SAMPLE_CONFIG);
   // So large that it is digested by the thread that the binary carries for that.
   await Deno.writeFile(
-    program.path("centered_pair_low_quality.mp4"),
+    program.path("flies.mp4"),
     new Uint8Array(THREADED_BYTES_MIN),
   );
   const room = ["--invite-file", "invite", "--json"];
@@ -228,7 +228,7 @@ Deno.test("binary: server, room, workers, train, follow, a dead admin, track, to
 
     const { server: restarted } = await startServer(program, new URL(url).port);
     assert.equal(await adminOf(program, WORKERS.length - 1), next);
-    if (existsSync(LABELS_OF_VIDEO)) await bringVideo(program);
+    await bringVideo(program);
 
     for (const [id, worker] of workers) {
       worker.signal("SIGTERM");

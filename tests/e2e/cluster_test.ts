@@ -1,12 +1,13 @@
 /** The short form of `deno task prove-cluster roll`. */
 
 import assert from "node:assert/strict";
-import { ClusterLab, HAS_CLUSTER } from "../../scripts/lab/cluster_lab.ts";
+import { ClusterLab } from "../../scripts/lab/cluster_lab.ts";
 import { rollUnderLoad } from "../../scripts/proof/cluster/rolling_update.ts";
 import { BIN } from "./stage/tested_program.ts";
+import { lacks } from "../requirements.ts";
 
 Deno.test("three servers are updated in turn: no word is lost, nobody is disconnected", {
-  ignore: !HAS_CLUSTER,
+  ignore: lacks("redis", "haproxy"),
 }, async () => {
   await using lab = await ClusterLab.start({ bin: BIN });
   const finding = await rollUnderLoad(lab, { rooms: 5, workers: 4, perSecond: 400 });

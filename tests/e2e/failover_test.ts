@@ -1,4 +1,4 @@
-/** Jobs and files that go from worker to worker. The longer stories are in `failover_proof.ts`. */
+/** Jobs and files that go from worker to worker. See also `failover_training_test.ts`. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

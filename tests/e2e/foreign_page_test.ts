@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { within } from "../../lib/runtime/system/deadline.ts";
-import { CHROMIUM, withPage } from "./stage/browser.ts";
+import { withPage } from "./stage/browser.ts";
 import { onStage } from "./stage/stage.ts";
 import { type Found, StrangersSite } from "./stage/strangers_site.ts";
+import { lacks } from "../requirements.ts";
 
 const SOON_MS = 60_000;
 const STRANGER = "kittens.test";
 
 function browserTest(name: string, fn: () => Promise<void>): void {
-  const isMissing = CHROMIUM === undefined;
-  Deno.test({ name: isMissing ? `${name} (left out: no Chromium)` : name, ignore: isMissing, fn });
+  Deno.test({ name, ignore: lacks("chromium"), fn });
 }
 
 /** What the page of a stranger's site has got from the lab's server, and what that did for it. */

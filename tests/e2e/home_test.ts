@@ -8,6 +8,7 @@ import { listVideos } from "../../lib/runtime/inputs/training_package/video_list
 import { eventually } from "./stage/condition.ts";
 import { endsWith, onStage, type Stage } from "./stage/stage.ts";
 import { BIN } from "./stage/tested_program.ts";
+import { lacks } from "../requirements.ts";
 
 const OPENED_MS = 20_000;
 /** For a training and its results on a busy machine. */
@@ -88,20 +89,9 @@ const onSmallDisk = (folder: string) => [
   "sh",
 ];
 
-async function canMount(): Promise<boolean> {
-  if (Deno.build.os !== "linux") return false;
-  const folder = await Deno.makeTempDir();
-  try {
-    const [command = "", ...args] = [...onSmallDisk(folder), "true"];
-    return (await new Deno.Command(command, { args, stderr: "null" }).output()).success;
-  } finally {
-    await Deno.remove(folder);
-  }
-}
-
 Deno.test({
   name: "e2e: a model that has no room at home stays on the worker, and comes when there is some",
-  ignore: !await canMount(),
+  ignore: lacks("user namespaces"),
   fn: () =>
     onStage("auto", async (stage) => {
       await stage.worker("gpu");

@@ -1,20 +1,18 @@
 /**
  * A room in a network of its own that is cut in two and heals, and what is left of the laboratory
- * afterwards: nothing. Needs root, ip, python3 and the shared switch, and says so where one is missing.
+ * afterwards: nothing.
  */
 
 import assert from "node:assert/strict";
-import { whyNoNetlab } from "../../scripts/lab/netlab.ts";
 import type { Program } from "../../lib/lab/program.ts";
 import { eventually } from "./stage/condition.ts";
 import { startScript } from "./stage/tested_program.ts";
+import { needsRoot } from "../requirements.ts";
 
 const PROOF_MS = 240_000;
 const OPEN_MS = 30_000;
 /** For the programs of a room to end, and the namespaces after them. */
 const ENDED_MS = 90_000;
-
-const why = await whyNoNetlab();
 
 function proof(): Program {
   return startScript("scripts/proof_mesh.ts", ["split-1-2"]);
@@ -30,8 +28,7 @@ async function namespacesOf({ pid }: Program): Promise<readonly string[]> {
 }
 
 function netlabTest(name: string, fn: () => Promise<void>): void {
-  const isMissing = why !== undefined;
-  Deno.test({ name: isMissing ? `${name} (left out: ${why})` : name, ignore: isMissing, fn });
+  Deno.test(needsRoot(name, "ip", "python"), fn);
 }
 
 netlabTest(

@@ -1,22 +1,19 @@
 /**
  * A laptop that reaches its worker by the server alone, and one that changes its network in the middle of an
- * upload. Needs root, ip, nft, a C compiler and the shared tools, and says so where one is missing.
+ * upload.
  */
 
 import assert from "node:assert/strict";
-import { whyNoTopology } from "../../scripts/lab/topology.ts";
 import { startScript } from "./stage/tested_program.ts";
+import { needsRoot } from "../requirements.ts";
 
 const PROOF_MS = 240_000;
 const ENDED_MS = 30_000;
 
-const why = await whyNoTopology();
 const name = "paths: by the server alone, and from one network to another, jobs are done";
-const isMissing = why !== undefined;
 
 Deno.test({
-  name: isMissing ? `${name} (left out: ${why})` : name,
-  ignore: isMissing,
+  ...needsRoot(name, "ip", "nft", "cc", "python"),
   fn: async () => {
     const program = startScript("scripts/proof_paths.ts", ["tcp-only", "moving"]);
     try {

@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { installed, sparePort, startDaemon, waitFor } from "../../scripts/lab/daemon.ts";
+import { sparePort, startDaemon, waitFor } from "../../scripts/lab/daemon.ts";
 import { SignalingLab } from "../runtime/signaling_lab.ts";
 import { enter, PeerKey } from "../signaling/lab_peer.ts";
+import { lacks } from "../requirements.ts";
 
-const ignore = installed("prometheus") === undefined || installed("promtool") === undefined;
+const ignore = lacks("prometheus", "promtool");
 const pathOf = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const ALERTS = pathOf("deploy/prometheus-alerts.yml");
 

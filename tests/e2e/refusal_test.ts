@@ -12,11 +12,10 @@ import { eventually } from "./stage/condition.ts";
 import { slowTrainer, slowTraining } from "./stage/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./stage/stage.ts";
 import { discover, failed } from "./stage/training_outcome.ts";
+import { fixture } from "../fixtures/fixture.ts";
 
 /** No client waits longer for something that cannot come. */
 const PATIENCE_MS = 30_000;
-const EXTERNAL_VIDEO = new URL("../../../shared/data/slp/typical.slp", import.meta.url);
-const isAbsent = await Deno.stat(EXTERNAL_VIDEO).then(() => false, () => true);
 
 /** Asserts that `train` ends in time with `code` and these words, and leaves no results. */
 async function assertRefused(
@@ -74,8 +73,8 @@ Deno.test("e2e: a file that cannot be trained on is refused before anything is s
       [join(stage.folder, "missing.pkg.slp"), /missing\.pkg\.slp/],
       [text, /got a? ?plain text/],
       [unlabelled, /labelled/],
+      [fixture("windows_path.slp"), /frames are elsewhere/],
     ];
-    if (!isAbsent) cases.push([EXTERNAL_VIDEO.pathname, /frames are elsewhere/]);
     const server = silentServer();
     try {
       for (const [file, words] of cases) {

@@ -21,6 +21,7 @@ import { DatagramRelay } from "./datagram_relay.ts";
 import { overheard } from "./eavesdropper.ts";
 import { linkOf, selfOf } from "./hello_self.ts";
 import { talk } from "./talk.ts";
+import { lacks } from "../requirements.ts";
 
 const LOADERS = { native: () => loadNative(SILENT_LOG), werift: loadWerift };
 
@@ -204,11 +205,9 @@ const PACKETS = [
 ] as const;
 
 // On a machine without a network all packets are large.
-const isOnNetwork = OUR_ADDRESS !== "127.0.0.1";
-
 for (const { offering, answering, isNear, large } of PACKETS) {
   const pair = `${isNear ? "near" : "far"} ${offering} to ${answering}`;
-  Deno.test(`packets: ${pair}`, { ...WITH_WERIFT, ignore: !isOnNetwork }, async () => {
+  Deno.test(`packets: ${pair}`, { ...WITH_WERIFT, ignore: lacks("network") }, async () => {
     await using relay = await DatagramRelay.begin(OUR_ADDRESS);
     const backends = [await LOADERS[offering](), await LOADERS[answering]()] as const;
     equal(await sendFrames(...backends, relay, isNear), "All came back");

@@ -1,11 +1,12 @@
 /** Python's `sleap-io`, to read and write what SLEAP does, where `SLEAP_PYTHON` names a Python that has it. */
 
 import { equal } from "node:assert/strict";
+import { lacks } from "../requirements.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON");
 
 /** Whether there is one. */
-export const hasSleapPython = PYTHON !== undefined;
+export const hasSleapPython = !lacks("sleap-io");
 
 /** What `program` prints. */
 export async function sleapPython(program: string, ...args: string[]): Promise<string> {

@@ -1,10 +1,10 @@
 /** Disks that fill up, where there is root to mount them. */
 
-/** Mounts a disk of that size, such as `64k`, which takes root. Gives whether it is there. */
-export async function mounted(folder: string, size: string): Promise<boolean> {
-  if (Deno.build.os !== "linux" || Deno.uid() !== 0) return false;
-  const args = ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", folder];
-  return (await new Deno.Command("mount", { args }).output()).success;
+import { execFileSync } from "node:child_process";
+
+/** Mounts a disk of a size such as `64k`. Declare the test with `needsRoot`. */
+export function mount(folder: string, size: string): void {
+  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", folder]);
 }
 
 /** Takes it away again. */

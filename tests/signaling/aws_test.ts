@@ -35,12 +35,10 @@ Deno.test("server on DynamoDB: an outage stops no live room, is answered by 503,
 
     for (const bad of ["failing", "silent"] as const) {
       weather.become(bad);
-      const start = performance.now();
       const answers = await Promise.all([extend(), extend(), extend()]);
-      assert(performance.now() - start < 4_000, "within the deadline");
-      const atOnce = performance.now();
+      const sent = weather.requests();
       answers.push(await extend());
-      assert(performance.now() - atOnce < 500, "at once, once it is known");
+      assert.equal(weather.requests(), sent, "a store that is known to be down is not asked");
       for (const answer of answers) {
         assert.equal(answer.status, 503);
         assert(Number(answer.headers.get("retry-after")) >= 1);

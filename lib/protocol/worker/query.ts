@@ -1,4 +1,4 @@
-/** What a query asks, and what answers it (seeds 002 and 004). Matching is `lib/mesh/view/directory.ts`. */
+/** What a query asks, and what answers it. Matching is `lib/mesh/view/directory.ts`. */
 
 import { z } from "zod";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";

@@ -78,9 +78,10 @@ class Switch:
         self.random = random.Random(1)
 
     def apply(self, rule: dict[str, Any]) -> None:
-        ends = (rule.pop("src"), rule.pop("dst"))
-        for pair in itertools.product(*(self.taps if end == "*" else [end] for end in ends)):
-            self.faults[pair] = replace(self.faults[pair], **rule)
+        source, target = rule.pop("src"), rule.pop("dst")
+        for pair, fault in self.faults.items():
+            if source in ("*", pair[0]) and target in ("*", pair[1]):
+                self.faults[pair] = replace(fault, **rule)
 
     def receive(self, source: int) -> None:
         for _ in range(FRAMES_PER_TURN):

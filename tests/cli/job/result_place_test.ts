@@ -7,6 +7,7 @@ import { placeOfResult } from "../../../lib/client/job/result_layout.ts";
 import { type JobSpec, jobSpecSchema } from "../../../lib/protocol/job/job_spec.ts";
 import { SAMPLE_CONFIG } from "../../job/config/sample_config.ts";
 import { withFolder } from "../../runtime/condition.ts";
+import { needsNonRoot } from "../../requirements.ts";
 
 const now = new Date(2026, 7, 7, 17, 56, 58);
 const training = { kind: "train", runner: "sleap-nn", package: "mice.pkg.slp", run_name: "mice" };
@@ -115,8 +116,7 @@ for (const [what, files, given, wanted] of projects) {
 }
 
 Deno.test({
-  name: "place of results: a project that cannot be written to is left alone",
-  ignore: Deno.build.os === "windows" || Deno.uid() === 0,
+  ...needsNonRoot("place of results: a project that cannot be written to is left alone"),
   fn: () =>
     withFolder(async (folder) => {
       const lab = join(folder, "inner", "lab");

@@ -21,8 +21,9 @@ import { ManualTimers } from "../../rtc/manual_timers.ts";
 import { MemoryBackend } from "../../rtc/memory_backend.ts";
 import { until, withFolder } from "../../runtime/condition.ts";
 import { LinkEnd } from "../../runtime/linked_peers.ts";
-import { mounted, unmount } from "../../runtime/small_disk.ts";
+import { mount, unmount } from "../../runtime/small_disk.ts";
 import { SignalingLab } from "../../runtime/signaling_lab.ts";
+import { needsRoot } from "../../requirements.ts";
 
 const JOB = jobOf("offered1");
 /** For a worker to offer results: as long as it may digest what a failed job left. */
@@ -70,46 +71,53 @@ interface Scene {
   readonly download: ReturnType<typeof driveJob>;
 }
 
-function test(what: string, body: (scene: Scene) => Promise<void>): void {
-  Deno.test(`job driver: ${what}`, () =>
-    SignalingLab.with(({ room }) =>
-      withFolder(async (folder) => {
-        const controller = new AbortController();
-        const { signal } = controller;
-        const options = {
-          room,
-          identity: temporaryIdentity(),
-          iceServers: [],
-          log: SILENT_LOG,
-          signal,
-        };
-        const session = await Session.open({ ...options, log: SILENT_LOG });
-        const { roomId, secret } = room;
-        const membership = new RoomMembership(room);
-        const self = { ...selfOf("gpu", "b"), roomId, secret, membership };
-        const backend = new WorkerBackend(self);
-        const timers = new ManualTimers();
-        const results = await ResultFolder.prepare(join(folder, "results"), JOB);
-        const download = driveJob(self.peerId, {
-          session,
-          backend,
-          options: { ...options, watch: () => {} },
-          jobId: JOB,
-          aim: { type: "fetch" },
-          state: new JobState(),
-          folder: results,
-          timers,
-        });
-        try {
-          await until("the question", () => backend.types.includes("job_fetch"));
-          await body({ folder, results, worker: backend.worker, timers, download });
-        } finally {
-          controller.abort();
-          await Promise.allSettled([download]);
-          await session.close();
-        }
-      })
-    ));
+function test(
+  what: string,
+  body: (scene: Scene) => Promise<void>,
+  define = (name: string) => ({ name }),
+): void {
+  Deno.test(
+    define(`job driver: ${what}`),
+    () =>
+      SignalingLab.with(({ room }) =>
+        withFolder(async (folder) => {
+          const controller = new AbortController();
+          const { signal } = controller;
+          const options = {
+            room,
+            identity: temporaryIdentity(),
+            iceServers: [],
+            log: SILENT_LOG,
+            signal,
+          };
+          const session = await Session.open({ ...options, log: SILENT_LOG });
+          const { roomId, secret } = room;
+          const membership = new RoomMembership(room);
+          const self = { ...selfOf("gpu", "b"), roomId, secret, membership };
+          const backend = new WorkerBackend(self);
+          const timers = new ManualTimers();
+          const results = await ResultFolder.prepare(join(folder, "results"), JOB);
+          const download = driveJob(self.peerId, {
+            session,
+            backend,
+            options: { ...options, watch: () => {} },
+            jobId: JOB,
+            aim: { type: "fetch" },
+            state: new JobState(),
+            folder: results,
+            timers,
+          });
+          try {
+            await until("the question", () => backend.types.includes("job_fetch"));
+            await body({ folder, results, worker: backend.worker, timers, download });
+          } finally {
+            controller.abort();
+            await Promise.allSettled([download]);
+            await session.close();
+          }
+        })
+      ),
+  );
 }
 
 test("results are brought home whose worker digests them for almost five minutes", async (scene) => {
@@ -133,38 +141,42 @@ test("results are brought home whose worker digests them for almost five minutes
   equal(timers.pending.size, 0);
 });
 
-test("results without room on this disk are told by their folder, and how to fetch them", async (scene) => {
-  const { folder, results, worker, download } = scene;
-  const from = join(folder, "output");
-  await Deno.mkdir(from);
-  await Deno.writeFile(join(from, "model.json"), new Uint8Array(50_000));
-  const disk = dirname(results.files);
-  await Deno.mkdir(disk);
-  const isSmall = await mounted(disk, "16k");
-  const sender = new FileSender(worker.link, {
-    jobId: JOB,
-    purpose: "results",
-    manifest: await describeFolder(from),
-    pathOf: () => join(from, "model.json"),
-  });
-  worker.onMessage = (message) => {
-    if (isClientMessage(message) && "purpose" in message) sender.receive(message);
-  };
-  if (!isSmall) return void await download;
-  try {
-    // Both at once: whichever fails first must be heard.
-    await Promise.all([
-      rejects(sender.done, /gave up/),
-      rejects(download, {
-        kind: "no_place",
-        message: `Expected 50 kB on the disk of ${results.path}, got 16 kB; make room on it and ` +
-          `run \`sleap-rtc results ${JOB}\``,
-      }),
-    ]);
-  } finally {
-    await unmount(disk);
-  }
-});
+test(
+  "results without room on this disk are told by their folder, and how to fetch them",
+  async (scene) => {
+    const { folder, results, worker, download } = scene;
+    const from = join(folder, "output");
+    await Deno.mkdir(from);
+    await Deno.writeFile(join(from, "model.json"), new Uint8Array(50_000));
+    const disk = dirname(results.files);
+    await Deno.mkdir(disk);
+    mount(disk, "16k");
+    const sender = new FileSender(worker.link, {
+      jobId: JOB,
+      purpose: "results",
+      manifest: await describeFolder(from),
+      pathOf: () => join(from, "model.json"),
+    });
+    worker.onMessage = (message) => {
+      if (isClientMessage(message) && "purpose" in message) sender.receive(message);
+    };
+    try {
+      // Both at once: whichever fails first must be heard.
+      await Promise.all([
+        rejects(sender.done, /gave up/),
+        rejects(download, {
+          kind: "no_place",
+          message:
+            `Expected 50 kB on the disk of ${results.path}, got 16 kB; make room on it and ` +
+            `run \`sleap-rtc results ${JOB}\``,
+        }),
+      ]);
+    } finally {
+      await unmount(disk);
+    }
+  },
+  needsRoot,
+);
 
 test("results are home although their worker leaves as soon as it has sent them", async (scene) => {
   const { folder, results, worker, download } = scene;

@@ -1,11 +1,8 @@
 /** Configurations of sleap-nn: what they train, and what is wrong with them, with the line. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { readTrainingConfig } from "../../../lib/job/config/training_config.ts";
-
-const DATA = fileURLToPath(new URL("../../../../shared/data/sleap-nn/", import.meta.url));
+import { fixture } from "../../fixtures/fixture.ts";
 
 /** A configuration that is well, with these lines instead of those. */
 function config(...changes: readonly (readonly [line: string, instead: string])[]): string {
@@ -33,22 +30,22 @@ function config(...changes: readonly (readonly [line: string, instead: string])[
   }, text);
 }
 
-const samples: [string, string, number][] = [
-  ["minimal_instance_centroid-initial_config.yaml", "centroid", 30],
-  ["minimal_instance_single_instance-training_config.yaml", "single_instance", 100],
-];
-for (const [name, modelType, maxEpochs] of samples) {
+const samples = ["0.0.2", "0.3.5"].flatMap((version) => [
+  [version, "centroid", "initial_config.yaml"],
+  [version, "single_instance", "training_config.yaml"],
+]);
+for (const [sleapNnVersion, modelType, file] of samples) {
+  const name = `sleap-nn-${sleapNnVersion}/${modelType}-${file}`;
   Deno.test({
-    name: `a trainer's own configuration is read, if the shared data is here: ${name}`,
-    ignore: !existsSync(DATA),
+    name: `a trainer's own configuration is read: ${name}`,
     fn: () => {
-      const text = Deno.readTextFileSync(`${DATA}${name}`);
-      deepEqual(readTrainingConfig(text, { nodes: ["A", "B"] }), {
+      const text = Deno.readTextFileSync(fixture(name));
+      deepEqual(readTrainingConfig(text, { nodes: ["head", "tail"] }), {
         modelType,
         isLegacy: false,
-        maxEpochs,
+        maxEpochs: 3,
         modelsKept: 1,
-        sleapNnVersion: "0.0.1",
+        sleapNnVersion,
       });
     },
   });

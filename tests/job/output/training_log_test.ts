@@ -1,13 +1,13 @@
 import { deepEqual, equal } from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import {
   type EpochRow,
   LOG_LINE_LENGTH_MAX,
   type LogEntry,
   TrainingLogParser,
 } from "../../../lib/job/output/training_log.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 
-const DATA = new URL("../../../../shared/data/sleap-nn/", import.meta.url);
 const HEADER = "epoch,train_loss,val_loss,learning_rate,train_time,val_time\n";
 
 function parse(...chunks: string[]): LogEntry[] {
@@ -99,17 +99,31 @@ for (const [what, chunks, reason] of unreadable) {
   });
 }
 
+const CONFMAP_METRICS = ["train", "val"].flatMap((set) =>
+  ["loss_fg", "loss_bg", "fg_frac"].map((name) => `${set}/confmap_${name}`)
+);
 const real: [string, number, string[]][] = [
-  ["minimal_instance_centroid-training_log.csv", 23, ["train_time", "val_time"]],
-  ["single_instance_with_metrics-training_log.csv", 6, ["train_time", "val_time", "A", "B"]],
+  ["sleap-nn-0.0.2/centroid-training_log.csv", 4, ["train_time", "val_time"]],
+  ["sleap-nn-0.0.2/single_instance-training_log.csv", 4, [
+    "train_time",
+    "val_time",
+    "head",
+    "tail",
+  ]],
+  ["sleap-nn-0.3.5/centroid-training_log.csv", 3, ["train/time", "val/time", ...CONFMAP_METRICS]],
+  ["sleap-nn-0.3.5/single_instance-training_log.csv", 3, [
+    "train/time",
+    "val/time",
+    "train/confmaps/head",
+    "train/confmaps/tail",
+  ]],
 ];
 
 for (const [name, count, metrics] of real) {
   Deno.test({
-    name: `sleap-nn's own log, in pieces of every size: ${name} (skipped without ../shared/data)`,
-    ignore: !existsSync(DATA),
+    name: `sleap-nn's own log, in pieces of every size: ${name}`,
     fn: () => {
-      const text = readFileSync(new URL(name, DATA), "utf8");
+      const text = readFileSync(fixture(name), "utf8");
       const whole = rowsOf(parse(text));
       equal(whole.length, count);
       equal(whole[0]?.trainLoss, null);

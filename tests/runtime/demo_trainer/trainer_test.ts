@@ -5,8 +5,8 @@ import { fileURLToPath } from "node:url";
 import { type EpochRow, TrainingLogParser } from "../../../lib/job/output/training_log.ts";
 import { type DemoTrainerOptions, trainDemo } from "../../../lib/runtime/demo_trainer/trainer.ts";
 import { writeSamplePackage } from "../../../lib/runtime/inputs/training_package/label_writer.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 
-const DATA = fileURLToPath(new URL("../../../../shared/data/", import.meta.url));
 const OPTIONS = { epochs: 20, learningRate: 0.005, batchSize: 4, seed: 1 };
 /** A delay that a test can tell from none. */
 const LONG_DELAY_MS = 60_000;
@@ -79,10 +79,7 @@ Deno.test("the log's columns are those of sleap-nn", () =>
     await train({ ...folder, ...OPTIONS, epochs: 1 });
     const [header] = (await Deno.readTextFile(join(folder.output, "training_log.csv"))).split("\n");
     equal(header, "epoch,train_loss,val_loss,learning_rate,train_time,val_time");
-    if (!existsSync(DATA)) return;
-    const real = await Deno.readTextFile(
-      join(DATA, "sleap-nn", "minimal_instance_centroid-training_log.csv"),
-    );
+    const real = await Deno.readTextFile(fixture("sleap-nn-0.0.2/centroid-training_log.csv"));
     equal(header, real.split("\n")[0]?.trimEnd());
   }));
 
@@ -154,11 +151,10 @@ Deno.test("the trainer refuses what is no package, and writes nothing", () =>
   }));
 
 Deno.test({
-  name: "the demo trainer learns a real package of one frame (skipped without ../shared/data)",
-  ignore: !existsSync(DATA),
+  name: "the demo trainer learns a real package of one frame",
   fn: () =>
     withSample(async ({ output }) => {
-      const real = join(DATA, "slp", "minimal_instance.pkg.slp");
+      const real = fixture("one_frame.pkg.slp");
       const { code, out, rows } = await train({ package: real, output, ...OPTIONS });
       equal(code, 0);
       match(

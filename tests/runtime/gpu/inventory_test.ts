@@ -4,14 +4,8 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { type Inventory, takeInventory } from "../../../lib/runtime/gpu/inventory.ts";
 import { withFolder } from "../condition.ts";
-import {
-  COMPILER,
-  NEEDS_COMPILER,
-  smiAnswers,
-  stubLibrary,
-  stubSmi,
-  withVariables,
-} from "./stub_driver.ts";
+import { smiAnswers, stubLibrary, stubSmi, withVariables } from "./stub_driver.ts";
+import { lacks } from "../../requirements.ts";
 
 const T4 = "0, GPU-smi, 470.1, 15360, 0, 15360, 0, Tesla T4";
 
@@ -42,8 +36,8 @@ function test(what: string, body: (folder: string) => Promise<void>): void {
 
 function testWithLibrary(what: string, body: (folder: string, library: string) => Promise<void>) {
   Deno.test({
-    name: `GPUs: ${what}${NEEDS_COMPILER}`,
-    ignore: COMPILER === undefined,
+    name: `GPUs: ${what}`,
+    ignore: lacks("cc"),
     fn: () => withFolder(async (folder) => await body(folder, await stubLibrary(folder))),
   });
 }

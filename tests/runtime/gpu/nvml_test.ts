@@ -5,7 +5,8 @@ import { join } from "node:path";
 import type { GpuReading } from "../../../lib/runtime/gpu/gpu.ts";
 import { openNvml } from "../../../lib/runtime/gpu/nvml.ts";
 import { withFolder } from "../condition.ts";
-import { COMPILER, NEEDS_COMPILER, stubLibrary, withVariables } from "./stub_driver.ts";
+import { stubLibrary, withVariables } from "./stub_driver.ts";
+import { lacks } from "../../requirements.ts";
 
 /** Tests with the library and its variables. */
 function test(
@@ -14,8 +15,8 @@ function test(
   body: (library: string) => Promise<void>,
 ): void {
   Deno.test({
-    name: `NVML: ${what}${NEEDS_COMPILER}`,
-    ignore: COMPILER === undefined,
+    name: `NVML: ${what}`,
+    ignore: lacks("cc"),
     fn: () =>
       withFolder(async (folder) => {
         const library = await stubLibrary(folder);

@@ -2,35 +2,11 @@
 
 import { join } from "node:path";
 
-/** Whether a library can be made here, and why not. */
-export const COMPILER = await findCompiler();
-
-async function findCompiler(): Promise<string | undefined> {
-  for (const name of ["cc", "gcc"]) {
-    try {
-      const { success } = await new Deno.Command(name, {
-        args: ["--version"],
-        stdout: "null",
-        stderr: "null",
-      }).output();
-      if (success && Deno.build.os === "linux") return name;
-    } catch (error) {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
-  }
-  return undefined;
-}
-
-/** Ends the name of a test that needs the library: a skipped one says why. */
-export const NEEDS_COMPILER = COMPILER === undefined
-  ? " (skipped: no C compiler on Linux here)"
-  : "";
-
 /** Compiles the library into `folder` and gives its path. */
 export async function stubLibrary(folder: string): Promise<string> {
   const path = join(folder, "libnvidia-ml.so.1");
   const source = join(import.meta.dirname ?? ".", "stub_nvml.c");
-  const { success, stderr } = await new Deno.Command(COMPILER ?? "cc", {
+  const { success, stderr } = await new Deno.Command("cc", {
     args: ["-shared", "-fPIC", "-o", path, source],
   }).output();
   if (!success) throw new Error(new TextDecoder().decode(stderr));

@@ -1,14 +1,11 @@
 /** How many animals are in a file of predictions. */
 
 import { deepEqual, rejects } from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { countPredictions } from "../../../lib/runtime/inputs/prediction_count.ts";
 import { withFolder } from "../condition.ts";
 import { type Columns, type Layout, writeTables } from "./label_tables.ts";
-
-const DATA = fileURLToPath(new URL("../../../../shared/data/slp/", import.meta.url));
+import { fixture } from "../../fixtures/fixture.ts";
 
 const NOTHING = { frames: { frame_id: [] }, instances: { instance_type: [], frame_id: [] } };
 const cases: [string, Record<string, Columns>, Layout, { animals: number; frames: number }][] = [
@@ -61,12 +58,11 @@ Deno.test("a file without predictions is refused", () =>
   }));
 
 Deno.test({
-  name: "the predictions of a real tracker are counted, if the shared data is here",
-  ignore: !existsSync(DATA),
+  name: "predictions that sleap-io wrote are counted",
   fn: async () => {
-    deepEqual(await countPredictions(join(DATA, "centered_pair_predictions.slp")), {
-      animals: 2274,
-      frames: 1100,
+    deepEqual(await countPredictions(fixture("predictions.slp")), {
+      animals: 210,
+      frames: 100,
     });
   },
 });

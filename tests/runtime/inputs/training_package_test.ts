@@ -1,8 +1,6 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { File, ready } from "h5wasm/node";
 import {
   inspectPackage,
@@ -12,8 +10,8 @@ import {
 import { readSamples } from "../../../lib/runtime/inputs/package_samples.ts";
 import { writeSamplePackage } from "../../../lib/runtime/inputs/training_package/label_writer.ts";
 import { withFolder } from "../condition.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 
-const DATA = fileURLToPath(new URL("../../../../shared/data/slp/", import.meta.url));
 const HDF5 = "\x89HDF\r\n\x1a\n";
 
 async function refusalOf(path: string): Promise<PackageRefused> {
@@ -128,22 +126,21 @@ for (const [what, name, options, message] of wrong) {
 }
 
 const real: [string, RefusalReason, RegExp][] = [
-  ["minimal_instance.slp", "frames_elsewhere", /"tests\/data\/.*\.mp4"; export a training package/],
-  ["typical.slp", "frames_elsewhere", /"C:\/sleap\/sleap\/tests.*Export Training Package/],
-  ["clip.2node.slp", "frames_elsewhere", /clip\.mp4/],
+  ["flies.slp", "frames_elsewhere", /"flies\.mp4"; export a training package/],
+  ["windows_path.slp", "frames_elsewhere", /"C:\/lab\/videos.*Export Training Package/],
+  ["relative_path.slp", "frames_elsewhere", /clip\.mp4/],
   [
-    "centered_pair_predictions.slp",
+    "predictions.slp",
     "no_labels",
-    /1100 predicted frames and no labelled one; label/,
+    /100 predicted frames and no labelled one; label/,
   ],
-  ["centered_pair_low_quality.mp4", "not_hdf5", /an MP4 video/],
+  ["flies.mp4", "not_hdf5", /an MP4 video/],
 ];
 for (const [name, reason, message] of real) {
   Deno.test({
-    name: `a real file is refused: ${name} (skipped without ../shared/data)`,
-    ignore: !existsSync(DATA),
+    name: `a real file is refused: ${name}`,
     fn: async () => {
-      const refusal = await refusalOf(join(DATA, name));
+      const refusal = await refusalOf(fixture(name));
       equal(refusal.reason, reason);
       match(refusal.message, message);
     },
@@ -151,20 +148,19 @@ for (const [name, reason, message] of real) {
 }
 
 Deno.test({
-  name: "a real training package is read (skipped without ../shared/data)",
-  ignore: !existsSync(DATA),
+  name: "a real training package is read",
   fn: async () => {
-    const path = join(DATA, "minimal_instance.pkg.slp");
+    const path = fixture("one_frame.pkg.slp");
     const facts = await inspectPackage(path);
     deepEqual([facts.bytes, facts.labelledFrames, facts.instances, facts.nodes], [
-      43_128,
+      (await Deno.stat(path)).size,
       1,
       2,
-      ["A", "B"],
+      ["head", "tail"],
     ]);
     deepEqual(facts.videos, [{ files: [], labelledFrames: 1 }]);
     const { samples } = await readSamples(path, { size: 24 });
     equal(samples.length, 2);
-    ok(Math.abs((samples[0]?.keypoints[0] ?? NaN) - 92.652 / 384) < 1e-4);
+    ok(Math.abs((samples[0]?.keypoints[0] ?? NaN) - 20.5 / 64) < 1e-4);
   },
 });

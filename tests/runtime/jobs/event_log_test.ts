@@ -5,8 +5,9 @@ import { join } from "node:path";
 import type { JobEvent } from "../../../lib/protocol/link/job_message.ts";
 import { EventLog } from "../../../lib/runtime/jobs/event_log.ts";
 import { withFolder } from "../condition.ts";
-import { mounted, unmount } from "../small_disk.ts";
+import { mount, unmount } from "../small_disk.ts";
 import { jobOf } from "./job_service_lab.ts";
+import { needsRoot } from "../../requirements.ts";
 
 const STAMP = { job_id: jobOf("job-aaaaaaaa"), attempt: 1 };
 
@@ -31,11 +32,10 @@ function linesOf(folder: string): number[] {
 }
 
 Deno.test({
-  name: "event log: a disk that is full for a while costs no word and no verdict",
-  ignore: Deno.build.os !== "linux",
+  ...needsRoot("event log: a disk that is full for a while costs no word and no verdict"),
   fn: () =>
     withFolder(async (folder) => {
-      if (!await mounted(folder, "64k")) return;
+      mount(folder, "64k");
       try {
         const log = new EventLog(folder);
         log.note(word(1));

@@ -7,8 +7,9 @@ import { FileCache } from "../../../lib/runtime/transfer/file_cache.ts";
 import { describeFolder, sha256OfBytes } from "../../../lib/runtime/transfer/file_digest.ts";
 import { BLOCK_BYTES } from "../../../lib/transfer/block.ts";
 import { withFolder } from "../condition.ts";
-import { mounted, unmount } from "../small_disk.ts";
+import { mount, unmount } from "../small_disk.ts";
 import { begin, names, noise, outcome, write } from "./transfer_scene.ts";
+import { needsRoot } from "../../requirements.ts";
 
 const beat = () => {};
 
@@ -165,41 +166,46 @@ Deno.test("transfer: where the disk has no room, that is said in numbers before 
     await rejects(transfer.receiver.done, { kind: "job_refused" });
   }));
 
-Deno.test("transfer: a disk that fills up is named, nothing is lost, and it goes on when there is room", async (test) => {
-  await withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
-    await write(from, { "big.bin": noise(3 * BLOCK_BYTES) });
-    await Deno.mkdir(to);
-    if (!await mounted(to, "13m")) return;
-    try {
-      await test.step("on a small disk", async () => {
-        const manifest = await describeFolder(from);
-        let isFilled = false;
-        const full = await begin(manifest, {
-          from,
-          to,
-          onData: (_index, offset, data) => {
-            if (!isFilled && offset >= BLOCK_BYTES) {
-              isFilled = true;
-              Deno.writeFileSync(join(to, "of others"), new Uint8Array(4 * 1024 * 1024));
-            }
-            return data;
-          },
+Deno.test(
+  needsRoot(
+    "transfer: a disk that fills up is named, nothing is lost, and it goes on when there is room",
+  ),
+  async (test) => {
+    await withFolder(async (folder) => {
+      const [from, to] = [join(folder, "from"), join(folder, "to")];
+      await write(from, { "big.bin": noise(3 * BLOCK_BYTES) });
+      await Deno.mkdir(to);
+      mount(to, "13m");
+      try {
+        await test.step("on a small disk", async () => {
+          const manifest = await describeFolder(from);
+          let isFilled = false;
+          const full = await begin(manifest, {
+            from,
+            to,
+            onData: (_index, offset, data) => {
+              if (!isFilled && offset >= BLOCK_BYTES) {
+                isFilled = true;
+                Deno.writeFileSync(join(to, "of others"), new Uint8Array(4 * 1024 * 1024));
+              }
+              return data;
+            },
+          });
+          const [sent, received] = await outcome(full);
+          match(received, /^The disk of .*parts is full: .* are free; make room on it/);
+          match(sent, /gave up: The disk of/);
+          await Deno.remove(join(to, "of others"));
+          const resumed = await begin(manifest, { from, to });
+          deepEqual(await outcome(resumed), ["done", "done"]);
+          ok(resumed.arrived() <= 2 * BLOCK_BYTES, `${resumed.arrived()} bytes`);
+          deepEqual(await describeFolder(join(to, "files")), manifest);
         });
-        const [sent, received] = await outcome(full);
-        match(received, /^The disk of .*parts is full: .* are free; make room on it/);
-        match(sent, /gave up: The disk of/);
-        await Deno.remove(join(to, "of others"));
-        const resumed = await begin(manifest, { from, to });
-        deepEqual(await outcome(resumed), ["done", "done"]);
-        ok(resumed.arrived() <= 2 * BLOCK_BYTES, `${resumed.arrived()} bytes`);
-        deepEqual(await describeFolder(join(to, "files")), manifest);
-      });
-    } finally {
-      await unmount(to);
-    }
-  });
-});
+      } finally {
+        await unmount(to);
+      }
+    });
+  },
+);
 
 Deno.test("transfer: whole files of jobs that did not run are given up where the room is needed", () =>
   withFolder(async (folder) => {

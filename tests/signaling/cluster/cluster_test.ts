@@ -9,7 +9,7 @@ import { WebSocket } from "ws";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { signRemoval } from "../../../lib/protocol/member/removal.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
-import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
+import { RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { Chatter } from "../../../scripts/proof/cluster/chatter.ts";
 import { startSignaling } from "../../../signaling/server.ts";
 import {
@@ -21,6 +21,7 @@ import {
   PeerKey,
   registration,
 } from "../lab_peer.ts";
+import { lacks } from "../../requirements.ts";
 
 const [ADA, BOB] = [new PeerKey("ada"), new PeerKey("bob")];
 
@@ -31,7 +32,7 @@ async function post(url: string, bearer: string, body: unknown = {}) {
   return await response.json();
 }
 
-Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
+Deno.test("cluster", { ignore: lacks("redis") }, async (t) => {
   await using redis = await RedisLab.start();
   await using running = new AsyncDisposableStack();
   const { url } = redis;
@@ -179,7 +180,7 @@ Deno.test("cluster", { ignore: !HAS_REDIS }, async (t) => {
   );
 });
 
-Deno.test("cluster: Ctrl-C ends the wait for a new Redis", { ignore: !HAS_REDIS }, async () => {
+Deno.test("cluster: Ctrl-C ends the wait for a new Redis", { ignore: lacks("redis") }, async () => {
   await using redis = await RedisLab.start();
   const { url } = redis;
   const interruption = new AbortController();

@@ -3,17 +3,18 @@
 import assert from "node:assert/strict";
 import { pick, SeededRandom } from "../../../lib/base/random.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
-import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
+import { RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { RedisBus } from "../../../signaling/cluster/redis_bus.ts";
 import type { BusCommand, BusEvent } from "../../../signaling/ownership/bus.ts";
 import { SimBus } from "../../sim/cluster/sim_bus.ts";
 import { eventually } from "../lab_peer.ts";
+import { lacks } from "../../requirements.ts";
 
 const LEASE_MS = 3_600_000;
 const IDS = ["a", "b", "c"];
 
 Deno.test("bus: Redis and the simulator tell the same of 1,500 random commands", {
-  ignore: !HAS_REDIS,
+  ignore: lacks("redis"),
 }, async () => {
   await using redis = await RedisLab.start();
   using open = new DisposableStack();

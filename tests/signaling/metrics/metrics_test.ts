@@ -52,7 +52,7 @@ Deno.test("metrics: what happened and what is, under names with units", async ()
     ['sleap_rtc_relays_total{type="mesh_connect"}', 1],
     ['sleap_rtc_refusals_total{by="socket",code="ROOM_REFUSED"}', 1],
     ['sleap_rtc_registrations_total{role="worker"}', 1],
-    // Seed 002 phase 8.3: use of the registry, elections, conflicts, failed links, latency.
+    // Use of the registry, elections, conflicts, failed links, latency.
     ["sleap_rtc_registry_rooms_ratio", 0.25],
     ["sleap_rtc_admin_elections_total", 1],
     ["sleap_rtc_admin_election_seconds_sum", 0.2],

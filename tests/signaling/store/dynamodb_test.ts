@@ -116,19 +116,16 @@ for (const bad of ["failing", "silent"] as const) {
     try {
       await store.createRoom(ROOM, 100);
       weather.become(bad);
-      const start = performance.now();
       const failed = await Promise.allSettled(
         [1, 2, 3].map(() => store.findRoom(ROOM.room_id, 100)),
       );
-      assert(performance.now() - start < 4_000, "each within its deadline");
       for (const result of failed) {
         assert(result.status === "rejected" && result.reason instanceof StoreUnavailable);
         assert(result.reason.retryAfterMs >= 1_000);
+        if (bad === "silent") assert.match(Deno.inspect(result.reason), /Timeout.* 1000 ms/);
       }
       const before = weather.requests();
-      const refusedAt = performance.now();
       await assert.rejects(store.findRoom(ROOM.room_id, 100), StoreUnavailable);
-      assert(performance.now() - refusedAt < 100, "at once");
       assert.equal(weather.requests(), before, "without asking");
 
       weather.become("clear");

@@ -1,30 +1,31 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { HAS_REDIS, RedisLab } from "../../../scripts/lab/redis_lab.ts";
+import { RedisLab } from "../../../scripts/lab/redis_lab.ts";
 import { SharedIdentity } from "../../../signaling/identity/shared.ts";
 import { RedisStore } from "../../../signaling/store/redis.ts";
 import { testIdentity } from "../../contract/identity_contract.ts";
 import { testStore } from "../../contract/store_contract.ts";
+import { lacks } from "../../requirements.ts";
 
-if (HAS_REDIS) {
-  testStore("redis", async () => {
-    const redis = await RedisLab.start();
-    const store = await RedisStore.open(redis.url, SILENT_LOG);
-    return { store, dispose: () => redis[Symbol.asyncDispose]() };
-  });
+const WITH_REDIS = { ignore: lacks("redis") };
 
-  testIdentity("shared", async () => {
-    const redis = await RedisLab.start();
-    const time = { wallMs: Date.now() };
-    const identity = new SharedIdentity(redis.url, { wallMs: () => time.wallMs }, randomBytes);
-    return { identity, time, dispose: () => redis[Symbol.asyncDispose]() };
-  });
-}
+testStore("redis", async () => {
+  const redis = await RedisLab.start();
+  const store = await RedisStore.open(redis.url, SILENT_LOG);
+  return { store, dispose: () => redis[Symbol.asyncDispose]() };
+}, WITH_REDIS);
+
+testIdentity("shared", async () => {
+  const redis = await RedisLab.start();
+  const time = { wallMs: Date.now() };
+  const identity = new SharedIdentity(redis.url, { wallMs: () => time.wallMs }, randomBytes);
+  return { identity, time, dispose: () => redis[Symbol.asyncDispose]() };
+}, WITH_REDIS);
 
 Deno.test(
   "store redis: names a wrong password without showing it, and warns of forgetful settings",
-  { ignore: !HAS_REDIS },
+  WITH_REDIS,
   async () => {
     await using redis = await RedisLab.start(
       "--requirepass",

@@ -1,9 +1,7 @@
 /** The list of videos in an `.slp` file: what is read of it, and that nothing else is changed. */
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { Dataset, File, ready } from "h5wasm/node";
 import { writeSamplePackage } from "../../../../lib/runtime/inputs/training_package/label_writer.ts";
 import {
@@ -14,8 +12,7 @@ import { LabelsRefused } from "../../../../lib/runtime/inputs/training_package/r
 import { overwriteTexts } from "../../../../lib/runtime/inputs/training_package/text_patch.ts";
 import { withFolder } from "../../condition.ts";
 import { writeOutsideLabels } from "../../outside_labels.ts";
-
-const DATA = fileURLToPath(new URL("../../../../../shared/data/slp/", import.meta.url));
+import { fixture } from "../../../fixtures/fixture.ts";
 
 /** A file whose list of videos is `texts`, each of `size` bytes. */
 async function withList(path: string, texts: readonly string[], size?: number): Promise<void> {
@@ -43,28 +40,26 @@ async function everythingElse(path: string): Promise<Record<string, unknown>> {
 }
 
 const real: [string, readonly string[]][] = [
-  ["typical.slp", ["C:/sleap/sleap/tests/data/json_format_v1\\centered_pair_low_quality.mp4"]],
-  ["clip.2node.slp", ["tests/data/tracks\\clip.mp4"]],
-  ["minimal_instance.pkg.slp", []],
+  ["windows_path.slp", ["C:/lab/videos/day 1\\arena.mp4"]],
+  ["relative_path.slp", ["videos/day 1\\clip.mp4"]],
+  ["one_frame.pkg.slp", []],
 ];
 for (const [name, files] of real) {
   Deno.test({
-    name: `the videos of ${name} are listed, if the shared data is here`,
-    ignore: !existsSync(DATA),
+    name: `the videos of ${name} are listed`,
     fn: async () => {
-      deepEqual((await listVideos(join(DATA, name))).flatMap((video) => video.files), files);
+      deepEqual((await listVideos(fixture(name))).flatMap((video) => video.files), files);
     },
   });
 }
 
 Deno.test({
-  name: "other paths are written, and every other byte of the labels stays, if the data is here",
-  ignore: !existsSync(DATA),
+  name: "other paths are written, and every other byte of the labels stays",
   fn: () =>
     withFolder(async (folder) => {
-      for (const name of ["typical.slp", "clip.2node.slp", "centered_pair_predictions.slp"]) {
+      for (const name of ["windows_path.slp", "relative_path.slp", "predictions.slp"]) {
         const copy = join(folder, name);
-        await Deno.copyFile(join(DATA, name), copy);
+        await Deno.copyFile(fixture(name), copy);
         const before = await everythingElse(copy);
         const long = `/mnt/${"long/".repeat(100)}clip.mp4`;
         await rewriteVideos(
