@@ -7,6 +7,8 @@ import type { Command, CommandEntry } from "./command/command.ts";
 /** They start trainers, read of processes, link, or ask AWS. What only begins so gives the rights up then. */
 const KEEP_RIGHTS: readonly string[] = [
   "signal",
+  "up",
+  "service",
   "worker",
   "pool",
   "room",
@@ -47,6 +49,16 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
       "demo",
       "Try a server, workers and a training job on this computer",
       async () => (await import("./demo.ts")).demoCommand,
+    ),
+    entry(
+      "join",
+      "Join a room with an invite and remember it",
+      async () => (await import("./join.ts")).joinCommand,
+    ),
+    entry(
+      "status",
+      "Show your room, its free GPUs and your jobs",
+      async () => (await import("./status.ts")).statusCommand,
     ),
   ],
   "Train and track": [
@@ -126,6 +138,16 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     ),
   ],
   "Set up a lab": [
+    entry(
+      "up",
+      "Start a server, a room and a worker on this computer",
+      async () => (await import("./up.ts")).upCommand,
+    ),
+    entry(
+      "service",
+      "Run up, worker or signal as a background service",
+      async () => (await import("./service.ts")).serviceCommand,
+    ),
     entry(
       "signal",
       "Run a signaling server",
@@ -310,16 +332,16 @@ export function overviewLines(): string[] {
       "",
     ]),
     "Examples:",
-    "  sleap-rtc signal --port 8080",
-    "  sleap-rtc create-room --server http://gpu-box:8080 --invite-file lab.invite",
-    "  sleap-rtc worker --invite-file lab.invite",
-    "  sleap-rtc train labels.pkg.slp --config fly.yaml --invite-file lab.invite",
+    "  sleap-rtc up                      on the lab's first GPU computer",
+    "  sleap-rtc join                    once on every other computer",
+    "  sleap-rtc train labels.pkg.slp    on your laptop",
     "",
     "Settings, from highest to lowest priority:",
     "  1. Command-line options",
     "  2. Environment variables, such as SLEAP_RTC_INVITE and SLEAP_RTC_SERVER",
     "  3. A TOML file: SLEAP_RTC_CONFIG, ./sleap-rtc.toml, or your config.toml",
     "     (in ~/.config/sleap-rtc on Linux)",
+    "  4. The saved room (see `sleap-rtc room list`)",
     "",
     "A symlink to sleap-rtc named sleap-nn or sleap runs their commands on a worker.",
     "",

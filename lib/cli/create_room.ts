@@ -58,7 +58,8 @@ export const createRoomCommand = defineCommand({
     const { installationFolder, loadConfig } = await import("../runtime/config/config.ts");
     const { newRoomSecret } = await import("../runtime/config/credentials.ts");
     const { readAuthority } = await import("../runtime/config/server_trust.ts");
-    const { keepOwnedRoom, ownedRoomPath } = await import("../runtime/config/owned_rooms.ts");
+    const { isLoopback } = await import("../runtime/network/lan_address.ts");
+    const { savedRooms, selectRoom } = await import("./room/saved_room.ts");
     const { keepSignIn } = await import("../runtime/config/sign_in.ts");
     const { createRoom } = await import("../client/room/room_api.ts");
     const { FOR_EVERYONE, RoomOwner } = await import("../client/room/room_owner.ts");
@@ -67,28 +68,31 @@ export const createRoomCommand = defineCommand({
     const address = config.get("server")?.value;
     if (address === undefined) {
       throw new Mistake(
-        "Expected a signaling server, got none; give --server URL, or set SLEAP_RTC_SERVER; `sleap-rtc signal` starts one",
+        "No signaling server was given. Use --server URL or SLEAP_RTC_SERVER, or run `sleap-rtc up` to start a server and a room here.",
       );
     }
     const ttlSeconds = ttl === undefined ? undefined : secondsOf(ttl);
     using file = inviteFile === undefined ? undefined : new InviteFile(inviteFile);
-    io.err(`Making a room at ${address}`);
+    io.err(`Creating a room at ${address}`);
     const ca = config.get("ca");
     const authority = ca === undefined ? undefined : readAuthority(ca);
     const signal = io.interruption();
     const room = await createRoom(address, { name, ttlSeconds, maxWorkers, signal, authority });
     // The room is made: that its maker cannot be remembered must not lose it.
     await keepSignIn(installationFolder(io.env), address, room.idToken).catch((error: unknown) =>
-      io.err(`The sign-in was not kept, so peers of this machine join without one: ${error}`)
+      io.err(`Could not save the sign-in, so this computer will connect without it: ${error}`)
     );
     const secret = newRoomSecret();
     const { roomId, expiresAt } = room;
     const own = { server: address, room_id: roomId, token: room.token, secret };
-    const isKept = await keepOwnedRoom(installationFolder(io.env), own).then(
+    const rooms = savedRooms(io);
+    const isKept = await rooms.save({ invite: own, name: name?.trim(), authority }).then(() =>
+      selectRoom(roomId, io)
+    ).then(
       () => true,
       (error) => {
         io.err(
-          `The room's own invite cannot be kept here (${error}), so it is the one that follows`,
+          `Could not save the room (${error}). The invite below is the owner key.`,
         );
         return false;
       },
@@ -114,7 +118,7 @@ export const createRoomCommand = defineCommand({
     if (json) io.out(JSON.stringify(facts));
     else {
       for (const line of roomLines(facts)) io.out(line);
-      for (const line of file === undefined ? NEXT_STEPS : nextSteps(file.path)) io.err(line);
+      for (const line of nextSteps(file?.path)) io.err(line);
       if (io.isTerminal && file === undefined) {
         const { qrLines } = await import("./view/qr_code.ts");
         for (const line of qrLines(invite, io)) io.out(line);
@@ -122,44 +126,29 @@ export const createRoomCommand = defineCommand({
     }
     if (isLoopback(address)) {
       io.err(
-        `Only this machine reaches ${address}: for other machines make the room with --server and the address that they use`,
+        `Only this computer can reach ${address}. For other computers, give --server an address that they can reach.`,
       );
     }
     if (authority !== undefined) {
-      io.err("Every machine also needs the authority's certificate: --ca FILE, or SLEAP_RTC_CA");
+      io.err("Each computer also needs the CA certificate: sleap-rtc join --ca FILE");
     }
     io.err(
       isKept
-        ? "You own the room from this machine: `sleap-rtc invite` lets people in, `room kick` puts them " +
-          `out. Keep a copy of ${cleanText(ownedRoomPath(installationFolder(io.env), roomId))}`
-        : "Keep the invite safe: the secret in it was made here, and cannot be recovered",
+        ? "This computer owns the room and now uses it. " +
+          `Back up the owner key: ${cleanText(rooms.ownerKeyPath(roomId))}`
+        : "Keep the invite safe. It cannot be recovered.",
     );
     return EXIT.ok;
   },
 });
 
-function isLoopback(address: string): boolean {
-  const { hostname } = new URL(address);
-  return hostname === "localhost" || hostname === "[::1]" || hostname.startsWith("127.");
-}
-
-/** Where the invite goes. It stands above, once: whoever scrolls past it has seen it all. */
-const NEXT_STEPS = [
-  "",
-  "On every worker and every laptop, keep it in a file of your own, and name that:",
-  "  (umask 077; cat > ~/.lab-invite)     # paste the invite, then Ctrl-D",
-  "  sleap-rtc worker --invite-file ~/.lab-invite",
-  "  sleap-rtc discover --invite-file ~/.lab-invite",
-  "",
-];
-
-/** The same where the invite is in a file already. */
-function nextSteps(path: string): readonly string[] {
+function nextSteps(inviteFile: string | undefined): readonly string[] {
   return [
     "",
-    "Next, here and on every machine that has a copy of that file:",
-    `  sleap-rtc worker --invite-file ${shellWord(path)}`,
-    `  sleap-rtc discover --invite-file ${shellWord(path)}`,
+    inviteFile === undefined
+      ? "On each other computer, run `sleap-rtc join` and paste the invite."
+      : `Copy the file to each other computer and run: sleap-rtc join ${shellWord(inviteFile)}`,
+    "Then run `sleap-rtc worker` on each computer that has a GPU.",
     "",
   ];
 }

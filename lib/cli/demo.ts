@@ -55,7 +55,7 @@ export const demoCommand = defineCommand({
       if (json) io.out(JSON.stringify({ ok: true, file: sample }));
       else {
         const train = `sleap-rtc train ${shellWord(sample)} --runner demo`;
-        io.out(`Wrote ${sample}. Next: ${train} --invite-file lab.invite`);
+        io.out(`Wrote ${sample}. Next: ${train}`);
       }
       return EXIT.ok;
     }

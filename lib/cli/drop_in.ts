@@ -43,7 +43,7 @@ function helpOf(name: string): string {
 
 Other commands need the real ${name}, which is not installed here.
 
-  SLEAP_RTC_INVITE   the room, unless config.toml names it
+  SLEAP_RTC_INVITE   a room other than the one saved by "sleap-rtc join"
   SLEAP_RTC_OPTIONS  options of sleap-rtc, such as "--worker gpu-box --no-wait"
   ${LOCAL_VARIABLE}=1  run everything with the real ${name}`;
 }

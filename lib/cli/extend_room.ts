@@ -28,7 +28,7 @@ const parser = merge(
 /** `sleap-rtc extend-room`. */
 export const extendRoomCommand = defineCommand({
   name: "extend-room",
-  purpose: "Let a room live longer",
+  purpose: "Extend the time until a room expires",
   examples: ["sleap-rtc extend-room --by 30d", "sleap-rtc extend-room --invite-file lab.invite"],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,

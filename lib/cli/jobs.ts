@@ -64,7 +64,7 @@ export const jobsCommand = defineCommand({
 });
 
 /** One job for a program; names are those of the protocol, ages in ms. */
-function jobFacts(job: ListedJob, now: number): Readonly<Record<string, unknown>> {
+export function jobFacts(job: ListedJob, now: number): Readonly<Record<string, unknown>> {
   const { jobId, standing, worker, position, isOurs, owner, runName, epochs, queueStatus } = job;
   return {
     job_id: jobId,

@@ -1,4 +1,4 @@
-/** The command `room`: who may come into a room, who is out of it, and which workers are gone for good. */
+/** The command `room`: manages saved rooms and their members. */
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
@@ -17,22 +17,30 @@ import { Mistake } from "./terminal/mistake.ts";
 /** Names in one command. Higher: longer messages; a full room fits. */
 const NAMES_MAX = 64;
 
+const ACTIONS = ["list", "use", "leave", "delete", "members", "kick", "rotate", "forget"] as const;
+
 const parser = merge(
   object("Room", {
-    action: argument(wordValue(["members", "kick", "rotate", "forget"], { metavar: "ACTION" }), {
+    action: argument(wordValue(ACTIONS, { metavar: "ACTION" }), {
       description:
-        message`members: list the members. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
+        message`list: show saved rooms. use: select one. leave: remove one from this computer. delete: end one for everyone. members: list the members. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
     }),
     names: multiple(
       argument(string({ metavar: "NAME" }), {
         description:
-          message`For kick: the name on an invite, or a peer ID. For forget: an offline worker, as shown by sleap-rtc discover`,
+          message`For use, leave and delete: a room name or ID. For kick: the name on an invite, or a peer ID. For forget: an offline worker, as shown by sleap-rtc discover`,
       }),
       { max: NAMES_MAX },
     ),
     output: optional(option("--output", path({ metavar: "FILE" }), {
       description: message`With rotate: save the new invite to this new file`,
     })),
+    yes: withDefault(
+      flag("-y", "--yes", {
+        description: message`With leave or delete: do not ask for confirmation`,
+      }),
+      false,
+    ),
     rtc: rtcOption,
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
@@ -45,6 +53,8 @@ export const roomCommand = defineCommand({
   name: "room",
   purpose: "Manage a room and its members",
   examples: [
+    "sleap-rtc room list",
+    "sleap-rtc room use 'Fly lab'",
     "sleap-rtc room members",
     "sleap-rtc room kick ann",
     "sleap-rtc room rotate --output new.invite",
@@ -62,23 +72,28 @@ export const roomCommand = defineCommand({
       const { members } = await import("./room/members.ts");
       return await members(given, io);
     }
-    const actions = await import("./room/putting_out.ts");
-    return await actions[given.action](given, io);
+    if (given.action === "kick" || given.action === "rotate") {
+      const actions = await import("./room/putting_out.ts");
+      return await actions[given.action](given, io);
+    }
+    await (await import("../runtime/system/rights.ts")).giveUpRights();
+    const actions = await import("./room/saved_room.ts");
+    return await actions[given.action === "delete" ? "remove" : given.action](given, io);
   },
 });
 
 /** What an action does not heed may be what the person meant: `rotate ann` would close all invites. */
 function refuseInVain(
-  { action, names, output }: Pick<RoomGiven, "names" | "output"> & { readonly action: string },
+  { action, names, output, roomId, inviteFile }: RoomGiven & { readonly action: string },
 ): void {
-  const takesNames = action === "kick" || action === "forget";
-  const [name] = names;
-  if (name !== undefined && !takesNames) {
-    throw new Mistake(
-      `Expected no name for \`room ${action}\`, which is about the whole room, got \`${name}\`; ` +
-        "`room kick` puts one out",
-    );
+  if (["use", "leave", "delete"].includes(action)) {
+    if ([...names, roomId, inviteFile].filter((one) => one !== undefined).length > 1) {
+      throw new Mistake(`\`room ${action}\` takes one room. Put a name with spaces in quotes.`);
+    }
+  } else if (names.length > 0 && action !== "kick" && action !== "forget") {
+    const hint = action === "rotate" ? "To remove one member, use `room kick`." : "Remove it.";
+    throw new Mistake(`\`room ${action}\` does not take a name such as \`${names[0]}\`. ${hint}`);
   }
   if (output === undefined || action === "rotate") return;
-  throw new Mistake(`Expected --output with \`room rotate\` alone, got it with \`room ${action}\``);
+  throw new Mistake("--output works only with `room rotate`. Remove it.");
 }

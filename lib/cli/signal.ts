@@ -9,6 +9,8 @@ import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
 import { Failure } from "../base/failure.ts";
+import type { Log } from "../base/log.ts";
+import type { SignalingOptions, SignalingServer } from "../../signaling/server.ts";
 import { defineCommand } from "./command/command.ts";
 import { clusterOf, clusterOptions } from "./option/cluster_option.ts";
 import { linkHelpOf, linkHelpOptions } from "./option/link_help_option.ts";
@@ -99,23 +101,13 @@ export const signalCommand = defineCommand({
       await warnIfShared(given.metricsTokenFile, "the metrics' token", io.err);
     }
     const { giveUpRights, logRights } = await import("../runtime/system/rights.ts");
-    const { startSignaling } = await import("../../signaling/server.ts");
-    const { SetupError } = await import("../../signaling/store/setup_error.ts");
-    const { StoreUnavailable } = await import("../../signaling/store/store.ts");
     const dataFolder = data ?? join(installationFolder(io.env), "signal");
     const interruption = io.interruption();
     const { log, stop } = await openLog(given, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
     try {
       const place = { hostname: host, port, dataFolder };
-      const server = await startSignaling({ ...place, ...options, signal: interruption }, log)
-        .catch((error: unknown) => {
-          if (error instanceof SetupError) throw new Mistake(error.message, { cause: error });
-          if (error instanceof StoreUnavailable) {
-            throw new Failure("server_unreachable", error.message, { cause: error.cause });
-          }
-          throw explained(error, { host, port, dataFolder });
-        });
+      const server = await startServer({ ...place, ...options, signal: interruption }, log);
       try {
         // Credentials of AWS may come from a program, each time that they expire.
         const isOnAws = given.store === "dynamodb" || options.identity !== undefined;
@@ -137,6 +129,22 @@ export const signalCommand = defineCommand({
     }
   },
 });
+
+/** Starts a server, and turns its startup errors into ones that the user can act on. */
+export async function startServer(options: SignalingOptions, log: Log): Promise<SignalingServer> {
+  const { startSignaling } = await import("../../signaling/server.ts");
+  const { SetupError } = await import("../../signaling/store/setup_error.ts");
+  const { StoreUnavailable } = await import("../../signaling/store/store.ts");
+  try {
+    return await startSignaling(options, log);
+  } catch (error) {
+    if (error instanceof SetupError) throw new Mistake(error.message, { cause: error });
+    if (error instanceof StoreUnavailable) {
+      throw new Failure("server_unreachable", error.message, { cause: error.cause });
+    }
+    throw explained(error, { ...options, host: options.hostname });
+  }
+}
 
 /** What the system refused, as something that the person can put right; other errors as they are. */
 function explained(

@@ -4,12 +4,15 @@ import { join, resolve } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
 import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
+import type { Log } from "../base/log.ts";
+import type { Config, RoomAccess } from "../runtime/config/config.ts";
 import type { Leaving } from "../runtime/jobs/leaving.ts";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
 import { systemClock } from "../runtime/system/clock.ts";
@@ -17,7 +20,7 @@ import { defineCommand } from "./command/command.ts";
 import { lifetimeOptions } from "./option/lifetime_option.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { mapOption, mountOption } from "./option/mount_option.ts";
-import { roomLayer, roomOptions } from "./option/room_option.ts";
+import { type RoomFlags, roomLayer, roomOptions } from "./option/room_option.ts";
 import { runnerChoice } from "./option/runner_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option.ts";
@@ -28,92 +31,91 @@ import type { Io } from "./terminal/io.ts";
 import { Mistake } from "./terminal/mistake.ts";
 import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 
-const parser = merge(
-  object("Worker", {
-    name: optional(option("--name", string({ metavar: "NAME" }), {
-      description: message`Worker name (default: this computer's name, plus -gpuN with --gpu N)`,
-    })),
-    folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
+/** The options that `worker` and `up` share. */
+export const workerOptions = object("Worker", {
+  name: optional(option("--name", string({ metavar: "NAME" }), {
+    description: message`Worker name (default: this computer's name, plus -gpuN with --gpu N)`,
+  })),
+  folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
+    description:
+      message`Folder for the worker's state and jobs (default: a folder in ~/.local/share/sleap-rtc/workers)`,
+  })),
+  gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
+    description: message`GPU to share, numbered as in nvidia-smi; may be repeated (default: all)`,
+  })),
+  gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
+    description: message`GPU memory to report instead of detecting it (0 for no GPU)`,
+  })),
+  gpuModel: optional(option("--gpu-model", string({ metavar: "MODEL" }), {
+    description: message`GPU model to report (default: detected)`,
+  })),
+  tags: multiple(option("--tag", string({ metavar: "TAG" }), {
+    description: message`A tag that people can search for; may be repeated`,
+  })),
+  runners: multiple(option("--runner", runnerChoice, {
+    description:
+      message`Runner that jobs may use; may be repeated (default: sleap-nn; use demo for testing)`,
+  })),
+  sleapNn: optional(option("--sleap-nn", path({ metavar: "PATH", type: "file" }), {
+    description:
+      message`Absolute path to sleap-nn (default: search PATH and uv, pipx and conda environments)`,
+  })),
+  untried: withDefault(
+    flag("--untried", {
+      description: message`Skip the short training self-test at startup`,
+    }),
+    false,
+  ),
+  sandbox: sandboxOption,
+  mounts: mountOption,
+  maps: mapOption,
+  cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
+    description:
+      message`Size of the cache that avoids repeated uploads (default: 20; 0 turns it off)`,
+  })),
+  inputsMax: optional(option("--inputs-max", integer({ min: 1, max: 100_000, metavar: "GB" }), {
+    description: message`Maximum upload size per job (default: limited by free disk space)`,
+  })),
+  drainTimeout: optional(
+    option("--drain-timeout", integer({ min: 0, max: 604_800, metavar: "SECONDS" }), {
       description:
-        message`Folder for the worker's state and jobs (default: a folder in ~/.local/share/sleap-rtc/workers)`,
-    })),
-    gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
-      description: message`GPU to share, numbered as in nvidia-smi; may be repeated (default: all)`,
-    })),
-    gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
-      description: message`GPU memory to report instead of detecting it (0 for no GPU)`,
-    })),
-    gpuModel: optional(option("--gpu-model", string({ metavar: "MODEL" }), {
-      description: message`GPU model to report (default: detected)`,
-    })),
-    tags: multiple(option("--tag", string({ metavar: "TAG" }), {
-      description: message`A tag that people can search for; may be repeated`,
-    })),
-    runners: multiple(option("--runner", runnerChoice, {
+        message`How long to wait for running jobs after SIGTERM or Ctrl-C (default: until they finish; a second signal stops them)`,
+    }),
+  ),
+  leaveJobs: withDefault(
+    flag("--leave-jobs", {
       description:
-        message`Runner that jobs may use; may be repeated (default: sleap-nn; use demo for testing)`,
-    })),
-    sleapNn: optional(option("--sleap-nn", path({ metavar: "PATH", type: "file" }), {
+        message`On SIGTERM or Ctrl-C, exit immediately and leave jobs running; the worker reattaches to them when it restarts`,
+    }),
+    false,
+  ),
+  rtc: rtcOption,
+  directPort: withDefault(
+    option("--direct-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
       description:
-        message`Absolute path to sleap-nn (default: search PATH and uv, pipx and conda environments)`,
-    })),
-    untried: withDefault(
-      flag("--untried", {
-        description: message`Skip the short training self-test at startup`,
-      }),
-      false,
-    ),
-    sandbox: sandboxOption,
-    mounts: mountOption,
-    maps: mapOption,
-    cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
-      description:
-        message`Size of the cache that avoids repeated uploads (default: 20; 0 turns it off)`,
-    })),
-    inputsMax: optional(option("--inputs-max", integer({ min: 1, max: 100_000, metavar: "GB" }), {
-      description: message`Maximum upload size per job (default: limited by free disk space)`,
-    })),
-    drainTimeout: optional(
-      option("--drain-timeout", integer({ min: 0, max: 604_800, metavar: "SECONDS" }), {
-        description:
-          message`How long to wait for running jobs after SIGTERM or Ctrl-C (default: until they finish; a second signal stops them)`,
-      }),
-    ),
-    leaveJobs: withDefault(
-      flag("--leave-jobs", {
-        description:
-          message`On SIGTERM or Ctrl-C, exit immediately and leave jobs running; the worker reattaches to them when it restarts`,
-      }),
-      false,
-    ),
-    rtc: rtcOption,
-    directPort: withDefault(
-      option("--direct-port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
-        description:
-          message`TCP port for direct connections, which are the fastest (0 picks a free port)`,
-      }),
-      0,
-    ),
-    noDirect: withDefault(
-      flag("--no-direct", { description: message`Do not open a port for direct TCP connections` }),
-      false,
-    ),
-    json: withDefault(
-      flag("--json", { description: message`Print a JSON object when ready` }),
-      false,
-    ),
-  }),
-  lifetimeOptions,
-  roomOptions,
-  logOptions,
-);
+        message`TCP port for direct connections, which are the fastest (0 picks a free port)`,
+    }),
+    0,
+  ),
+  noDirect: withDefault(
+    flag("--no-direct", { description: message`Do not open a port for direct TCP connections` }),
+    false,
+  ),
+  json: withDefault(
+    flag("--json", { description: message`Print a JSON object when ready` }),
+    false,
+  ),
+});
+
+/** The options of `worker`. */
+export const workerParser = merge(workerOptions, lifetimeOptions, roomOptions, logOptions);
 
 /** `sleap-rtc worker`. */
 export const workerCommand = defineCommand({
   name: "worker",
   purpose: "Share this computer's GPUs with a room",
   examples: [
-    "SLEAP_RTC_INVITE=… sleap-rtc worker",
+    "sleap-rtc worker",
     "sleap-rtc worker --invite-file lab.invite --name gpu-box --tag a5000",
     "sleap-rtc worker --runner demo --gpu-memory 8000 --json",
     "sleap-rtc worker --gpu 0 --gpu 2 --drain-timeout 3600",
@@ -121,78 +123,93 @@ export const workerCommand = defineCommand({
     "sleap-rtc worker --mount lab=/mnt/lab --map /home/ann/videos=lab:videos",
   ],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
-  parser,
+  parser: workerParser,
   async run(given, io) {
-    const { installationFolder, loadConfig, roomAccessOf } = await import(
-      "../runtime/config/config.ts"
-    );
-    const { loadIdentity } = await import("../runtime/config/credentials.ts");
+    const { loadConfig, roomAccessOf } = await import("../runtime/config/config.ts");
     const flags = { ...await roomLayer(given, io), ...rtcLayer(given.rtc), ...workerLayer(given) };
     const config = await loadConfig(flags, io.env, io.err);
     const room = roomAccessOf(config);
-    const home = installationFolder(io.env);
-    const identity = await loadIdentity(home);
-    const place = slotPlace(given.gpus, config);
-    const { name } = place;
-    const peerId = identity.peerIdOf(name);
-    const leaving = leavingOf(given);
-    const setup = await runnerSetup(given.runners, config, io.env);
-    const mounts = await openMounts(config);
-    const { logRights } = await import("../runtime/system/rights.ts");
-    const { selfPlaces } = await import("../runtime/system/self_command.ts");
-    const { gpuSetup } = await import("./option/gpu_setup.ts");
-    const { LifetimeWatch } = await import("../runtime/pool/lifetime_watch.ts");
-    const { copyClient } = await import("../client/failover/copy_client.ts");
-    const { runWorker } = await import("../runtime/worker.ts");
-    const { log, stop } = await openLog(given, io, "info");
-    using _guard = guardAgainstBrokenConnections(log);
-    try {
-      await logRights(log);
-      const locks = join(home, "gpus");
-      await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
-      const folder = resolve(place.folder ?? join(home, "workers", peerId));
-      const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
-      const sandbox = await openSandbox(config, { env: io.env, log }, {
-        self: selfPlaces(io.env),
-        commands: setup.executables.commands,
-        gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
-        secrets,
-      });
-      await runWorker({
-        copyClient,
-        room,
-        identity,
-        rtc: config.get("rtc")?.value ?? "auto",
-        name,
-        folder,
-        home,
-        sandbox,
-        slots: gpus.slots,
-        tags: config.get("worker.tags")?.value ?? [],
-        ...setup,
-        isTrainerTried: !given.untried,
-        mounts,
-        maps: config.get("maps")?.value ?? [],
-        iceServers: config.get("ice_servers")?.value ?? [],
-        ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax * 1e9 }),
-        inputsBytesMax: given.inputsMax === undefined ? undefined : given.inputsMax * 1e9,
-        leaving,
-        manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
-        directPort: given.noDirect ? undefined : given.directPort,
-        ready: (facts: ReadyFacts) => tellReady(facts, given.json, io),
-        log,
-        signal: io.interruption(),
-        insistence: io.insistence(),
-      });
-      return EXIT.ok;
-    } finally {
-      stop();
-    }
+    return await serveRoom(given, config, io, () => Promise.resolve({ room }));
   },
 });
 
+/**
+ * Runs a worker until it is stopped.
+ *
+ * @param openRoom Called once the worker's setup is known to be valid. Its `facts` are added to
+ * the JSON ready line.
+ */
+export async function serveRoom(
+  given: Omit<InferValue<typeof workerParser>, keyof RoomFlags> & Partial<RoomFlags>,
+  config: Config,
+  io: Io,
+  openRoom: (log: Log) => Promise<{ readonly room: RoomAccess; readonly facts?: object }>,
+): Promise<number> {
+  const { installationFolder } = await import("../runtime/config/config.ts");
+  const { loadIdentity } = await import("../runtime/config/credentials.ts");
+  const home = installationFolder(io.env);
+  const identity = await loadIdentity(home);
+  const place = slotPlace(given.gpus, config);
+  const { name } = place;
+  const peerId = identity.peerIdOf(name);
+  const leaving = leavingOf(given);
+  const setup = await runnerSetup(given.runners, config, io.env);
+  const mounts = await openMounts(config);
+  const { logRights } = await import("../runtime/system/rights.ts");
+  const { selfPlaces } = await import("../runtime/system/self_command.ts");
+  const { gpuSetup } = await import("./option/gpu_setup.ts");
+  const { LifetimeWatch } = await import("../runtime/pool/lifetime_watch.ts");
+  const { copyClient } = await import("../client/failover/copy_client.ts");
+  const { runWorker } = await import("../runtime/worker.ts");
+  const { log, stop } = await openLog(given, io, "info");
+  using _guard = guardAgainstBrokenConnections(log);
+  try {
+    await logRights(log);
+    const locks = join(home, "gpus");
+    await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
+    const folder = resolve(place.folder ?? join(home, "workers", peerId));
+    const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
+    const sandbox = await openSandbox(config, { env: io.env, log }, {
+      self: selfPlaces(io.env),
+      commands: setup.executables.commands,
+      gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
+      secrets,
+    });
+    const { room, facts } = await openRoom(log);
+    await runWorker({
+      copyClient,
+      room,
+      identity,
+      rtc: config.get("rtc")?.value ?? "auto",
+      name,
+      folder,
+      home,
+      sandbox,
+      slots: gpus.slots,
+      tags: config.get("worker.tags")?.value ?? [],
+      ...setup,
+      isTrainerTried: !given.untried,
+      mounts,
+      maps: config.get("maps")?.value ?? [],
+      iceServers: config.get("ice_servers")?.value ?? [],
+      ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax * 1e9 }),
+      inputsBytesMax: given.inputsMax === undefined ? undefined : given.inputsMax * 1e9,
+      leaving,
+      manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
+      directPort: given.noDirect ? undefined : given.directPort,
+      ready: (ready: ReadyFacts) => tellReady({ ...ready, ...facts }, given.json, io),
+      log,
+      signal: io.interruption(),
+      insistence: io.insistence(),
+    });
+    return EXIT.ok;
+  } finally {
+    stop();
+  }
+}
+
 /** @throws {Mistake} Where both are asked for. */
-function leavingOf({ leaveJobs, drainTimeout }: {
+export function leavingOf({ leaveJobs, drainTimeout }: {
   readonly leaveJobs: boolean;
   readonly drainTimeout: number | undefined;
 }): Leaving {

@@ -10,6 +10,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "lib/cli": {
     record: ["room", "option", "terminal"],
     room: ["command", "option", "view", "terminal"],
+    service: ["command", "option", "terminal"],
     pool: ["option", "terminal"],
     drop_in: ["job", "command", "option", "view", "terminal"],
     subprocess: ["unattended", "command", "terminal"],

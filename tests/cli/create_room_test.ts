@@ -95,7 +95,7 @@ Deno.test("whoever makes a room is remembered at that server, and a home that ca
     match(identity.idTokenAt(url, now) ?? "", /^[\w-]+\.[\w-]+\.[\w-]+$/);
     equal(identity.idTokenAt("http://127.0.0.1:1", now), undefined);
     equal(identity.idTokenAt(url, now + 31 * 86_400_000), undefined, "good for thirty days");
-    ok(!io.errLines.join().includes("not kept"));
+    ok(!io.errLines.join().includes("Could not save"));
     ok(![...io.outLines, ...io.errLines].join().includes(identity.idTokenAt(url, now) ?? "none"));
 
     const sealed = join(folder, "sealed");
@@ -103,7 +103,7 @@ Deno.test("whoever makes a room is remembered at that server, and a home that ca
     const homeless = fakeIo({ env: { SLEAP_RTC_HOME: sealed } });
     equal(await enter(["create-room", "--server", url], homeless), 0);
     match(homeless.outLines.join("\n"), /^Invite {3}sleap1/m);
-    match(homeless.errLines.join("\n"), /The sign-in was not kept, so peers of this machine/);
+    match(homeless.errLines.join("\n"), /Could not save the sign-in/);
   }));
 
 Deno.test("for people, a room comes with its name, its invite once, and where that goes", () =>
@@ -118,8 +118,8 @@ Deno.test("for people, a room comes with its name, its invite once, and where th
     equal(invites.length, 1, text);
     const invite = decodeInvite(invites[0] ?? "");
     ok(invite.ok && !text.includes(invite.value.secret) && !text.includes(invite.value.token));
-    match(text, /sleap-rtc worker --invite-file/);
-    match(io.errLines.join("\n"), /Only this machine reaches http:\/\/127/);
+    match(text, /sleap-rtc join/);
+    match(io.errLines.join("\n"), /Only this computer can reach http:\/\/127/);
     const other = fakeIo({ env: { ...home, SLEAP_RTC_SERVER: url } });
     equal(await enter(["create-room"], other), 0);
     const another = decodeInvite(other.outLines.at(-1)?.replace(/^Invite +/, "") ?? "");
@@ -144,7 +144,7 @@ Deno.test("an invite goes into a file that is new, its owner's alone, and enough
     const { code, told } = await create("--server", url);
     equal(code, 0, told);
     ok(!told.includes("sleap1."), told);
-    match(told, /sleap-rtc worker --invite-file .*lab\.invite/);
+    match(told, /sleap-rtc join .*lab\.invite/);
     const { mode } = await Deno.stat(file);
     if (Deno.build.os !== "windows") equal((mode ?? 0) & 0o777, 0o600);
     const next = fakeIo({ env });

@@ -24,7 +24,7 @@ Deno.test("demo --sample writes a package to train on, and the command that trai
     const file = join(folder, "animal.pkg.slp");
     equal(await enter(["demo", "--sample", file], io), EXIT.ok);
     deepEqual(io.outLines, [
-      `Wrote ${file}. Next: sleap-rtc train ${file} --runner demo --invite-file lab.invite`,
+      `Wrote ${file}. Next: sleap-rtc train ${file} --runner demo`,
     ]);
     const { labelledFrames, nodes } = await inspectPackage(file);
     deepEqual([labelledFrames, nodes.length], [60, 3]);

@@ -140,7 +140,7 @@ Deno.test("no command and no room are refused with the next step", async () => {
   match(empty.errLines.join("\n"), /Usage: sleap-rtc COMMAND/);
   const roomless = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
   equal(await enter(["discover", "--json"], roomless), 2);
-  match(roomless.errLines.join("\n"), /got none; set SLEAP_RTC_INVITE or give --invite-file/);
+  match(roomless.errLines.join("\n"), /Not in a room. Run `sleap-rtc join`/);
   match(roomless.outLines.join("\n"), /^\{"event":"error","ok":false,"error":"settings",.*:2\}$/);
 });
 

@@ -35,14 +35,12 @@ test(
     equal((await type("room", "members")).code, 2);
     match(
       (await type("create-room", "--server", server)).err,
-      /You own the room from this machine/,
+      /This computer owns the room/,
     );
     match((await type("room", "members")).out, /^everyone +0 +yes/m);
     match((await type("extend-room")).out, /expires/);
     const second = JSON.parse((await type("create-room", "--server", server, "--json")).out);
-    const unnamed = await type("room", "members");
-    match(unnamed.err, /Expected one of the rooms that were made here, got none; give --room-id/);
-    match(unnamed.err, new RegExp(second.room_id));
+    match((await type("extend-room")).out, new RegExp(second.room_id));
     equal((await type("room", "members", "--room-id", second.room_id)).code, 0);
   },
 );
@@ -70,7 +68,7 @@ test("who is invited is listed until nobody is left by that invite", async (type
 
 test("an action does not pass over what it cannot heed", async (type, server) => {
   await type("create-room", "--server", server);
-  match((await type("room", "rotate", "ann")).err, /Expected no name for `room rotate`.*`ann`/);
-  match((await type("room", "kick", "ann", "--output", "x")).err, /with `room rotate` alone/);
+  match((await type("room", "rotate", "ann")).err, /`room rotate` does not take a name.*`ann`/);
+  match((await type("room", "kick", "ann", "--output", "x")).err, /only with `room rotate`/);
   match((await type("room", "members")).out, /^everyone +0 +yes/m);
 });

@@ -56,6 +56,7 @@ Deno.test("a private authority is trusted by option, variable and file, over HTT
     const made = await run(["create-room", "--server", url, "--ca", ca, "--json"]);
     equal(made.code, 0, made.err);
     const SLEAP_RTC_INVITE = JSON.parse(made.out).invite;
+    const SLEAP_RTC_HOME = `${ca}.laptop`;
     const config = `${ca}.toml`;
     await Deno.writeTextFile(config, `ca = ${JSON.stringify(ca)}\n`);
     const ways: [string[], Record<string, string>][] = [
@@ -65,14 +66,24 @@ Deno.test("a private authority is trusted by option, variable and file, over HTT
     ];
     for (const [args, env] of ways) {
       for (const command of ["discover", "extend-room"]) {
-        const { code, err } = await run([command, ...args, "--json"], { SLEAP_RTC_INVITE, ...env });
+        const { code, err } = await run([command, ...args, "--json"], {
+          SLEAP_RTC_HOME,
+          SLEAP_RTC_INVITE,
+          ...env,
+        });
         equal(code, 0, err);
       }
     }
-    const stranger = await run(["discover"], { SLEAP_RTC_INVITE });
+    const stranger = await run(["discover"], { SLEAP_RTC_HOME, SLEAP_RTC_INVITE });
     equal(stranger.code, 4);
     match(stranger.err, /got: a certificate of an authority that is not trusted .*--ca FILE/);
     ok(!/hang up|check the address/.test(stranger.err), stranger.err);
+
+    await Deno.writeTextFile(`${ca}.invite`, SLEAP_RTC_INVITE);
+    equal((await run(["join", `${ca}.invite`, "--ca", ca], { SLEAP_RTC_HOME })).code, 0);
+    await Deno.remove(ca);
+    equal((await run(["discover"], { SLEAP_RTC_HOME })).code, 0, "join saves the certificate");
+    equal((await run(["discover"])).code, 0, "create-room saves it too");
   }));
 
 Deno.test({

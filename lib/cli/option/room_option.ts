@@ -39,7 +39,8 @@ export const roomOptions = object("Room", {
     description: message`File that contains the invite (- for standard input)`,
   })),
   roomId: optional(option("--room-id", string({ metavar: "ID" }), {
-    description: message`Room ID, if you do not use an invite`,
+    description:
+      message`ID of a saved room, or of the room for --token-file (default: the current room)`,
   })),
   tokenFile: optional(option("--token-file", secretFile, {
     description: message`File that contains the room token (- for standard input)`,
@@ -96,7 +97,8 @@ export async function roomLayer(flags: RoomFlags, io: Io): Promise<Layer> {
   return layer;
 }
 
-async function readSecret(flag: string, file: string, io: Io): Promise<string> {
+/** Reads the secret for an option or command from a file, or from standard input for `-`. */
+export async function readSecret(flag: string, file: string, io: Io): Promise<string> {
   const text = file === "-"
     ? await io.stdin()
     : await readText(file, { what: `file for ${flag}`, bytesMax: SECRET_FILE_BYTES_MAX });

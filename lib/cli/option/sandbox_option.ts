@@ -54,7 +54,7 @@ export async function openSandbox(
 }
 
 /** The files that hold the room's secrets, by absolute path, as far as they are named. */
-export function secretFiles(flags: RoomFlags, env: Environment): string[] {
+export function secretFiles(flags: Partial<RoomFlags>, env: Environment): string[] {
   const { inviteFile, tokenFile, secretFile } = flags;
   const files = [inviteFile, tokenFile, secretFile, env("SLEAP_RTC_CONFIG"), LOCAL_CONFIG];
   const folders = userFolders(env);

@@ -9,6 +9,7 @@ export interface RoomGiven extends RoomFlags {
   readonly names: readonly string[];
   readonly output: string | undefined;
   readonly rtc: RtcChoice | undefined;
+  readonly yes: boolean;
   readonly json: boolean;
   readonly verbose: boolean;
   readonly logLevel: LogLevel | undefined;

@@ -30,6 +30,8 @@ export interface Io extends Writers {
   env(name: string): string | undefined;
   /** Reads all of the standard input. */
   stdin(): Promise<string>;
+  /** Asks the user. Absent unless standard input is a terminal. */
+  ask?(question: string, options: { readonly isSecret: boolean }): Promise<string>;
   /** Whether data goes to a terminal that has a width. Batch schedulers offer some of zero columns. */
   readonly isTerminal: boolean;
   /** Whether the lines for the person go to a terminal. */
@@ -79,6 +81,10 @@ export function systemIo(): Io {
     draw: (text) => write(Deno.stdout, text),
     env: (name) => Deno.env.get(name),
     stdin: readStdin,
+    ...(Deno.stdin.isTerminal() && {
+      ask: async (question, { isSecret }) =>
+        await (await import("./prompt.ts")).prompt(question, isSecret),
+    }),
     isTerminal,
     isErrTerminal: Deno.stderr.isTerminal() && hasSize,
     isColored: isTerminal && noColor === "" && Deno.env.get("TERM") !== "dumb",

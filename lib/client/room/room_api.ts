@@ -108,6 +108,17 @@ export async function extendRoom(
 }
 
 /**
+ * Deletes a room and disconnects its peers. The ticket must hold the owner's token.
+ *
+ * @throws {Failure} If the server does not answer, or refuses.
+ */
+export async function deleteRoom(ticket: RoomTicket, signal: AbortSignal): Promise<void> {
+  const { server, roomId, token, authority } = ticket;
+  const [path, body] = ["/delete-peers-and-room", { room_id: roomId }];
+  read(await post({ server, authority, path, body, token, signal }), z.object({}), server);
+}
+
+/**
  * The workers of a room as the server last heard of them: for when no admin answers.
  *
  * @throws {Failure} Where the server does not answer, or refuses.

@@ -4,6 +4,8 @@
  */
 
 import { schemaProblem } from "../../protocol/name/schema_problem.ts";
+import { SavedRooms } from "./saved_rooms.ts";
+import { userFolders } from "./user_folders.ts";
 import { fileLayer } from "./config_file.ts";
 import {
   ConfigError,
@@ -42,13 +44,16 @@ export const VARIABLES: Readonly<Partial<Record<Setting, string>>> = {
 
 /** Settings of all sources, checked. */
 export class Config {
+  /** Used if no setting holds an invite. */
+  readonly savedRooms: SavedRooms | undefined;
   readonly #layers: readonly Layer[];
 
   /**
    * @param layers From the strongest to the weakest.
    * @throws {ConfigError} Where any value of any layer is not as wanted.
    */
-  constructor(layers: readonly Layer[]) {
+  constructor(layers: readonly Layer[], savedRooms?: SavedRooms) {
+    this.savedRooms = savedRooms;
     this.#layers = layers;
     for (const layer of layers) for (const key of settingsOf(layer)) this.#checked(layer, key);
   }
@@ -95,7 +100,9 @@ export async function loadConfig(
   env: Environment,
   warn: (sentence: string) => void = () => {},
 ): Promise<Config> {
-  return new Config([flags, environmentLayer(env), await fileLayer(env, warn)]);
+  const folders = userFolders(env);
+  const layers = [flags, environmentLayer(env), await fileLayer(env, warn)];
+  return new Config(layers, folders && new SavedRooms(folders.data));
 }
 
 function environmentLayer(env: Environment): Layer {

@@ -1,13 +1,15 @@
-/** Which room the settings name. Knows nothing of where they come from. */
+/** Chooses the room for a command: the one in the settings, or else a saved one. */
 
 import type { RoomId } from "../../base/id.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
 import { decodeInvite } from "../../protocol/signal/invite.ts";
+import type { SavedRooms } from "./saved_rooms.ts";
 import { readAuthority } from "./server_trust.ts";
 import { ConfigError, type Setting, type Settings, type Sourced } from "./setting.ts";
 
 /** Settings, as far as the search for a room needs them. */
 interface RankedSettings {
+  readonly savedRooms: SavedRooms | undefined;
   get<Key extends Setting>(key: Key): Sourced<Settings[Key]> | undefined;
   rank(key: Setting): number;
 }
@@ -28,19 +30,60 @@ export interface RoomAccess {
 }
 
 const PARTS = ["room_id", "token", "secret"] as const;
-const NEXT_STEP =
-  "set SLEAP_RTC_INVITE or give --invite-file FILE; whoever runs the room has its invite, and `sleap-rtc create-room` makes a new one";
+
+/** Several rooms are saved and none is selected. */
+export class NoCurrentRoom extends ConfigError {}
+
+/** The strongest setting that names a room, and so overrides the current saved one. */
+export function roomSetting(config: RankedSettings): Sourced<string> | undefined {
+  const keys = ["invite", ...PARTS] as const;
+  return config.get(keys.reduce((best, key) => config.rank(key) < config.rank(best) ? key : best));
+}
 
 /**
  * The room that the settings name: the invite, or room id, token and secret, whichever the stronger
  * source names. A server that the same or a stronger source names replaces the invite's own.
+ * A room ID alone selects a saved room, and no setting at all selects the current one.
  *
  * @throws {ConfigError} Where there is none, a part is missing, or one source names both; and where the
  * file of the server's authority cannot be used.
  */
 export function roomAccessOf(config: RankedSettings): RoomAccess {
   const ca = config.get("ca");
-  return { ...ticketOf(config), ...(ca === undefined ? {} : { authority: readAuthority(ca) }) };
+  const ticket = savedTicket(config) ?? ticketOf(config);
+  const authority = ca === undefined ? savedAuthority(ticket, config) : readAuthority(ca);
+  return { ...ticket, ...(authority && { authority }) };
+}
+
+/** Also applies to an explicit invite, such as the one that a pool gives its workers. */
+function savedAuthority(
+  { server, roomId }: RoomAccess,
+  config: RankedSettings,
+): string | undefined {
+  return server.startsWith("https:") ? config.savedRooms?.get(roomId)?.authority : undefined;
+}
+
+function savedTicket(config: RankedSettings): RoomAccess | undefined {
+  const rooms = config.savedRooms;
+  const secretRank = Math.min(config.rank("invite"), config.rank("token"), config.rank("secret"));
+  if (rooms === undefined) return undefined;
+  if (secretRank !== Infinity && secretRank <= config.rank("room_id")) return undefined;
+  // The ID may be a flag while its token and secret are in the environment.
+  if (config.get("token") && config.get("secret")) return undefined;
+  const id = config.get("room_id")?.value ?? rooms.currentId();
+  if (id === undefined && rooms.ids().length > 0) {
+    throw new NoCurrentRoom(
+      `No room is selected. Run \`sleap-rtc room use\` or give --room-id, with one of: ${
+        rooms.ids().join(", ")
+      }.`,
+    );
+  }
+  const invite = id && rooms.get(id)?.invite;
+  if (invite === undefined) return undefined;
+  const { room_id: roomId, token, secret, room_key: roomKey } = invite;
+  // A default server for `create-room` must not redirect rooms that live elsewhere.
+  const flag = config.rank("server") === 0 ? config.get("server")?.value : undefined;
+  return { server: flag ?? invite.server, roomId, token, secret, ...(roomKey && { roomKey }) };
 }
 
 function ticketOf(config: RankedSettings): RoomAccess {
@@ -50,9 +93,7 @@ function ticketOf(config: RankedSettings): RoomAccess {
   if (invite !== undefined && inviteRank === partRank) {
     const other = PARTS.find((key) => config.rank(key) === partRank) ?? "room_id";
     throw new ConfigError(
-      `Expected an invite or room id, token and secret, got both (from ${invite.from} and ${
-        config.get(other)?.from
-      }); leave one out`,
+      `Both ${invite.from} and ${config.get(other)?.from} name a room. Remove one.`,
     );
   }
   if (invite === undefined || partRank < inviteRank) return accessOfParts(config);
@@ -60,7 +101,7 @@ function ticketOf(config: RankedSettings): RoomAccess {
   if (!decoded.ok) {
     throw new ConfigError(
       isFile(invite.value)
-        ? `Expected an invite, got the name of a file (from ${invite.from}); give \`--invite-file ${invite.value}\` in its place`
+        ? `${invite.from} holds a file name instead of an invite. Use \`--invite-file ${invite.value}\`.`
         : `${decoded.reason} (from ${invite.from})`,
     );
   }
@@ -86,12 +127,19 @@ function accessOfParts(config: RankedSettings): RoomAccess {
   const token = config.get("token");
   const secret = config.get("secret");
   if (roomId === undefined && token === undefined && secret === undefined) {
-    throw new ConfigError(`Expected a room, got none; ${NEXT_STEP}`);
+    throw new ConfigError(
+      "Not in a room. Run `sleap-rtc join` with your lab's invite, or `sleap-rtc up` to start a room here.",
+    );
   }
   if (
     server !== undefined && roomId !== undefined && token !== undefined && secret !== undefined
   ) {
     return { server: server.value, roomId: roomId.value, token: token.value, secret: secret.value };
+  }
+  if (roomId !== undefined && token === undefined && secret === undefined) {
+    throw new ConfigError(
+      `Room ${roomId.value} (from ${roomId.from}) is not saved on this computer. Run \`sleap-rtc join\` with its invite, or see \`sleap-rtc room list\`.`,
+    );
   }
   const missing = Object.entries({ server, room_id: roomId, token, secret })
     .filter(([, found]) => found === undefined).map(([name]) => name).join(", ");
@@ -99,8 +147,8 @@ function accessOfParts(config: RankedSettings): RoomAccess {
     part === undefined ? [] : [part.from]
   );
   throw new ConfigError(
-    `Expected server, room_id, token and secret, got only those from ${
+    `The room settings from ${
       found.join(" and ")
-    }: ${missing} missing; ${NEXT_STEP}`,
+    } are incomplete: ${missing} missing. Add the rest, or remove them and run \`sleap-rtc join\`.`,
   );
 }

@@ -48,7 +48,7 @@ Deno.test("where a file's name stands in place of an invite, the flag for files 
       );
     await rejects(() => accessOf(file), {
       message:
-        `Expected an invite, got the name of a file (from SLEAP_RTC_INVITE); give \`--invite-file ${file}\` in its place`,
+        `SLEAP_RTC_INVITE holds a file name instead of an invite. Use \`--invite-file ${file}\`.`,
     });
     await rejects(
       () => accessOf(join(folder, "none")),
@@ -111,11 +111,12 @@ Deno.test("the room is that of the strongest source that names one", () => {
 
 Deno.test("a room that is missing, halved or named twice is refused in words", () => {
   const cases: [readonly Layer[], RegExp][] = [
-    [[{}, {}, {}], /Expected a room, got none; set SLEAP_RTC_INVITE/],
-    [[{}, layer("SLEAP_RTC_ROOM_ID", { room_id: ROOM_ID }), {}], /server, token, secret missing/],
+    [[{}, {}, {}], /Not in a room. Run `sleap-rtc join`/],
+    [[{}, layer("SLEAP_RTC_ROOM_ID", { room_id: ROOM_ID }), {}], /is not saved on this computer/],
+    [[{}, layer("e", { room_id: ROOM_ID, token: TOKEN }), {}], /server, secret missing/],
     [
       [{}, layer("the environment", { invite: INVITE, token: TOKEN }), {}],
-      /got both \(from the environment and the environment\)/,
+      /Both the environment and the environment name a room/,
     ],
     [
       [{}, layer("SLEAP_RTC_INVITE", { invite: INVITE.slice(0, -4) }), {}],

@@ -1,0 +1,91 @@
+/** The command `join`: checks an invite and saves it for later commands. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { argument, flag, option } from "@optique/core/primitives";
+import { path } from "@optique/run/valueparser";
+import type { Sourced } from "../runtime/config/config.ts";
+import { defineCommand } from "./command/command.ts";
+import { logOptions, openLog } from "./option/log_option.ts";
+import { caOption, readSecret, serverLayer, serverOption } from "./option/room_option.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+
+const parser = merge(
+  object({
+    file: optional(argument(path({ metavar: "FILE" }), {
+      description: message`File that contains the invite (default: a prompt, or standard input)`,
+    })),
+    inviteFile: optional(option("--invite-file", path({ metavar: "FILE" }), {
+      description: message`Same as FILE`,
+    })),
+    server: serverOption,
+    ca: caOption,
+    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  }),
+  logOptions,
+);
+
+/** `sleap-rtc join`. */
+export const joinCommand = defineCommand({
+  name: "join",
+  purpose: "Join a room with an invite and remember it",
+  examples: ["sleap-rtc join", "sleap-rtc join lab.invite", "pbpaste | sleap-rtc join"],
+  exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
+  parser,
+  async run(given, io) {
+    if (given.file !== undefined && given.inviteFile !== undefined) {
+      throw new Mistake("Give the invite as FILE or with --invite-file, not both.");
+    }
+    const text = await readInvite(given.file ?? given.inviteFile, io);
+    const { installationFolder, loadConfig, roomAccessOf } = await import(
+      "../runtime/config/config.ts"
+    );
+    const { loadIdentity } = await import("../runtime/config/credentials.ts");
+    const { Session } = await import("../client/room/session.ts");
+    const { personOf } = await import("../protocol/member/person.ts");
+    const { roomFacts, roomLabel, savedRooms, selectRoom } = await import("./room/saved_room.ts");
+    const config = await loadConfig({ ...serverLayer(given), invite: text }, io.env, io.err);
+    const room = roomAccessOf(config);
+    const identity = await loadIdentity(installationFolder(io.env));
+    const { log, stop } = await openLog(given, io, "warning");
+    using _log = { [Symbol.dispose]: stop };
+    const session = await Session.open({ room, identity, log, signal: io.interruption() });
+    await session.close();
+
+    const { server, roomId, token, secret, authority } = room;
+    const { pass, roomKey } = session.membership;
+    const room_key = pass === undefined ? room.roomKey : roomKey;
+    const invite = { server, room_id: roomId, token, secret, room_key };
+    const saved = { invite, name: session.roomName, authority };
+    const rooms = savedRooms(io);
+    await rooms.save(saved);
+    await selectRoom(roomId, io);
+    const person = personOf({ client_id: session.peerId, pass });
+    if (given.json) io.out(jsonText({ ...roomFacts(saved, rooms), person }));
+    else {
+      io.out(cleanText(`Joined ${roomLabel(roomId, saved.name)} at ${server} as ${person}.`));
+      for (const line of NEXT_STEPS) io.err(line);
+    }
+    return EXIT.ok;
+  },
+});
+
+const NEXT_STEPS = [
+  "",
+  "  sleap-rtc status                  show free GPUs and your jobs",
+  "  sleap-rtc train labels.pkg.slp    train a model",
+  "  sleap-rtc worker                  share this computer's GPUs",
+];
+
+async function readInvite(file: string | undefined, io: Io): Promise<Sourced<string>> {
+  if (file !== undefined && file !== "-") {
+    return { value: await readSecret("the invite", file, io), from: file };
+  }
+  if (io.ask === undefined) return { value: await io.stdin(), from: "standard input" };
+  const question = "Paste your invite and press Enter (it will not be shown): ";
+  return { value: await io.ask(question, { isSecret: true }), from: "the prompt" };
+}

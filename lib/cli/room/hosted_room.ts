@@ -1,0 +1,184 @@
+/** Creates or reopens the room that `up` hosts, and chooses the address for its invites. */
+
+import { isIPv4, isIPv6 } from "node:net";
+import { join } from "node:path";
+import { Failure } from "../../base/failure.ts";
+import type { RoomId } from "../../base/id.ts";
+import { WORKERS_MAX } from "../../base/limits.ts";
+import { quote } from "../../base/text.ts";
+import { createRoom } from "../../client/room/room_api.ts";
+import { FOR_EVERYONE, RoomOwner } from "../../client/room/room_owner.ts";
+import type { RoomMembers } from "../../protocol/member/member_list.ts";
+import { isOut } from "../../protocol/member/removal.ts";
+import { roomKeyOf } from "../../protocol/member/room_key.ts";
+import { encodeInvite, serverUrlSchema } from "../../protocol/signal/invite.ts";
+import { installationFolder, type RoomAccess } from "../../runtime/config/config.ts";
+import { newRoomSecret } from "../../runtime/config/credentials.ts";
+import {
+  readUpState,
+  upFolder,
+  type UpState,
+  writeUpState,
+} from "../../runtime/config/up_state.ts";
+import { isLoopback, lanAddresses } from "../../runtime/network/lan_address.ts";
+import { proxyOf } from "../../runtime/path/server_proxy.ts";
+import { addressOf } from "../option/signal_option.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { roomLabel, savedRooms, selectRoom } from "./saved_room.ts";
+
+interface HostFlags {
+  readonly roomName: string | undefined;
+  readonly host: string | undefined;
+  readonly port: number | undefined;
+  readonly publicUrl: string | undefined;
+  readonly noInvite: boolean;
+}
+
+/** Starts the server and returns its URL on this machine. */
+type Listen = (
+  place: { hostname: string; port: number; dataFolder: string; publicUrl: string | undefined },
+) => Promise<string>;
+
+/** A room whose server runs in this process. */
+export interface HostedRoom {
+  /** Uses the local URL, so the worker does not depend on DNS or port forwarding. */
+  readonly access: RoomAccess;
+  readonly label: string;
+  /** The server's URL for other computers. */
+  readonly url: string;
+  readonly invite: string | undefined;
+}
+
+/** Ensures that only one `up` runs per installation. */
+export async function lockUpFolder(home: string): Promise<Disposable> {
+  const folder = upFolder(home);
+  let lock: Deno.FsFile;
+  try {
+    await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+    lock = await Deno.open(join(folder, "lock"), { create: true, write: true });
+  } catch (cause) {
+    throw new Mistake(`Cannot write to ${folder}`, { cause });
+  }
+  if (await lock.tryLock(true)) return lock;
+  lock.close();
+  throw new Mistake(
+    "`sleap-rtc up` is already running on this computer. Check it with `sleap-rtc status`, or get an invite with `sleap-rtc invite --for NAME`.",
+  );
+}
+
+/** Starts the server and returns the room of the previous run, or a new one. */
+export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promise<HostedRoom> {
+  const home = installationFolder(io.env);
+  const dataFolder = upFolder(home);
+  const previous = readUpState(home);
+  const host = given.host ?? previous?.host ?? "0.0.0.0";
+  const publicUrl = given.publicUrl === undefined
+    ? previous?.public_url
+    : parseUrl(given.publicUrl);
+  // `--port 0` picks a port once; repeating the command must not break the invites.
+  const wanted = given.port || (previous?.port ?? given.port ?? 8080);
+  const local = await listen({ hostname: host, port: wanted, dataFolder, publicUrl });
+  bypassProxy(local);
+  const port = Number(new URL(local).port || 80);
+  const place = { ...previous, version: 1, host, port, public_url: publicUrl } as const;
+  const { url, address } = chooseUrl(place, lanAddresses());
+  const id = previous?.room_id ?? await createPermanentRoom({ local, url }, given.roomName, io);
+  const state = { ...place, address, room_id: id };
+  await writeUpState(home, state);
+
+  const rooms = savedRooms(io);
+  const [key, saved] = [rooms.ownerKey(id), rooms.get(id)];
+  const advice = `Restore it from a backup, or remove ${dataFolder} to start a new room.`;
+  if (key === undefined || saved === undefined) {
+    throw new Mistake(`The room's owner key, ${rooms.ownerKeyPath(id)}, is missing. ${advice}`);
+  }
+  const access = { server: local, roomId: id, token: key.token, secret: key.secret };
+  const owner = new RoomOwner(access, io.interruption());
+  const members = await owner.members().catch((error: unknown) => {
+    if (!(error instanceof Failure) || error.kind !== "room_refused") throw error;
+    throw new Failure(error.kind, `Room ${id} is no longer in the server's database. ${advice}`);
+  });
+  const label = roomLabel(id, saved.name);
+  if (given.roomName !== undefined && given.roomName.trim() !== saved.name) {
+    io.err(`Warning: --room-name applies only to a new room. Reopening ${label}.`);
+  }
+  if (key.server !== url) {
+    for (const invite of [key, saved.invite]) {
+      await rooms.save({ ...saved, invite: { ...invite, server: url } });
+    }
+    io.err(
+      `Warning: the address changed from ${key.server} to ${url}. Members who cannot reach the old one must join again. A DNS name in --public-url avoids this.`,
+    );
+  }
+  if (isLoopback(url)) {
+    io.err(
+      `Warning: other computers cannot reach ${url}. Check the network connection, --host and --public-url.`,
+    );
+  }
+  if (given.noInvite) return { access, label, url, invite: undefined };
+
+  let token = state.invite_token;
+  if (token === undefined || !admitsNewcomers(token, members)) {
+    token = (await owner.invite(FOR_EVERYONE)).token;
+    await writeUpState(home, { ...state, invite_token: token });
+  }
+  const room_key = roomKeyOf(key.token).publicKey;
+  return { access, label, url, invite: encodeInvite({ ...key, server: url, token, room_key }) };
+}
+
+/**
+ * Chooses the URL for invites, and the address to prefer next time. The first address stays
+ * preferred while it is missing, because a service may start before the network does.
+ */
+export function chooseUrl(
+  { host, port, public_url, address }: Pick<UpState, "host" | "port" | "public_url" | "address">,
+  available: readonly string[],
+): { url: string; address: string | undefined } {
+  const urlAt = (name: string): string => `http://${isIPv6(name) ? `[${name}]` : name}:${port}`;
+  if (public_url !== undefined) return { url: public_url, address };
+  if (host !== "0.0.0.0" && host !== "::") return { url: urlAt(host), address };
+  const usable = available.filter((one) => host === "::" || isIPv4(one));
+  const chosen = usable.find((one) => one === address) ?? usable[0];
+  return { url: urlAt(chosen ?? address ?? "127.0.0.1"), address: address ?? chosen };
+}
+
+async function createPermanentRoom(
+  { local, url }: { local: string; url: string },
+  roomName: string | undefined,
+  io: Io,
+): Promise<RoomId> {
+  const name = (roomName ?? Deno.hostname()).trim();
+  if (name === "" || name.length > 100) throw new Mistake("--room-name needs 1 to 100 characters.");
+  const rooms = savedRooms(io);
+  const before = rooms.currentId();
+  const options = { name, ttlSeconds: null, maxWorkers: WORKERS_MAX, signal: io.interruption() };
+  const { roomId, token } = await createRoom(local, options);
+  const invite = { server: url, room_id: roomId, token, secret: newRoomSecret() };
+  await rooms.save({ invite, name });
+  await selectRoom(roomId, io);
+  if (before !== undefined) {
+    io.err(
+      `This is a new room. To share this computer with your previous room instead, run \`sleap-rtc room use ${before}\` and \`sleap-rtc worker\`.`,
+    );
+  }
+  return roomId;
+}
+
+function admitsNewcomers(token: string, { passes, removals }: RoomMembers): boolean {
+  const { publicKey } = roomKeyOf(token);
+  return passes.some(({ pass }) => pass.key === publicKey && !isOut("", pass, removals));
+}
+
+function parseUrl(text: string): string {
+  const url = serverUrlSchema.safeParse(addressOf("--public-url", text));
+  if (url.success) return url.data;
+  throw new Mistake(`Invalid --public-url ${quote(text)}. Use the form http://gpu-box:8080.`);
+}
+
+/** A campus proxy cannot reach this machine's loopback address. */
+function bypassProxy(url: string): void {
+  if (proxyOf(url) === undefined) return;
+  const hosts = [Deno.env.get("no_proxy") || Deno.env.get("NO_PROXY") || [], new URL(url).hostname];
+  for (const name of ["no_proxy", "NO_PROXY"]) Deno.env.set(name, hosts.flat().join());
+}

@@ -1,0 +1,160 @@
+/** Lists, selects, leaves and deletes saved rooms. */
+
+import { Failure } from "../../base/failure.ts";
+import type { RoomId } from "../../base/id.ts";
+import { quote } from "../../base/text.ts";
+import { deleteRoom } from "../../client/room/room_api.ts";
+import { decodeInvite } from "../../protocol/signal/invite.ts";
+import { installationFolder, loadConfig } from "../../runtime/config/config.ts";
+import { roomSetting } from "../../runtime/config/room_access.ts";
+import { type SavedRoom, SavedRooms } from "../../runtime/config/saved_rooms.ts";
+import { readUpState, writeUpState } from "../../runtime/config/up_state.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { cleanText, jsonText } from "../terminal/terminal_text.ts";
+import { tableLines } from "../view/table.ts";
+import type { RoomGiven } from "./given.ts";
+import { ownedRoomAccess, roomAccess } from "./owned_room.ts";
+
+/** This user's saved rooms. */
+export function savedRooms(io: Io): SavedRooms {
+  return new SavedRooms(installationFolder(io.env));
+}
+
+/** A room as messages name it. */
+export function roomLabel(id: RoomId, name: string | undefined): string {
+  return name === undefined ? id : `${cleanText(name)} (${id})`;
+}
+
+/** A room as `--json` describes it, without secrets. */
+export function roomFacts(
+  { invite: { room_id, server }, name }: SavedRoom,
+  rooms: SavedRooms,
+): { room_id: RoomId; name: string | null; server: string; owner: boolean } {
+  return { room_id, name: name ?? null, server, owner: rooms.ownerKey(room_id) !== undefined };
+}
+
+/** Makes a room the current one, and warns if a setting overrides that choice. */
+export async function selectRoom(id: RoomId, io: Io): Promise<void> {
+  await savedRooms(io).select(id);
+  const setting = roomSetting(await loadConfig({}, io.env));
+  if (setting === undefined) return;
+  const invite = decodeInvite(setting.value);
+  if ((invite.ok ? invite.value.room_id : setting.value) === id) return;
+  io.err(
+    cleanText(`Warning: ${setting.from} overrides the saved room. Remove it to use this one.`),
+  );
+}
+
+/** `room list`. */
+export function list({ json }: RoomGiven, io: Io): number {
+  const saved = savedRooms(io);
+  const currentId = saved.currentId();
+  const rooms = saved.list()
+    .map((room) => ({ ...roomFacts(room, saved), current: room.invite.room_id === currentId }));
+  if (json) io.out(jsonText({ rooms }));
+  else if (rooms.length === 0) io.out("No saved rooms. Run `sleap-rtc join` or `sleap-rtc up`.");
+  else {
+    const lines = tableLines(rooms, [
+      { head: "NAME", droppedAt: 0, cell: (room) => room.name ?? "-" },
+      { head: "ID", droppedAt: 0, cell: (room) => room.room_id },
+      { head: "ROLE", droppedAt: 1, cell: (room) => room.owner ? "owner" : "member" },
+      { head: "SERVER", droppedAt: 2, cell: (room) => room.server },
+      { head: "CURRENT", droppedAt: 0, cell: (room) => room.current ? "*" : "" },
+    ], io);
+    for (const line of lines) io.out(line);
+  }
+  return EXIT.ok;
+}
+
+/** `room use`. */
+export async function use(given: RoomGiven, io: Io): Promise<number> {
+  const name = given.names[0] ?? given.roomId;
+  if (name === undefined) throw new Mistake("Name the room to use. See `sleap-rtc room list`.");
+  const rooms = savedRooms(io);
+  const room = findRoom(name, rooms);
+  const id = room.invite.room_id;
+  await selectRoom(id, io);
+  io.out(given.json ? jsonText(roomFacts(room, rooms)) : `Using ${roomLabel(id, room.name)}.`);
+  return EXIT.ok;
+}
+
+/** `room leave`. */
+export async function leave(given: RoomGiven, io: Io): Promise<number> {
+  const rooms = savedRooms(io);
+  const room = findRoom(given.names[0] ?? (await roomAccess(given, io)).roomId, rooms);
+  const id = room.invite.room_id;
+  const label = roomLabel(id, room.name);
+  if (readUpState(installationFolder(io.env))?.room_id === id) {
+    throw new Mistake(
+      `This computer hosts ${label} and cannot leave it. To end the room, run \`sleap-rtc room delete ${id}\` while \`sleap-rtc up\` is running.`,
+    );
+  }
+  if (rooms.ownerKey(id) !== undefined) {
+    const warning = `Leaving ${label} deletes its owner key, ${rooms.ownerKeyPath(id)}. ` +
+      "Without a copy, nobody can invite or remove members.";
+    await confirm(warning, given, io);
+  }
+  await rooms.remove(id);
+  return reportRemoval({ left: id }, `Left ${label}.`, given, io);
+}
+
+/** `room delete`. */
+export async function remove(given: RoomGiven, io: Io): Promise<number> {
+  const rooms = savedRooms(io);
+  const [name] = given.names;
+  const roomId = name === undefined ? given.roomId : findRoom(name, rooms).invite.room_id;
+  const room = await ownedRoomAccess({ ...given, roomId }, io);
+  const id = room.roomId;
+  const label = roomLabel(id, rooms.get(id)?.name);
+  const home = installationFolder(io.env);
+  const hosted = readUpState(home);
+  await confirm(`Deleting ${label} permanently disconnects its workers and members.`, given, io);
+  try {
+    await deleteRoom(room, io.interruption());
+  } catch (error) {
+    if (!(error instanceof Failure) || error.kind !== "room_refused") throw error;
+    io.err(`If the room no longer exists, remove it here with \`sleap-rtc room leave ${id}\`.`);
+    throw error;
+  }
+  if (hosted?.room_id === id) {
+    await writeUpState(home, { ...hosted, room_id: undefined, invite_token: undefined });
+  }
+  await rooms.remove(id);
+  return reportRemoval({ deleted: id }, `Deleted ${label}.`, given, io);
+}
+
+function reportRemoval(facts: object, sentence: string, { json }: RoomGiven, io: Io): number {
+  const rooms = savedRooms(io);
+  const current = rooms.currentId();
+  if (json) io.out(jsonText({ ...facts, current: current ?? null }));
+  else {
+    io.out(sentence);
+    if (current !== undefined) io.out(`Using ${roomLabel(current, rooms.get(current)?.name)}.`);
+  }
+  return EXIT.ok;
+}
+
+function findRoom(text: string, rooms: SavedRooms): SavedRoom {
+  const fold = (name: string): string => name.trim().normalize().toLowerCase();
+  const id = rooms.ids().find((id) => id === fold(text));
+  const matches = id === undefined
+    ? rooms.list().filter(({ name }) => name !== undefined && fold(name) === fold(text))
+    : [rooms.get(id) ?? []].flat();
+  const [room] = matches;
+  if (room === undefined) {
+    throw new Mistake(`No saved room is called ${quote(text)}. See \`sleap-rtc room list\`.`);
+  }
+  if (matches.length === 1) return room;
+  const ids = matches.map(({ invite }) => invite.room_id).join(", ");
+  throw new Mistake(`Several saved rooms are called ${quote(text)}. Use an ID: ${ids}.`);
+}
+
+async function confirm(warning: string, { yes, json }: RoomGiven, io: Io): Promise<void> {
+  if (yes) return;
+  if (json || io.ask === undefined) throw new Mistake(`${warning} Add --yes to confirm.`);
+  io.err(cleanText(warning));
+  const answer = await io.ask("Continue? [y/N] ", { isSecret: false });
+  if (!/^y(es)?$/i.test(answer)) throw new Mistake("Cancelled. Nothing was changed.");
+}

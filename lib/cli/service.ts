@@ -1,0 +1,172 @@
+/** The command `service`: runs `up`, `worker` or `signal` under the system's service manager. */
+
+import { homedir, userInfo } from "node:os";
+import { setTimeout as pause } from "node:timers/promises";
+import { object } from "@optique/core/constructs";
+import { formatMessage, message } from "@optique/core/message";
+import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
+import { argument, flag, option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { defineCommand } from "./command/command.ts";
+import { wordValue } from "./option/typed_value.ts";
+import {
+  MANAGERS,
+  renderService,
+  SERVICE_KINDS,
+  type ServiceId,
+  serviceName,
+} from "./service/service_file.ts";
+import {
+  type Host,
+  inspectCommand,
+  installService,
+  servicePath,
+  uninstallService,
+} from "./service/service_manager.ts";
+import { planService, type ServiceRequest } from "./service/service_plan.ts";
+import { signalCommand } from "./signal.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { Mistake } from "./terminal/mistake.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+import { upParser } from "./up.ts";
+import { leavingOf, workerParser } from "./worker.ts";
+
+const parser = object({
+  action: argument(wordValue(["install", "uninstall"], { metavar: "ACTION" }), {
+    description: message`Install and start the service, or stop and remove it`,
+  }),
+  kind: argument(wordValue(SERVICE_KINDS, { metavar: "COMMAND" }), {
+    description: message`Command that the service runs`,
+  }),
+  args: multiple(argument(string({ metavar: "OPTIONS" }), {
+    description: message`Options for that command, after --`,
+  })),
+  user: withDefault(
+    flag("--user", {
+      description: message`Use your own account's services (default, except for root)`,
+    }),
+    false,
+  ),
+  system: withDefault(
+    flag("--system", {
+      description: message`Use the system's services; needs administrator rights`,
+    }),
+    false,
+  ),
+  runAs: optional(option("--run-as", string({ metavar: "USER" }), {
+    description: message`Account for a system service (default: the user who ran sudo)`,
+  })),
+  print: withDefault(
+    flag("--print", { description: message`Print the service file and change nothing` }),
+    false,
+  ),
+  manager: optional(option("--manager", wordValue(MANAGERS, { metavar: "MANAGER" }), {
+    description: message`Format for --print (default: this system's)`,
+  })),
+  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+});
+
+/** `sleap-rtc service`. */
+export const serviceCommand = defineCommand({
+  name: "service",
+  purpose: "Run up, worker or signal as a background service",
+  examples: [
+    "sleap-rtc service install up",
+    "sleap-rtc service install worker -- --gpu 0 --mount lab=/mnt/lab",
+    "sudo sleap-rtc service install signal -- --port 9000",
+    "sleap-rtc service install worker --print",
+    "sleap-rtc service uninstall worker",
+  ],
+  exits: [],
+  parser,
+  async run(given, io) {
+    const host = thisHost(io);
+    const id = identify(given, host);
+    const [name, path] = [serviceName(id), servicePath(id, host)];
+    const report = (facts: object, ...lines: string[]): number => {
+      io.out(given.json ? jsonText({ name, ...id, path, ...facts }) : lines.join("\n"));
+      return EXIT.ok;
+    };
+    if (given.action === "uninstall") {
+      if (given.args.length > 0) {
+        throw new Mistake("Uninstall one service at a time, without options after --.");
+      }
+      if (given.print) return report({ removed: false }, cleanText(path));
+      if (!await uninstallService(id, host)) {
+        return report({ removed: false }, `${name} is not installed as a ${id.scope} service.`);
+      }
+      return report({ removed: true }, `Removed ${name}. Its rooms, keys and jobs were kept.`);
+    }
+    const request = { ...id, runAs: given.runAs, ...parseOptions(id.kind, given.args) };
+    const { service, problems } = await planService(request, host, io);
+    if (given.print) {
+      const text = renderService(service);
+      for (const problem of problems) host.warn(problem);
+      return report({ installed: false, text }, text);
+    }
+    if (problems.length > 0) throw new Mistake(problems.join(" "));
+    await installService(service, host);
+    return report(
+      { installed: true },
+      `Installed and started ${name} (${cleanText(path)}).`,
+      `To check on it: ${inspectCommand(service)}`,
+      ...(id.kind === "up" ? ["To invite someone: sleap-rtc invite --for NAME"] : []),
+    );
+  },
+});
+
+function thisHost({ env, err }: Io): Host {
+  const domain = Deno.build.os === "windows" ? env("USERDOMAIN") : undefined;
+  return {
+    root: "/",
+    env,
+    cwd: Deno.cwd(),
+    user: (domain ? `${domain}\\` : "") + userInfo().username,
+    home: env("HOME") || homedir(),
+    uid: Deno.uid(),
+    warn: (sentence) => err(`Warning: ${cleanText(sentence)}`),
+    pause,
+  };
+}
+
+function identify(given: InferValue<typeof parser>, { uid }: Host): ServiceId {
+  const { os } = Deno.build;
+  const native = os === "darwin" ? "launchd" : os === "windows" ? "windows" : "systemd";
+  const { kind, manager = native, runAs } = given;
+  if (manager !== native && !given.print) {
+    throw new Mistake(`This system uses ${native}. Add --print to see the file for ${manager}.`);
+  }
+  if (manager === "windows" && runAs !== undefined) {
+    throw new Mistake("--run-as is not available on Windows. Sign in as that user instead.");
+  }
+  const wantsSystem = given.system || runAs !== undefined;
+  if (given.user && wantsSystem) {
+    throw new Mistake("--user cannot be combined with --system or --run-as. Choose one.");
+  }
+  return { kind, manager, scope: wantsSystem || (uid === 0 && !given.user) ? "system" : "user" };
+}
+
+/** Parses with the command's own parser, so a typo fails now and not in a restart loop. */
+function parseOptions(
+  kind: ServiceId["kind"],
+  args: readonly string[],
+): Pick<ServiceRequest, "args" | "usage" | "worker" | "room"> {
+  const parse = <T>(options: Parser<"sync", T, unknown>): T => {
+    const result = parseSync(options, args);
+    if (result.success) return result.value;
+    const reason = formatMessage(result.error).replace(/\s+/g, " ");
+    throw new Mistake(`${reason} See \`sleap-rtc ${kind} --help\`.`);
+  };
+  if (kind === "signal") {
+    parse(signalCommand.parser);
+    return { args, usage: signalCommand.parser.usage };
+  }
+  const room = kind === "worker" ? parse(workerParser) : undefined;
+  const worker = room ?? parse(upParser);
+  leavingOf(worker);
+  return room === undefined
+    ? { args, usage: upParser.usage, worker }
+    : { args, usage: workerParser.usage, worker, room };
+}

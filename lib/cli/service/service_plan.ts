@@ -1,0 +1,259 @@
+/** Works out a service's account, command and environment, and checks that it could start. */
+
+import { existsSync, lstatSync, readlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { Usage } from "@optique/core/usage";
+import { TextFileError } from "../../disk/text_file.ts";
+import { ConfigError, loadConfig } from "../../runtime/config/config.ts";
+import { LOCAL_CONFIG } from "../../runtime/config/config_file.ts";
+import { roomAccessOf, roomSetting } from "../../runtime/config/room_access.ts";
+import { selfCommand, selfPlaces } from "../../runtime/system/self_command.ts";
+import { type RoomFlags, roomLayer } from "../option/room_option.ts";
+import { workerLayer } from "../option/worker_layer.ts";
+import { openMounts, runnerSetup } from "../option/worker_setup.ts";
+import type { Io } from "../terminal/io.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { type Service, type ServiceId, serviceName } from "./service_file.ts";
+import { homeOf, type Host, servicePath } from "./service_manager.ts";
+
+/** Copied into the service with absolute paths, if it runs as the same user. */
+const FOLDER_VARIABLES = [
+  ...["SLEAP_RTC_HOME", "SLEAP_RTC_CONFIG", "SLEAP_RTC_CA", "DENO_DIR"],
+  ...["XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME"],
+  ...["VIRTUAL_ENV", "CONDA_PREFIX", "UV_TOOL_DIR", "PIPX_HOME"],
+];
+const WORKER_VARIABLES = [
+  ...["PATH", "LD_LIBRARY_PATH", "SLEAP_RTC_SERVER", "SLEAP_RTC_ROOM_ID"],
+  ...["CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES"],
+];
+const SERVER_VARIABLES = [
+  ...["AWS_REGION", "AWS_DEFAULT_REGION", "SLEAP_RTC_DYNAMODB_TABLE", "ENABLE_ROOM_REGISTRY"],
+  ...["COGNITO_REGION", "COGNITO_USER_POOL_ID", "COGNITO_APP_CLIENT_ID"],
+];
+const ROOM_SECRETS = ["SLEAP_RTC_INVITE", "SLEAP_RTC_ROOM_TOKEN", "SLEAP_RTC_ROOM_SECRET"];
+/** Never copied. A proxy's URL may contain a password. */
+const OTHER_SECRETS = [
+  ...["SLEAP_RTC_REDIS_PASSWORD", "AWS_SECRET_ACCESS_KEY", "WANDB_API_KEY"],
+  ...["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"],
+];
+/** Folders that systemd hides from a dynamic account. */
+const HIDDEN = /^\/(home|root|run\/user|tmp|var\/tmp)\//;
+
+/** The service that the user asked for. */
+export interface ServiceRequest extends ServiceId {
+  readonly runAs: string | undefined;
+  /** The options of the service's command, as typed, and their grammar. */
+  readonly args: readonly string[];
+  readonly usage: Usage;
+  /** The parsed options of `worker` or `up`. */
+  readonly worker?: Parameters<typeof workerLayer>[0] & {
+    readonly runners: readonly string[];
+    readonly leaveJobs: boolean;
+    readonly drainTimeout: number | undefined;
+  };
+  /** The parsed options of `worker`. */
+  readonly room?: RoomFlags;
+}
+
+/** A service, and the reasons why it would not start on this machine. */
+export interface ServicePlan {
+  readonly service: Service;
+  readonly problems: readonly string[];
+}
+
+/** @throws {Mistake} If the options cannot go into a service file. */
+export async function planService(
+  request: ServiceRequest,
+  host: Host,
+  io: Io,
+): Promise<ServicePlan> {
+  const { kind, manager, scope, runAs, worker } = request;
+  if (request.args.some((word) => /:\/\/[^/]*:.*@/.test(word))) {
+    throw new Mistake(
+      "An option contains a password, and other users can read service files. For --cluster, use SLEAP_RTC_REDIS_PASSWORD.",
+    );
+  }
+  warnOfOmissions(request, host);
+  if (kind === "signal" && manager === "systemd" && scope === "system" && runAs === undefined) {
+    return planSandboxedServer(request, host);
+  }
+  const sudoUser = scope === "system" && host.uid === 0 ? host.env("SUDO_USER") : undefined;
+  const user = runAs ?? sudoUser ?? host.user;
+  if (user === "root" && runAs === undefined) {
+    host.warn("The service will run as root. Use --run-as to choose another account.");
+  }
+  const home = user === host.user ? host.home : await homeOf(user, host);
+  const folders = Object.entries(pick(user === host.user ? FOLDER_VARIABLES : [], host))
+    // Empty values and relative XDG paths count as unset.
+    .filter(([name, path]) => name.startsWith("XDG_") ? path.startsWith("/") : path !== "")
+    .map(([name, path]) => [name, resolve(host.cwd, path)] as const);
+  const environment: Record<string, string> = {
+    HOME: home,
+    ...Object.fromEntries(folders),
+    ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
+  };
+  const args = mapPaths(request, host, (_option, path) => path);
+  const problems: string[] = [];
+  if (worker !== undefined) {
+    if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
+    if (kind === "up" && !args.includes("--no-invite")) args.push("--no-invite");
+    const env = (name: string): string | undefined =>
+      environment[name] ?? (name.endsWith("APPDATA") ? host.env(name) : undefined);
+    for (const check of [checkRoom, checkWorker]) {
+      try {
+        args.push(...await check(request, host, { ...io, env }));
+      } catch (error) {
+        const isKnown = error instanceof Mistake || error instanceof ConfigError ||
+          error instanceof TextFileError;
+        if (!isKnown) throw error;
+        problems.push(user === host.user ? error.message : `For user ${user}: ${error.message}`);
+      }
+    }
+  }
+  // Relative paths in a project's settings file depend on the working directory.
+  const needsCwd = "SLEAP_RTC_CONFIG" in environment || existsSync(join(host.cwd, LOCAL_CONFIG));
+  const service = {
+    ...baseService(request, args, { user, home }),
+    environment,
+    directory: needsCwd ? host.cwd : home,
+    drainSeconds: worker?.drainTimeout,
+  };
+  return { service, problems };
+}
+
+function baseService(
+  { kind, manager, scope }: ServiceId,
+  args: readonly string[],
+  { user, home }: Pick<Host, "user" | "home">,
+): Omit<Service, "environment" | "directory"> {
+  const { executable, leading } = selfCommand();
+  const logFile = join(home, "Library", "Logs", `sleap-rtc-${kind}.log`);
+  return { kind, manager, scope, user, logFile, command: [executable, ...leading, kind, ...args] };
+}
+
+function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
+  // The unit of earlier releases kept its rooms in /var/lib/sleap-rtc, which systemd made a link.
+  // A real folder of that name is a worker's home.
+  const earlier = join(host.root, "var/lib/sleap-rtc");
+  const hasEarlierData = lstatSync(earlier, { throwIfNoEntry: false })?.isSymbolicLink() &&
+    readlinkSync(earlier).endsWith("private/sleap-rtc");
+  const stateDirectory = hasEarlierData ? "sleap-rtc" : "sleap-rtc-signal";
+  const data = `/var/lib/${stateDirectory}`;
+  const credentials: Record<string, string> = {};
+  const args = mapPaths(request, host, (option, path) => {
+    if (option === "--data") {
+      throw new Mistake(`The sandboxed server uses ${data}. Remove --data, or add --run-as USER.`);
+    }
+    credentials[option.slice(2)] = path;
+    return `/run/credentials/${serviceName(request)}.service/${option.slice(2)}`;
+  });
+  const problems = Object.values(credentials).filter((path) => !existsSync(path))
+    .map((path) => `${path} does not exist. Check the path.`);
+  const hidden = [selfCommand().executable, ...selfPlaces(host.env)].find((one) =>
+    HIDDEN.test(one)
+  );
+  if (hidden !== undefined) {
+    problems.push(
+      `The sandboxed server cannot read ${hidden}. Install sleap-rtc system-wide, or add --run-as USER.`,
+    );
+  }
+  const service = {
+    ...baseService(request, [...args, "--data", data], host),
+    environment: {
+      HOME: data,
+      SLEAP_RTC_HOME: data,
+      ...pick([...SERVER_VARIABLES, "DENO_DIR"], host),
+    },
+    directory: data,
+    dynamic: { stateDirectory, credentials },
+  };
+  return { service, problems };
+}
+
+/** Returns the options that pin a worker to its saved room, so `room use` does not move it. */
+async function checkRoom({ room }: ServiceRequest, host: Host, io: Io): Promise<string[]> {
+  if (room === undefined) return [];
+  const variable = ROOM_SECRETS.find((name) => host.env(name));
+  if (variable !== undefined && (room.inviteFile ?? room.roomId) === undefined) {
+    throw new Mistake(
+      `A service cannot use ${variable}. Save the invite with \`sleap-rtc join\`, then unset the variable.`,
+    );
+  }
+  const config = await loadConfig(await roomLayer(room, io), io.env, io.err);
+  const { roomId } = roomAccessOf(config);
+  return roomSetting(config) === undefined ? ["--room-id", roomId] : [];
+}
+
+/** Returns the options that name sleap-nn for a Windows task, which has no PATH of its own. */
+async function checkWorker(
+  { worker, manager }: ServiceRequest,
+  _host: Host,
+  io: Io,
+): Promise<string[]> {
+  if (worker === undefined) return [];
+  const config = await loadConfig(workerLayer(worker), io.env);
+  await openMounts(config);
+  const { executables } = await runnerSetup(worker.runners, config, io.env);
+  const found = executables.programs["sleap-nn"]?.path;
+  const isNamed = config.get("worker.sleap_nn") !== undefined;
+  return manager === "windows" && found !== undefined && !isNamed ? ["--sleap-nn", found] : [];
+}
+
+function warnOfOmissions(id: ServiceId, host: Host): void {
+  const settings = [...FOLDER_VARIABLES, ...WORKER_VARIABLES, ...SERVER_VARIABLES]
+    .filter((name) => id.manager === "windows" && name !== "PATH");
+  const omitted = [...OTHER_SECRETS, ...settings].filter((name) => host.env(name));
+  if (omitted.length > 0) {
+    const how = {
+      systemd: `in ${resolve(servicePath(id, host), "../../../sleap-rtc", `${id.kind}.env`)}`,
+      launchd: "with `launchctl setenv`",
+      windows: "with `setx`",
+    }[id.manager];
+    host.warn(`Not copied into the service: ${omitted.join(", ")}. Set what it needs ${how}.`);
+  }
+  for (const kind of id.kind === "up" ? ["worker", "signal"] as const : ["up"] as const) {
+    if (!existsSync(servicePath({ ...id, kind }, host))) continue;
+    host.warn(
+      `The ${kind} service is also installed, and \`up\` includes a server and a worker. Uninstall one, or give them different ports, names and GPUs.`,
+    );
+  }
+}
+
+function pick(names: readonly string[], { env }: Host): Record<string, string> {
+  return Object.fromEntries(names.flatMap((name) => {
+    const value = env(name);
+    return value === undefined ? [] : [[name, value]];
+  }));
+}
+
+/** Makes the value of each path option absolute and passes it through `place`. */
+function mapPaths(
+  { args, usage }: ServiceRequest,
+  { cwd }: Host,
+  place: (option: string, path: string) => string,
+): string[] {
+  const options = pathOptions(usage);
+  const convert = (option: string, path: string): string => {
+    if (path !== "-" && !/^\/(dev|proc\/self)\/(fd\/|stdin)/.test(path)) {
+      return place(option, resolve(cwd, path));
+    }
+    throw new Mistake(`A service cannot read ${option} from a pipe. Give a file.`);
+  };
+  return args.map((word, index) => {
+    const before = args[index - 1] ?? "";
+    if (options.includes(before)) return convert(before, word);
+    const option = options.find((name) => word.startsWith(`${name}=`));
+    return option === undefined
+      ? word
+      : `${option}=${convert(option, word.slice(option.length + 1))}`;
+  });
+}
+
+function pathOptions(usage: Usage): string[] {
+  return usage.flatMap((term): readonly string[] => {
+    if (term.type === "optional" || term.type === "multiple") return pathOptions(term.terms);
+    return term.type === "option" && /^(FILE|FOLDER|PATH)$/.test(term.metavar ?? "")
+      ? term.names
+      : [];
+  });
+}

@@ -1,0 +1,89 @@
+/** The command `up`: runs a server, a permanent room and a worker in one process. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
+import { integer, string } from "@optique/core/valueparser";
+import { defineCommand } from "./command/command.ts";
+import { logOptions } from "./option/log_option.ts";
+import { rtcLayer } from "./option/rtc_option.ts";
+import { workerLayer } from "./option/worker_layer.ts";
+import type { HostedRoom } from "./room/hosted_room.ts";
+import { startServer } from "./signal.ts";
+import type { Io } from "./terminal/io.ts";
+import { cleanText } from "./terminal/terminal_text.ts";
+import { serveRoom, workerOptions } from "./worker.ts";
+
+/** The options of `up`. */
+export const upParser = merge(
+  object("Server and room", {
+    roomName: optional(option("--room-name", string({ metavar: "NAME" }), {
+      description: message`Name for a new room (default: this computer's name)`,
+    })),
+    port: optional(option("--port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
+      description: message`Port to listen on, or 0 for a free one (default: as last time, or 8080)`,
+    })),
+    host: optional(option("--host", string({ metavar: "ADDRESS" }), {
+      description: message`Address to listen on (default: as last time, or 0.0.0.0)`,
+    })),
+    publicUrl: optional(option("--public-url", string({ metavar: "URL" }), {
+      description:
+        message`Address to put in invites (default: as last time, or this computer's IP address)`,
+    })),
+    noInvite: withDefault(
+      flag("--no-invite", { description: message`Print no invite, to keep it out of logs` }),
+      false,
+    ),
+  }),
+  workerOptions,
+  logOptions,
+);
+
+/** `sleap-rtc up`. */
+export const upCommand = defineCommand({
+  name: "up",
+  purpose: "Start a server, a room and a worker on this computer",
+  examples: [
+    "sleap-rtc up",
+    "sleap-rtc up --room-name 'Fly lab' --mount lab=/mnt/lab",
+    "sleap-rtc up --public-url http://gpu-box.example.org:8080",
+    "sleap-rtc up --runner demo",
+  ],
+  exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
+  parser: upParser,
+  async run(given, io) {
+    const { installationFolder, loadConfig } = await import("../runtime/config/config.ts");
+    const { hostRoom, lockUpFolder } = await import("./room/hosted_room.ts");
+    const flags = { ...rtcLayer(given.rtc), ...workerLayer(given) };
+    const config = await loadConfig(flags, io.env, io.err);
+    // Disposed after the worker, which needs the server to leave the room.
+    await using held = new AsyncDisposableStack();
+    held.use(await lockUpFolder(installationFolder(io.env)));
+    const lifetime = { idleTimeoutMs: Infinity, timeLimitMs: Infinity, startedBy: undefined };
+    return await serveRoom({ ...given, ...lifetime }, config, io, async (log) => {
+      const hosted = await hostRoom(given, io, async (place) => {
+        const server = await startServer({ ...place, store: "sqlite", stunPort: place.port }, log);
+        held.defer(() => server.stop());
+        return server.url;
+      });
+      if (!given.json) printWelcome(hosted, io);
+      return { room: hosted.access, facts: { url: hosted.url, invite: hosted.invite ?? null } };
+    });
+  },
+});
+
+function printWelcome({ label, url, invite }: HostedRoom, io: Io): void {
+  io.out(`Room ${label} is up at ${cleanText(url)}`);
+  if (invite === undefined) return io.out("To invite someone: sleap-rtc invite --for NAME");
+  io.out(`
+On each other computer, run \`sleap-rtc join\` and paste this invite.
+Anyone who has it can use the room, so share it privately.
+
+${invite}
+
+Then, on a laptop:        sleap-rtc train labels.pkg.slp
+On another GPU computer:  sleap-rtc worker
+To run in the background: press Ctrl-C, then \`sleap-rtc service install up\`
+`);
+}

@@ -1,0 +1,45 @@
+/** The address that `up` puts into invites. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { chooseUrl } from "../../lib/cli/room/hosted_room.ts";
+import { lanAddresses } from "../../lib/runtime/network/lan_address.ts";
+
+Deno.test("up: the default route comes first, VPNs and container bridges last", () => {
+  const at = (address: string, internal = false) => [
+    { address, internal, family: "IPv4" as const, netmask: "", mac: "", cidr: null },
+  ];
+  const interfaces = {
+    lo: at("127.0.0.1", true),
+    docker0: at("172.17.0.1"),
+    tun0: at("10.8.0.2"),
+    camera: at("169.254.3.3"),
+    eth0: at("192.168.5.1"),
+    eth1: at("10.1.2.3"),
+  };
+  const routes = "eth0\t0005A8C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0\n" +
+    "eth1\t00000000\t0102010A\t0003\t0\t0\t100\t00000000\t0\t0\t0\n";
+  deepEqual(lanAddresses(interfaces, routes), [
+    "10.1.2.3",
+    "192.168.5.1",
+    "10.8.0.2",
+    "172.17.0.1",
+  ]);
+  equal(lanAddresses(interfaces, "")[0], "192.168.5.1");
+});
+
+Deno.test("up: the first address is kept for as long as the machine has it", () => {
+  const [a, b] = ["10.0.0.1", "10.0.0.2"];
+  const cases: [object, string[], string, string | undefined][] = [
+    [{}, ["fd00::1", a, b], `http://${a}:8080`, a],
+    [{ address: a }, [b, a], `http://${a}:8080`, a],
+    [{ address: a }, [], `http://${a}:8080`, a],
+    [{ address: a }, [b], `http://${b}:8080`, a],
+    [{}, [], "http://127.0.0.1:8080", undefined],
+    [{ host: b }, [a, b], `http://${b}:8080`, undefined],
+    [{ host: "::" }, ["fd00::1"], "http://[fd00::1]:8080", "fd00::1"],
+    [{ public_url: "https://lab.example" }, [a], "https://lab.example", undefined],
+  ];
+  for (const [state, available, url, address] of cases) {
+    deepEqual(chooseUrl({ host: "0.0.0.0", port: 8080, ...state }, available), { url, address });
+  }
+});

@@ -1,0 +1,200 @@
+/** Installs services into temporary folders, with stand-in service managers as the whole PATH. */
+
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { enter } from "../../../lib/cli/entrance.ts";
+import { renderService } from "../../../lib/cli/service/service_file.ts";
+import {
+  type Host,
+  installService,
+  servicePath,
+  uninstallService,
+} from "../../../lib/cli/service/service_manager.ts";
+import { planService, type ServiceRequest } from "../../../lib/cli/service/service_plan.ts";
+import { signalCommand } from "../../../lib/cli/signal.ts";
+import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { encodeInvite } from "../../../lib/protocol/signal/invite.ts";
+import { SavedRooms } from "../../../lib/runtime/config/saved_rooms.ts";
+import { withFolder } from "../../runtime/condition.ts";
+import { fakeIo } from "../fake_io.ts";
+
+const INVITE = {
+  server: "http://127.0.0.1:8080",
+  room_id: roomIdSchema.parse("abcdefgh2345"),
+  token: "t".repeat(26),
+  secret: "s".repeat(26),
+};
+
+async function machine(root: string) {
+  const env: Record<string, string> = { HOME: join(root, "ann"), PATH: root };
+  const log = join(root, "calls");
+  const standIn = (name: string, body = "") =>
+    Deno.writeTextFile(join(root, name), `#!/bin/sh\necho "${name} $*" >>'${log}'\n${body}\n`, {
+      mode: 0o755,
+    });
+  for (const name of ["systemctl", "loginctl", "schtasks"]) await standIn(name);
+  await standIn("launchctl", '[ "$1" != print ]');
+  const warnings: string[] = [];
+  const host: Host = {
+    root,
+    env: (name) => env[name],
+    cwd: root,
+    user: "ann",
+    home: join(root, "ann"),
+    uid: 0,
+    warn: (sentence) => warnings.push(sentence),
+    pause: () => Promise.resolve(),
+  };
+  const plan = async (changes: Partial<ServiceRequest>) => {
+    const id = { kind: "signal", manager: "systemd", scope: "user" } as const;
+    const request = { ...id, runAs: undefined, args: [], usage: signalCommand.parser.usage };
+    return (await planService({ ...request, ...changes }, host, fakeIo())).service;
+  };
+  const run = async (line: string) => {
+    const io = fakeIo({ env });
+    const code = await enter(["service", "--user", ...line.split(" ")], io);
+    return { code, out: io.outLines.join("\n"), err: io.errLines.join("\n") };
+  };
+  const calls = () => existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : [];
+  return { host, env, warnings, standIn, plan, run, calls };
+}
+
+function test(name: string, body: (on: Awaited<ReturnType<typeof machine>>) => Promise<void>) {
+  Deno.test(
+    `service: ${name}`,
+    { ignore: Deno.build.os !== "linux" },
+    () => withFolder(async (root) => body(await machine(root))),
+  );
+}
+
+for (
+  const [manager, scope, file, expected] of [
+    [
+      "systemd",
+      "user",
+      "ann/.config/systemd/user/NAME.service",
+      /--user daemon-reload;.* enable NAME;.* restart NAME;.*enable-linger ann;.*disable --now NAME;.*daemon-reload$/,
+    ],
+    [
+      "systemd",
+      "system",
+      "etc/systemd/system/NAME.service",
+      /--system restart NAME;systemctl --system is-active.*disable --now NAME/,
+    ],
+    [
+      "launchd",
+      "user",
+      "ann/Library/LaunchAgents/local.NAME.plist",
+      /bootstrap gui\/0 FILE;launchctl bootout gui\/0\/local.NAME/,
+    ],
+    [
+      "launchd",
+      "system",
+      "Library/LaunchDaemons/local.NAME.plist",
+      /bootstrap system FILE;launchctl bootout system\/local.NAME/,
+    ],
+    [
+      "windows",
+      "user",
+      "ann/.local/share/sleap-rtc/services/NAME.xml",
+      /Create .* NAME .XML FILE;.*Run .TN NAME;.*End .TN NAME;.*Delete .F .TN NAME$/,
+    ],
+  ] as const
+) {
+  test(`${manager} ${scope} is installed, updated and removed`, async ({ host, plan, calls }) => {
+    const path = join(host.root, file.replace("NAME", "sleap-rtc-signal"));
+    await installService(await plan({ manager, scope }), host);
+    const service = await plan({ manager, scope, args: ["--port=9001"] });
+    await installService(service, host);
+    match(readFileSync(path, manager === "windows" ? "utf16le" : "utf8"), /--port=9001/);
+    equal(await uninstallService(service, host), true);
+    ok(!existsSync(path));
+    equal(await uninstallService(service, host), false);
+    match(
+      calls().join(";").replaceAll(path, "FILE").replaceAll("sleap-rtc-signal", "NAME"),
+      expected,
+    );
+  });
+}
+
+test("failures of the manager are reported", async ({ host, plan, standIn, warnings }) => {
+  const service = await plan({});
+  await standIn("systemctl", "echo No bus >&2; exit 1");
+  await rejects(installService(service, host), /failed \(No bus\)/);
+  ok(!existsSync(servicePath(service, host)));
+  await standIn("systemctl", '[ "$2" != is-active ]');
+  await standIn("loginctl", "exit 1");
+  await rejects(installService(service, host), /exited after starting.*journalctl --user/);
+  match(warnings.join(), /sudo loginctl enable-linger ann/);
+  await rejects(installService({ ...service, scope: "system" }, { ...host, uid: 1000 }), /sudo/);
+  await rejects(uninstallService({ ...service, scope: "system" }, host), /Add --user/);
+});
+
+test("a unit written by hand is left alone", async ({ host, plan, calls }) => {
+  const service = await plan({});
+  const path = servicePath(service, host);
+  await Deno.mkdir(dirname(path), { recursive: true });
+  await Deno.writeTextFile(path, "[Service]");
+  for (const act of [installService, uninstallService]) {
+    await rejects(act(service, host), /not written by/);
+  }
+  deepEqual([readFileSync(path, "utf8"), calls()], ["[Service]", []]);
+});
+
+test("the system server avoids a worker's home, but keeps earlier rooms", async ({ host, plan }) => {
+  const unit = async () =>
+    renderService(await plan({ scope: "system", args: ["--tls-key", "lab.key"] }));
+  const shared = join(host.root, "var/lib/sleap-rtc");
+  await Deno.mkdir(shared, { recursive: true });
+  match(await unit(), /^DynamicUser=yes\nStateDirectory=sleap-rtc-signal$/m);
+  ok((await unit()).includes(`LoadCredential=tls-key:${host.root}/lab.key`));
+  await Deno.remove(shared);
+  await Deno.symlink("private/sleap-rtc", shared);
+  match(await unit(), /--data \/var\/lib\/sleap-rtc$[^]*^StateDirectory=sleap-rtc$/m);
+});
+
+test("under sudo it runs as the caller, in their home", async ({ env, plan, standIn }) => {
+  Object.assign(env, { SUDO_USER: "ben", XDG_DATA_HOME: "/of/root" });
+  await standIn("getent", "echo ben:x:7:7::/people/ben:/bin/sh");
+  const unit = renderService(await plan({ kind: "up", scope: "system" }));
+  match(unit, /^User=ben\nEnvironment=HOME=\/people\/ben$/m);
+  doesNotMatch(unit, /of\/root/);
+});
+
+test("a worker is pinned to its room, and no secret is in the file", async ({ host, env, run, calls }) => {
+  await new SavedRooms(join(host.home, ".local/share/sleap-rtc")).save({ invite: INVITE });
+  Object.assign(env, { WANDB_API_KEY: "hunter2", CUDA_VISIBLE_DEVICES: "" });
+  const { out, err } = await run("install worker --print -- --runner demo --folder=state");
+  ok(out.includes(`--folder=${join(Deno.cwd(), "state")}`), out + err);
+  match(out, /--leave-jobs --room-id abcdefgh2345$[^]*CUDA_VISIBLE_DEVICES=$[^]*KillMode=process/m);
+  match(err, /Not copied into the service: WANDB_API_KEY.*\.config\/sleap-rtc\/worker\.env/);
+  env["SLEAP_RTC_INVITE"] = encodeInvite(INVITE);
+  match((await run("install worker -- --runner demo")).err, /Error: .*cannot use SLEAP_RTC_INVITE/);
+  const up = (await run("install up --print -- --drain-timeout 600")).out;
+  match(up, /up --drain-timeout 600 --no-invite$[^]*TimeoutStopSec=660[^]*KillMode=mixed/m);
+  doesNotMatch(out + err + up, /hunter2|sleap1\.|t{26}|s{26}/);
+  deepEqual([calls(), existsSync(join(host.home, ".config"))], [[], false]);
+});
+
+test("a service that could not start is not installed", async ({ run, calls }) => {
+  const cases: [string, RegExp][] = [
+    ["worker -- --runner demo", /Not in a room/],
+    ["up", /sleap-nn/],
+    ["up -- --prot 1", /--port/],
+    ["up -- --leave-jobs --drain-timeout 5", /--leave-jobs/],
+    ["up -- --runner demo --tag a\nUser=root", /line break/],
+    ["worker -- --invite-file=-", /pipe/],
+    ["signal -- --cluster redis://:hunter2@db", /contains a password/],
+    ["signal --manager launchd", /Add --print/],
+    ["signal --system", /Choose one/],
+    ["signal --print --manager windows -- --data %TEMP%", /as a variable/],
+  ];
+  for (const [line, message] of cases) {
+    const { code, err } = await run(`install ${line}`);
+    equal(code, 2, line);
+    match(err, message);
+    doesNotMatch(err, /hunter2/);
+  }
+  deepEqual(calls(), []);
+});

@@ -1,0 +1,59 @@
+/** A lab's first day in empty homes: `up` on one computer, `join` and `train` on another. */
+
+import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { Program } from "../../lib/lab/program.ts";
+import { MODEL_NAME } from "../../lib/runtime/demo_trainer/output_folder.ts";
+import { withFolder } from "../runtime/condition.ts";
+import { endsWith } from "./stage/stage.ts";
+import { BIN } from "./stage/tested_program.ts";
+
+const LIMIT_MS = 90_000;
+const UP = "up --runner demo --gpu-memory 8000 --json";
+
+Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
+  withFolder(async (cwd) => {
+    await using started = new AsyncDisposableStack();
+    const start = (home: string, line: string) => {
+      const env = { SLEAP_RTC_HOME: join(cwd, home) };
+      const program = new Program({ bin: BIN, args: line.split(" "), env, cwd });
+      return started.adopt(program, async () => void await program.end());
+    };
+    const run = (home: string, line: string, code = 0) =>
+      endsWith(start(home, line), code, LIMIT_MS);
+    const up = async (options = "") => {
+      const program = start("gpu", UP + options);
+      const ready = await program.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+      await Deno.writeTextFile(join(cwd, "invite"), String(ready["invite"]), { mode: 0o600 });
+      return { program, ready };
+    };
+
+    const first = await up(" --host 127.0.0.1 --port 0 --room-name Mäuse");
+    match((await run("laptop", "join invite")).stdout, /^Joined Mäuse/);
+    match((await run("gpu", UP, 2)).stderr, /already running/);
+    match((await run("gpu", "room leave --yes", 2)).stderr, /hosts Mäuse/);
+    match((await run("gpu", "extend-room")).stdout, /never/);
+    first.program.signal("SIGKILL");
+    await first.program.status;
+
+    const second = await up();
+    deepEqual(second.ready, first.ready);
+    match((await run("laptop", "status")).stdout, /\(member\)\nGPUs +1 of 1 free/);
+    await run("laptop", "demo --sample labels.pkg.slp");
+    await run("laptop", "train labels.pkg.slp --runner demo --epochs 2 --output model");
+    ok(existsSync(join(cwd, "model", MODEL_NAME)));
+    equal(JSON.parse((await run("laptop", "status --json")).stdout).jobs.length, 1);
+    await run("gpu", "room rotate");
+    equal((await second.program.end(LIMIT_MS)).code, 0);
+
+    const third = await up(" --port 0");
+    notEqual(third.ready["invite"], first.ready["invite"]);
+    await run("newcomer", "join invite");
+    await run("gpu", "room delete --yes");
+    await endsWith(third.program, 5, LIMIT_MS);
+
+    const { ready } = await up(" --no-invite");
+    notEqual(ready["room_id"], first.ready["room_id"]);
+    deepEqual([ready["url"], ready["invite"]], [first.ready["url"], null]);
+  }));
