@@ -16,6 +16,7 @@ import { diagnoseFromLaptop } from "./proof/doctor.ts";
 import { enter } from "./proof/entrance.ts";
 import { formWithoutUdp, relayByWorker } from "./proof/mesh/mesh_path.ts";
 import { MeshRoom } from "./proof/mesh/mesh_room.ts";
+import { BIN } from "../tests/e2e/stage/tested_program.ts";
 
 const HELP = `Usage: deno task prove-paths [NAME]...
 
@@ -99,7 +100,7 @@ async function inLab(
   await prepare?.(topology);
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-paths-" });
   try {
-    const lab = await Lab.open(folder, "auto", undefined, { site: topology });
+    const lab = await Lab.open(folder, "auto", BIN, { site: topology });
     try {
       await lab.addWorkers([{ name: "gpu", gpuMemoryMb: 8_000 }]);
       const file = join(folder, "animal.pkg.slp");

@@ -1,13 +1,13 @@
 /**
- * What a lab installs does what a lab needs: the compiled program, alone in an empty folder, is server,
- * workers and every client of the main path. `SLEAP_RTC_E2E_BIN` names it; otherwise it is compiled here.
+ * Runs the installed program as server, workers and clients in an empty folder and environment.
+ * `SLEAP_RTC_E2E_BIN` names the program; otherwise the test builds the bundle.
  */
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { compileForTests } from "../../scripts/compile_for_tests.ts";
+import { bundleArguments } from "../../lib/base/bundled.ts";
 import type { Line, Program } from "../../lib/lab/program.ts";
 import { digestFile } from "../../lib/runtime/transfer/file_digest.ts";
 import { writeSamplePackage } from "../../lib/runtime/inputs/training_package/label_writer.ts";
@@ -16,11 +16,12 @@ import { SAMPLE_CONFIG } from "../job/config/sample_config.ts";
 import { breakRelayedFlows } from "./stage/broken_flow.ts";
 import { eventually } from "./stage/condition.ts";
 import { InstalledProgram } from "./stage/installed_program.ts";
-import { BIN } from "./stage/tested_program.ts";
+import { BIN, startScript } from "./stage/tested_program.ts";
 import { endsWith } from "./stage/stage.ts";
 import { trained } from "./stage/training_outcome.ts";
 import { fixture } from "../fixtures/fixture.ts";
 
+const BUILD_MS = 180_000;
 const START_MS = 30_000;
 /** Detection of a dead admin (2.5 s, or 3 s of silence) and the next one's claim, on a busy machine. */
 const ELECTION_MS = 20_000;
@@ -40,7 +41,11 @@ const discoveredSchema = z.object({
 async function programIn(folder: string): Promise<string> {
   if (BIN !== undefined) return BIN;
   const path = join(folder, "sleap-rtc");
-  await compileForTests(path);
+  const bundle = join(folder, "bundle");
+  const build = startScript("scripts/bundle.ts", [bundle]);
+  await endsWith(build, 0, BUILD_MS).finally(() => build.end());
+  const words = [Deno.execPath(), ...bundleArguments(bundle)].map((word) => `'${word}'`);
+  await Deno.writeTextFile(path, `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`, { mode: 0o755 });
   return path;
 }
 

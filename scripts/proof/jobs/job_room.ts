@@ -12,6 +12,7 @@ import type { RtcChoice } from "../../../lib/runtime/config/config.ts";
 import { processesOf } from "../../../tests/e2e/stage/process_table.ts";
 import { Lab, type LabWorker } from "../../../lib/lab/lab.ts";
 import { copyTrainer } from "./copy_trainer.ts";
+import { BIN } from "../../../tests/e2e/stage/tested_program.ts";
 
 /** The best first. */
 const NAMES = ["gpu-a", "gpu-b", "gpu-c"];
@@ -43,7 +44,7 @@ export class JobRoom implements AsyncDisposable {
   static async open(rtc: RtcChoice, opened: (room: JobRoom) => void): Promise<JobRoom> {
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-proof-" });
     try {
-      const lab = await Lab.open(folder, rtc);
+      const lab = await Lab.open(folder, rtc, BIN);
       const room = new JobRoom(folder, lab, await copyTrainer(folder));
       opened(room);
       try {

@@ -12,6 +12,7 @@ import { Lab, type LabWorker } from "../../../lib/lab/lab.ts";
 import type { Line } from "../../../lib/lab/program.ts";
 import { LOOPBACK, type Place, SERVER_PLACE, type Site } from "../../../lib/lab/site.ts";
 import { type Answer, answerOf } from "./answer.ts";
+import { BIN } from "../../../tests/e2e/stage/tested_program.ts";
 
 /** For one `discover` to come to its end, over a network that loses much. */
 const DISCOVER_MS = 60_000;
@@ -50,7 +51,7 @@ export class MeshRoom implements AsyncDisposable {
   static async open(rtc: RtcChoice, site: Site = LOOPBACK): Promise<MeshRoom> {
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-proof-" });
     try {
-      return new MeshRoom(await Lab.open(folder, rtc, undefined, { site }), folder);
+      return new MeshRoom(await Lab.open(folder, rtc, BIN, { site }), folder);
     } catch (error) {
       await Deno.remove(folder, { recursive: true });
       throw error;

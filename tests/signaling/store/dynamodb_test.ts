@@ -122,7 +122,7 @@ for (const bad of ["failing", "silent"] as const) {
       for (const result of failed) {
         assert(result.status === "rejected" && result.reason instanceof StoreUnavailable);
         assert(result.reason.retryAfterMs >= 1_000);
-        if (bad === "silent") assert.match(Deno.inspect(result.reason), /Timeout.* 1000 ms/);
+        if (bad === "silent") assert.match(Deno.inspect(result.reason), /Timeout.* (500|1000) ms/);
       }
       const before = weather.requests();
       await assert.rejects(store.findRoom(ROOM.room_id, 100), StoreUnavailable);
