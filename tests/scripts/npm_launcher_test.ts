@@ -16,7 +16,7 @@ const FILES = {
   "dist/bundle/main.js": `
     let interrupts = 0;
     Deno.addSignalListener("SIGINT", () => console.log(++interrupts));
-    Deno.addSignalListener("SIGTERM", () => Deno.exit(40 + interrupts));
+    Deno.addSignalListener("SIGTERM", () => console.log("total", interrupts));
     // Like the real program, it starts more slowly than the launcher's relay.
     setTimeout(() => console.log(JSON.stringify(Deno.args)), 500);
     setTimeout(() => {}, 60_000);`,
@@ -37,16 +37,20 @@ for (const [receiver, sign] of [["the launcher", 1], ["its process group", -1]] 
     const child = spawn(join(folder, LAUNCHER), args, {
       detached: true,
       stdio: ["ignore", "pipe", "inherit"],
-      env: { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
+      env: { ...process.env, DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" },
     });
     const closed = once(child, "close");
     assert.deepEqual(JSON.parse(String(await once(child.stdout, "data"))), args);
-    assert.ok(child.pid);
-    process.kill(sign * child.pid, "SIGINT");
+    const { pid } = child;
+    assert.ok(pid);
+    process.kill(sign * pid, "SIGINT");
     await once(child.stdout, "data");
     // Repeated, because the launcher ignores signals for a moment after one to the group.
-    const stop = setInterval(() => child.kill("SIGTERM"), 100);
-    cleanup.defer(() => clearInterval(stop));
-    assert.deepEqual(await closed, [41, null]);
+    const stop = setInterval(() => process.kill(pid, "SIGTERM"), 100);
+    const report = String(await once(child.stdout, "data"));
+    clearInterval(stop);
+    process.kill(pid, "SIGKILL");
+    await closed;
+    assert.match(report, /^total 1\n/);
   });
 }
