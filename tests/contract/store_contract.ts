@@ -84,6 +84,17 @@ export function testStore(
     assert.equal((await store.findRoom(A, 100))?.members, "ann and bob");
   });
 
+  test("a token's hash is replaced by its key once", async (store) => {
+    const hash = "ab".repeat(32);
+    await store.createRoom({ ...room(), token_key: hash }, 100);
+    await store.replaceTokenHash(A, hash, room().token_key);
+    for (const id of [A, B]) await store.replaceTokenHash(id, hash, "w".repeat(43));
+    assert.deepEqual([await store.findRoom(A, 100), await store.findRoom(B, 100)], [
+      room(),
+      undefined,
+    ]);
+  });
+
   test("a deleted room is gone", async (store) => {
     await store.createRoom(room(), 100);
     assert.equal(await store.deleteRoom(A), true);

@@ -1,0 +1,111 @@
+"""Compares the answers of two versions and lists what a program would notice."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from machines import Json
+
+# An exit code or HTTP status, and the JSON objects that came with it.
+Answer = tuple["int | None", list[Json]]
+# Events and keys whose presence depends on timing.
+BY_CHANCE = re.compile(
+    r"^(reading|linking|stalled|answering|output)\b|free_at_ms|\.trouble|\.left_out"
+)
+
+
+def same(before: object, now: object) -> list[str]:
+    return [] if before == now else [f"was {before}, is {now}"]
+
+
+def gone(before: Iterable[str], now: Iterable[str]) -> list[str]:
+    assert before, "found none in the old version"
+    return [f"{name} is gone" for name in sorted(set(before) - set(now))]
+
+
+def leaves(value: object, path: str = "") -> Iterator[tuple[str, object]]:
+    """Every path in a JSON value, with what stands there."""
+    yield path, value
+    if isinstance(value, dict):
+        for key, part in value.items():
+            yield from leaves(part, f"{path}.{re.sub(r'-[a-z2-7]{10,}$', '-ID', key)}".lstrip("."))
+    elif isinstance(value, list):
+        for part in value:
+            yield from leaves(part, path + "[]")
+
+
+def shape(objects: list[Json]) -> dict[str, set[str]]:
+    types: dict[str, set[str]] = {}
+    for each in objects:
+        for path, value in leaves(each, each.get("event", "")):
+            kind = "number" if type(value) in (int, float) else type(value).__name__
+            # Programs branch on these words, so the word itself must stay.
+            is_word = isinstance(value, str) and re.search(
+                r"(^|\.)(error|code|state|standing)$", path
+            )
+            types.setdefault(path, set()).update(
+                [] if value is None else [repr(value) if is_word else kind]
+            )
+    return types
+
+
+def differences(before: Answer, now: Answer | None) -> list[str]:
+    """How an answer (code, JSON objects) differs from the old one in ways that a program would notice."""
+    assert now, "the tour of the new version did not get this far"
+    if before[0] != now[0]:
+        return [f"code was {before[0]}, is {now[0]} {json.dumps(now[1][-1:])[:200]}"]
+    # An object that had no event may gain one.
+    events = {each.get("event") for each in before[1]}
+    old, new = (
+        shape(before[1]),
+        shape([each if each.get("event") in events else {**each, "event": ""} for each in now[1]]),
+    )
+    faults = []
+    lost: tuple[str, ...] = ()
+    for path in sorted(old):
+        chance = BY_CHANCE.search(path)
+        if chance and (path.split(".")[0] not in new or chance.start()):
+            continue
+        if path not in new and not path.startswith(lost):
+            faults.append(f"{path or 'the output'} is gone")
+            lost += (path + ".", path + "[")
+        elif old[path] and new.get(path) and not old[path] <= new[path]:
+            faults.append(
+                f"{path} was {'/'.join(sorted(old[path]))}, is {'/'.join(sorted(new[path]))}"
+            )
+    return faults
+
+
+def kept(before: object, now: object) -> list[str]:
+    """Every value of `before` is in `now`."""
+
+    def values(tree: object) -> set[str]:
+        return {
+            f"{path}={leaf}" for path, leaf in leaves(tree) if not isinstance(leaf, (dict, list))
+        }
+
+    return gone(values(before), values(now))
+
+
+def members_kept(before: Json, now: Json) -> list[str]:
+    """More machines may have joined since, and others may be present."""
+
+    def by_name(answer: Json) -> Json:
+        return {
+            each["name"]: {**each, "here": [], "machines": list(range(each["machines"]))}
+            for each in answer["members"]
+        }
+
+    return kept(by_name(before), by_name(now))
+
+
+def digests(folder: Path) -> dict[str, str]:
+    return {
+        str(path.relative_to(folder)): hashlib.sha256(path.read_bytes()).hexdigest()[:12]
+        for path in folder.rglob("*")
+        if path.is_file()
+    }
