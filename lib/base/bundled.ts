@@ -9,6 +9,8 @@ export const IS_BUNDLE: boolean = import.meta.url.endsWith(".js");
 export const BUNDLED = {
   /** Automerge's WebAssembly module. Not `.wasm`: `deno compile` takes that for code to link. */
   automerge: "automerge.bin",
+  /** MediaInfo's WebAssembly module, which reads the headers of videos. */
+  mediaInfo: "mediainfo.bin",
   /** The folder with libdatachannel as a Node addon: `TARGET.node` for each supported system. */
   webrtc: "webrtc",
   /** The thread that digests a large file. */

@@ -58,6 +58,8 @@ export async function stage(
   await bundle(folder, root);
   const automerge = fileURLToPath(import.meta.resolve("@automerge/automerge/automerge.wasm"));
   await Deno.copyFile(automerge, join(folder, BUNDLED.automerge));
+  const mediaInfo = fileURLToPath(import.meta.resolve("mediainfo.js/MediaInfoModule.wasm"));
+  await Deno.copyFile(mediaInfo, join(folder, BUNDLED.mediaInfo));
   await Deno.mkdir(join(folder, BUNDLED.webrtc));
   for (const target of targets) {
     const addon = join(folder, BUNDLED.webrtc, `${target.target}.node`);

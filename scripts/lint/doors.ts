@@ -19,6 +19,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["esbuild", "lib/cli/web/page_files.ts"],
   ["https-proxy-agent", "lib/runtime/path/server_proxy.ts"],
   ["jose", "signaling/identity/id_token.ts"],
+  ["mediainfo.js", "lib/runtime/inputs/videos/video_shape.ts"],
   ["node-datachannel", "lib/rtc/webrtc/native_library.ts"],
   ["prom-client", "signaling/metrics/metrics.ts"],
   ["proxy-from-env", "lib/runtime/path/server_proxy.ts"],

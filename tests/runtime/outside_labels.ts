@@ -1,6 +1,14 @@
 /** Labels whose frames are in videos elsewhere, made for tests. */
 
-import { Instance, LabeledFrame, Labels, saveSlp, Skeleton, Video } from "@talmolab/sleap-io.js";
+import {
+  Instance,
+  LabeledFrame,
+  Labels,
+  loadSlp,
+  saveSlp,
+  Skeleton,
+  Video,
+} from "@talmolab/sleap-io.js";
 
 /** Writes labels of two keypoints with a labelled frame for each video that is named. */
 export async function writeOutsideLabels(
@@ -21,4 +29,10 @@ export async function writeOutsideLabels(
     })
   );
   await saveSlp(new Labels({ labeledFrames, videos: made, skeletons: [skeleton] }), path);
+}
+
+/** The files of each video as a trainer sees them: it follows the links in a worker's labels. */
+export async function videosSeenByTrainer(path: string): Promise<string[][]> {
+  const { videos } = await loadSlp(path, { openVideos: false });
+  return videos.map(({ filename }) => [filename].flat());
 }

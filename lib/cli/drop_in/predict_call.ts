@@ -3,7 +3,7 @@
 import { basename, dirname, join, parse, resolve } from "node:path";
 import { OPTION_KINDS } from "../../job/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../../job/runner/training_field.ts";
-import { nameOf } from "../../runtime/inputs/resolved_labels.ts";
+import { nameOf } from "../../job/runner/foreign_path.ts";
 import { readVideos } from "../../runtime/inputs/training_package/video_list.ts";
 import { asMistake } from "../job/input_option.ts";
 import { prepareTracking, type TrackingFlags } from "../job/tracking_request.ts";

@@ -7,6 +7,8 @@ import type { InputFile } from "../../runtime/inputs/input_bundle.ts";
 import { mapsOf } from "../option/mount_option.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { checkedSpec, type PreparedJob } from "./input_option.ts";
+import { transferName } from "../../runtime/inputs/transfer_name.ts";
+import { nameKey } from "../../protocol/name/file_name.ts";
 
 /** What the command line says of a program and its files. */
 export interface CommandFlags {
@@ -27,7 +29,7 @@ export function prepareCommand(
   settings: readonly PathMap[] = [],
 ): Promise<PreparedJob> {
   const [first, ...others] = inputsOf(flags.files);
-  if (first === undefined) throw new Mistake("Expected a file for the program, got none");
+  if (first === undefined) throw new Mistake("Name at least one file for the program.");
   const maps = [...mapsOf(flags.maps), ...settings];
   const spec = checkedSpec({
     kind: "run",
@@ -51,10 +53,11 @@ export function prepareCommand(
 
 /** Each under its own name; files of the same name are told apart by a folder. */
 function inputsOf(files: readonly string[]): InputFile[] {
-  const names = files.map((file) => basename(file));
+  const names = files.map((file) => transferName(basename(file)));
+  const namesakes = Map.groupBy(names, nameKey);
   return files.map((local, index) => {
     const name = names[index] ?? "";
-    const isAlone = names.indexOf(name) === names.lastIndexOf(name);
+    const isAlone = namesakes.get(nameKey(name))?.length === 1;
     return { path: isAlone ? name : `${index + 1}/${name}`, local };
   });
 }

@@ -14,6 +14,7 @@ import type { InputBundle, InputFile } from "../../runtime/inputs/input_bundle.t
 import type { PackageFacts } from "../../runtime/inputs/training_package.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
+import { transferName } from "../../runtime/inputs/transfer_name.ts";
 
 /** A configuration that was read and is well. */
 export interface ConfigSource {
@@ -106,7 +107,7 @@ const namesSchema = z.union([nameSchema.transform((name) => [name]), z.array(nam
 /** The files that `text` names and that are here, as the trainer would find them, or beside it in `folder`. */
 function filesNamedIn(text: string, folder: string, index: number): NamedFile[] {
   // To read a long one takes a second, and few name any.
-  if (!/pretrained_\w+_weights:\s*[^\s#n]|test_file_path:\s*[^\s#n]/.test(text)) return [];
+  if (!/(?:pretrained_\w+_weights|test_file_path)(?!: null$)/m.test(text)) return [];
   const read = readYaml(text);
   if ("reason" in read) return [];
   // Weights of two models are both called `best.ckpt`, and those of one model are often named twice.
@@ -119,7 +120,9 @@ function filesNamedIn(text: string, folder: string, index: number): NamedFile[] 
     if (here.length < named.length) return [];
     return here.map((local) => {
       if (!sent.includes(local)) sent.push(local);
-      const path = `config/${index + 1}/${sent.indexOf(local) + 1}/${basename(local)}`;
+      const path = `config/${index + 1}/${sent.indexOf(local) + 1}/${
+        transferName(basename(local))
+      }`;
       return { key, input: { path, local } };
     });
   });

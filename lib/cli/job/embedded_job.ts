@@ -2,13 +2,11 @@
 
 import { join } from "node:path";
 import type { InputFile } from "../../runtime/inputs/input_bundle.ts";
-import {
-  type EmbeddedFrames,
-  type EmbeddingOptions,
-  embedFrames,
-} from "../../runtime/trainer/frame_embedding.ts";
-import { bytesOf, type FoundLabels } from "./found_labels.ts";
+import { type EmbeddingOptions, embedFrames } from "../../runtime/trainer/frame_embedding.ts";
 import { checkedSpec, type SentJob } from "./input_option.ts";
+import { totalBytes } from "../../runtime/inputs/fingerprint.ts";
+import type { JobVideo } from "./job_videos.ts";
+import { z } from "zod";
 
 /** The job with packages, which are gone when it is disposed of. */
 export interface EmbeddedJob extends SentJob, AsyncDisposable {
@@ -18,6 +16,7 @@ export interface EmbeddedJob extends SentJob, AsyncDisposable {
 
 /** What of a job lists labels besides its first. */
 const LABEL_LISTS: readonly string[] = ["more_packages", "val_packages"];
+const configFilesSchema = z.array(z.looseObject({ path: z.string() })).optional();
 
 /** Why there is none, and what helps. */
 export interface EmbeddingObjection {
@@ -27,40 +26,30 @@ export interface EmbeddingObjection {
 }
 
 /**
- * Puts a package in the place of each of `labels` whose videos are elsewhere.
+ * Puts a package in the place of each labels file that `videos` belong to.
  *
  * @throws The signal's reason, where it was aborted.
  */
 export async function embeddedJob(
   job: SentJob,
-  labels: readonly FoundLabels[],
-  frames: EmbeddedFrames,
+  videos: readonly JobVideo[],
   options: EmbeddingOptions,
 ): Promise<EmbeddedJob | EmbeddingObjection> {
-  const missing = labels.flatMap(({ videos }) => videos).find(({ files, at, labelledFrames }) =>
-    files.length > 0 && at === undefined && labelledFrames !== 0
-  );
-  if (missing !== undefined) {
-    return {
-      objection: `This machine lacks ${missing.files[0]}, which has labelled frames`,
-      hasFailed: true,
-    };
-  }
   await using made = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-package-" });
   made.defer(() => Deno.remove(folder, { recursive: true }));
   const packages = new Map<string, InputFile>();
   const madeOf = new Map<string, string>();
-  for (const { input, videos } of labels) {
-    if (videos.every(({ files }) => files.length === 0)) continue;
+  for (const [input, own] of Map.groupBy(videos, ({ labels }) => labels)) {
+    const frames = own[0]?.packed ?? "all";
     const target = join(folder, `${packages.size}.pkg.slp`);
-    const places = videos.map(({ at }) => at ?? []);
+    const places = own.map(({ index, local = [] }) => [index, local] as const);
     try {
       const embedding = { labels: input.local, target, frames, videos: places };
       if (!await embedFrames(embedding, options)) {
         return {
-          objection: "To send the labelled frames alone, install SLEAP on this machine, as by " +
-            '`uv tool install "sleap[nn]"`',
+          objection:
+            'To upload only the needed frames, install SLEAP here: `uv tool install "sleap[nn]"`',
           hasFailed: false,
         };
       }
@@ -72,8 +61,7 @@ export async function embeddedJob(
     packages.set(input.path, { path, local: target });
     madeOf.set(target, input.local);
   }
-  const sent = labels.map(({ input }) => packages.get(input.path) ?? input);
-  const bytes = await bytesOf(sent);
+  const bytes = await totalBytes([...madeOf.keys()]);
   const kept = made.move();
   return {
     ...withPackages(job, packages),
@@ -87,17 +75,17 @@ function withPackages(
   { spec, packagePath, others }: SentJob,
   packages: ReadonlyMap<string, InputFile>,
 ): SentJob {
-  // Nothing is left for a worker to find.
-  const { videos: _videos, ...rest } = spec;
   const renamed = (path: unknown) => packages.get(String(path))?.path ?? path;
-  const lists = Object.entries(rest).flatMap(([key, value]) =>
+  const lists = Object.entries(spec).flatMap(([key, value]) =>
     LABEL_LISTS.includes(key) && Array.isArray(value) ? [[key, value.map(renamed)]] : []
   );
   return {
     spec: checkedSpec({
-      ...rest,
+      ...spec,
       package: renamed(spec.package),
       ...Object.fromEntries(lists),
+      config_files: configFilesSchema.parse(spec["config_files"])
+        ?.map((file) => ({ ...file, path: renamed(file.path) })),
       restore_source_videos: true,
     }),
     packagePath: packages.get(spec.package)?.local ?? packagePath,

@@ -5,6 +5,7 @@ import type { InputFile } from "../../runtime/inputs/input_bundle.ts";
 import { inspectPackage, type PackageFacts } from "../../runtime/inputs/training_package.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
+import { transferName } from "../../runtime/inputs/transfer_name.ts";
 
 /** Labels that are sent besides the first, and what is in them. */
 export interface FurtherLabels {
@@ -30,13 +31,15 @@ export async function furtherLabels(
     const facts = await inspectPackage(local, { frames: "anywhere" });
     if (facts.nodes.join("\n") !== first.nodes.join("\n")) {
       throw new Mistake(
-        `Expected labels of ${
-          first.nodes.join(", ")
-        } at ${local}, as in ${first.path}, got some of ${facts.nodes.join(", ")}`,
+        `${local} has the keypoints ${facts.nodes.join(", ")}, but ${first.path} has ` +
+          `${first.nodes.join(", ")}. Use labels with the same skeleton.`,
         { exitCode: EXIT.badInput },
       );
     }
-    labels.push({ input: { path: `${folder}/${index + 1}/${basename(local)}`, local }, facts });
+    labels.push({
+      input: { path: `${folder}/${index + 1}/${transferName(basename(local))}`, local },
+      facts,
+    });
   }
   return labels;
 }

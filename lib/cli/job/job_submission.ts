@@ -136,7 +136,7 @@ export async function sendJob(
   const requestFor = (sent: SentJob) =>
     requestOf(given, sent, { mounts, unpacked, earlyDigest, ...place });
   // Python takes frames out of videos, but only once the workers have said that they lack them.
-  const keepsRights = job.bringVideos !== undefined;
+  const keepsRights = (job.videos ?? []).length > 0;
   return await withJobs({ ...given, keepsRights }, io, async (options) => {
     if (!given.dryRun && given.output !== undefined) await requireNewFolder(given.output);
     const facts = [...job.facts, ...await littleRoomFact(place.outputFolder)];
@@ -224,17 +224,20 @@ export async function jobAsSeen(
   options: JobSessionOptions,
   io: Pick<Io, "env" | "err">,
 ): Promise<SentJob & AsyncDisposable> {
-  const asItIs = { ...job, [Symbol.asyncDispose]: () => Promise.resolve() };
-  if (job.bringVideos === undefined) return asItIs;
-  const tell = (fact: string) => io.err(cleanText(fact));
-  const bringing = { env: io.env, signal: options.signal, tell };
-  if (job.hasMovedVideos === true) return await job.bringVideos(bringing);
-  const { dryRun } = await import("../../client/job/dry_run.ts");
-  const { answers, chosen } = await dryRun(requestFor(job), { ...options, watch: () => {} });
-  if (chosen !== undefined) tell("Workers find the videos of the labels: none is sent");
-  const isMissed = answers.some(({ missing }) => missing.length > 0);
-  if (chosen !== undefined || !isMissed) return asItIs;
-  return await job.bringVideos(bringing);
+  const { videos = [], videoNotes = [] } = job;
+  if (videos.length === 0) return { ...job, [Symbol.asyncDispose]: () => Promise.resolve() };
+  const tell = (sentence: string) => io.err(cleanText(sentence));
+  videoNotes.forEach((note) => tell(note));
+  const { inquireVideoSupport } = await import("../../client/job/video_inquiry.ts");
+  const { deliverVideos } = await import("./video_delivery.ts");
+  const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
+  return await deliverVideos(job, {
+    support: room.support,
+    ask: (sent) => room.ask(requestFor(sent)),
+    env: io.env,
+    signal: options.signal,
+    tell,
+  });
 }
 
 /** Only asks who would run `request`, and tells. Gives the exit code. */

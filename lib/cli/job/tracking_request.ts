@@ -4,25 +4,20 @@ import type { ExportFormat } from "../../job/runner/prediction_export.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import type { ModelFiles, Runner } from "../../job/runner/runner.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
-import { isLabels } from "../../runtime/inputs/input_bundle.ts";
 import { findModels, modelInputs } from "../../runtime/inputs/model_folder.ts";
-import type { ListedVideo } from "../../runtime/inputs/training_package/video_list.ts";
-import type { EmbeddedFrames } from "../../runtime/trainer/frame_embedding.ts";
 import { count } from "../view/amount.ts";
-import { videoBringer } from "./brought_videos.ts";
 import {
   checkedSpec,
   labelsName,
-  outsideOf,
   type PreparedJob,
   restoredOf,
   runNameOf,
-  videosFact,
-  videosOf,
   withBundle,
 } from "./input_option.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { mapsOf } from "../option/mount_option.ts";
+import { findJobVideos } from "./job_videos.ts";
+import { predictionSelection } from "./frame_selection.ts";
 
 /** What the command line says of predictions. */
 export interface TrackingFlags {
@@ -62,9 +57,6 @@ export async function prepareTracking(
   }
   return await withBundle(flags.file, async (bundle) => {
     const { local, path } = bundle.labels;
-    const listed = await videosListedIn(local);
-    const outside = outsideOf(listed);
-    const videos = outside.map(({ files: [first] }) => first);
     // Who reads no videos predicts on the frames that are labelled and inside.
     const runner = trackerCalled(flags.runner);
     if (!runner.readsVideos) {
@@ -83,8 +75,6 @@ export async function prepareTracking(
       run_name: flags.runName ?? runNameOf(flags.file),
       batch_size: flags.batchSize,
       models: models.map((model) => model.path),
-      videos: videos.length === 0 ? undefined : videos,
-      restore_source_videos: runner.readsVideos ? restoredOf(bundle, videos) : undefined,
       maps: maps.length === 0 ? undefined : maps,
       peak_threshold: flags.peakThreshold,
       frame_filter: flags.only,
@@ -94,38 +84,22 @@ export async function prepareTracking(
       export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
       options: setOptions(flags.options),
     });
-    const sent = videosOf(bundle, outside);
-    const job = { spec, packagePath: local, others: models.flatMap(({ files }) => files) };
-    const labels = [{ input: bundle.labels, videos: listed }];
-    const frames = embeddedFramesOf(flags);
-    const bringVideos = await videoBringer(job, labels, { frames, sent: sent.length });
+    const uses = [{ input: bundle.labels, selection: predictionSelection(spec) }];
+    const external = await findJobVideos(runner.readsVideos ? uses : [], bundle, {
+      maps: mapsOf(flags.maps),
+    });
+    const restored = runner.readsVideos && restoredOf(bundle, external.videos);
     return {
-      ...job,
-      others: [...sent.flat(), ...job.others],
-      bringVideos,
+      ...external,
+      spec: { ...spec, ...(restored && { restore_source_videos: restored }) },
+      packagePath: local,
+      others: [...bundle.images, ...models.flatMap(({ files }) => files)],
       facts: [
         `Predicting on ${labelsName(flags.file, bundle)} with ${count(models.length, "model")}`,
         ...found.map(({ folder }) => `Model ${folder}`),
-        ...(bringVideos === undefined ? videosFact(outside.length, sent.length) : []),
       ],
     };
   });
-}
-
-/** None where the file is a video itself: then HDF5, a fifth of a second, is not even loaded. */
-async function videosListedIn(file: string): Promise<ListedVideo[]> {
-  if (!await isLabels(file)) return [];
-  const { readVideos } = await import("../../runtime/inputs/training_package/video_list.ts");
-  return await readVideos(file);
-}
-
-/** The frames to predict on, where they can be told without the videos. */
-function embeddedFramesOf(
-  { only, frames, videoIndex }: TrackingFlags,
-): EmbeddedFrames | undefined {
-  if (frames !== undefined || videoIndex !== undefined) return undefined;
-  if (only === "suggested") return "suggestions";
-  return only === "user" ? "user" : undefined;
 }
 
 /** Those that are set; `undefined` where none is. */

@@ -7,23 +7,21 @@ import { inspectPackage, type PackageFacts } from "../../runtime/inputs/training
 import { mapsOf } from "../option/mount_option.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import { count, formatBytes } from "../view/amount.ts";
-import { videoBringer } from "./brought_videos.ts";
 import { configsOf, readConfig } from "./config_option.ts";
 import {
   checkedSpec,
   labelsName,
-  outsideOf,
   type PreparedJob,
   restoredOf,
   runNameOf,
-  videosFact,
-  videosOf,
   withBundle,
 } from "./input_option.ts";
 import { type FurtherLabels, furtherLabels } from "./further_labels.ts";
 import { namedValidationLabels } from "./named_labels.ts";
 import { packagePrediction } from "./package_prediction.ts";
 import { requireEpochsLeft, resumedModel } from "./resumed_model.ts";
+import { findJobVideos } from "./job_videos.ts";
+import { predictionSelection, trainingSelection } from "./frame_selection.ts";
 
 /** What the command line says of a training. */
 export interface TrainingFlags {
@@ -98,12 +96,6 @@ export async function prepareTraining(
     const [first, ...next] = configs;
     const named = configs.flatMap(({ files }, model) => files.map((file) => ({ ...file, model })));
     const validation = await furtherLabels(valLabels, "validation", facts);
-    const labels = [{ input: bundle.labels, facts }, ...more, ...validation].map((each) => ({
-      input: each.input,
-      videos: each.facts.videos,
-    }));
-    const outside = outsideOf(labels.flatMap(({ videos }) => videos));
-    const videos = outside.map(({ files: [first] }) => first);
     const resume = flags.resume === undefined ? undefined : await resumedModel(flags.resume);
     if (resume !== undefined) await requireEpochsLeft(resume, flags.epochs ?? first?.epochsMax);
     const modelFiles = runnerCalled(flags.runner)?.modelFiles;
@@ -111,6 +103,21 @@ export async function prepareTraining(
       ? await packagePrediction(bundle, modelFiles)
       : undefined;
     const maps = [...mapsOf(flags.maps), ...settings];
+    const predicts = flags.predict || asked?.prediction !== undefined;
+    const trainedOn = [bundle.labels, ...[...more, ...validation].map(({ input }) => input)];
+    const uses = [
+      ...configs.map((config) => trainingSelection(config, validation.length > 0))
+        .flatMap((selection) => trainedOn.map((input) => ({ input, selection }))),
+      ...named.filter(({ key }) => key === "data_config.test_file_path")
+        .map(({ input }) => ({ input, selection: predictionSelection({}) })),
+      ...(predicts
+        ? [{ input: bundle.labels, selection: predictionSelection(asked?.prediction ?? {}) }]
+        : []),
+    ];
+    const external = await findJobVideos(readsVideos ? uses : [], bundle, {
+      maps: mapsOf(flags.maps),
+      moved: flags.movedVideos,
+    });
     const spec = checkedSpec({
       kind: "train",
       runner: flags.runner,
@@ -121,10 +128,9 @@ export async function prepareTraining(
       gpus: flags.gpus === 1 ? undefined : flags.gpus,
       batch_size: flags.batchSize,
       learning_rate: flags.learningRate,
-      predict: flags.predict || asked?.prediction !== undefined ? true : undefined,
+      predict: predicts ? true : undefined,
       prediction: asked?.prediction,
-      videos: videos.length === 0 ? undefined : videos,
-      restore_source_videos: readsVideos ? restoredOf(bundle, videos) : undefined,
+      restore_source_videos: readsVideos ? restoredOf(bundle, external.videos) : undefined,
       maps: maps.length === 0 ? undefined : maps,
       ...(first === undefined ? {} : {
         config_content: first.text,
@@ -138,8 +144,8 @@ export async function prepareTraining(
         ? undefined
         : named.map(({ model, key, input: { path } }) => ({ model, key, path })),
     });
-    const sent = videosOf(bundle, outside);
-    const job = {
+    return {
+      ...external,
       spec,
       packagePath: bundle.labels.local,
       models: {
@@ -153,23 +159,10 @@ export async function prepareTraining(
         ...(asked?.files ?? []),
         ...new Map(named.map(({ input }) => [input.path, input])).values(),
       ],
-    };
-    const moved = flags.movedVideos ?? [];
-    const bringVideos = await videoBringer(job, labels, {
-      frames: flags.predict ? "user+suggestions" : "user",
-      sent: sent.length,
-      moved,
-    });
-    return {
-      ...job,
-      others: [...sent.flat(), ...job.others],
-      bringVideos,
-      hasMovedVideos: moved.length > 0,
       facts: [
         packageFact("Package", labelsName(flags.file, bundle), facts),
         ...more.map((each) => packageFact("Package", each.input.local, each.facts)),
         ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
-        ...(bringVideos === undefined ? videosFact(outside.length, sent.length) : []),
         ...configs.map(({ file, modelType }) => `Configuration ${file}: ${modelType}`),
         ...named.map(({ key, input }) => `Taking ${input.local} along (${key})`),
         ...(asked === undefined ? [] : [asked.fact]),

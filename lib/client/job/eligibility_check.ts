@@ -8,16 +8,41 @@ import type { PeerId } from "../../base/id.ts";
 import type { JobRefusedAnswer, JobSuitableAnswer } from "../../job/client/job_question.ts";
 import { JobState } from "../../job/client/job_state.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
-import type { Manifest } from "../../protocol/job/manifest.ts";
+import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { newJobId } from "../../runtime/system/chance.ts";
 import { driveJob } from "./job_driver.ts";
 import { serversOf } from "./queue_status.ts";
-import { refusalFailure, refusalOfAll } from "./refusal.ts";
-import { isPassing } from "./rejection.ts";
+import { refusalFailure, refusalOfAll, RefusedByWorkers } from "./refusal.ts";
+import { isPassing, type Rejection } from "./rejection.ts";
 import type { WorkerSessionParts } from "./worker_session.ts";
+import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
+import { type Instant, MINUTE_MS } from "../../base/time.ts";
+import { utf8Length } from "../../base/utf8.ts";
+import { decode } from "../../protocol/name/decode.ts";
+
+/** Room in a message for what surrounds a job's specification and inputs. */
+const ENVELOPE_BYTES = 1_024;
+/** A worker that is held for a job is given up after failing to answer this often, for this long. */
+const SILENT_TURNS_MAX = 3;
+const SILENT_MS = 2 * MINUTE_MS;
+
+/** Why no worker could even read a request for this job. It would close the link without an answer. */
+export function requestFault(spec: JobSpec, inputs: Manifest): Failure | undefined {
+  const decoded = decode(inputs, manifestSchema);
+  if (!decoded.ok) {
+    return new Failure("job_refused", `The job's files cannot be sent (${decoded.reason})`);
+  }
+  const bytes = utf8Length(JSON.stringify([spec, inputs]));
+  if (bytes + ENVELOPE_BYTES <= LINK_MESSAGE_BYTES_MAX) return undefined;
+  return new Failure(
+    "job_refused",
+    "The job lists too many files and videos for one request. Split it, or export a package " +
+      "(.pkg.slp) from SLEAP.",
+  );
+}
 
 /** What is asked about, and how workers are reached. */
 export interface EligibilityOptions extends WorkerSessionParts {
@@ -39,6 +64,8 @@ export async function askEligibility(
   given: EligibilityOptions,
 ): Promise<EligibilityAnswer> {
   const { spec, inputs } = given;
+  const fault = requestFault(spec, inputs);
+  if (fault !== undefined) throw fault;
   const end = await driveJob(worker, {
     ...given,
     // Links that are made only to ask are none of the job's.
@@ -58,6 +85,22 @@ export function lastingRefusal(answer: EligibilityAnswer): JobRefusedAnswer | un
   // One that cannot be asked now may take it when it is its turn.
   if (answer instanceof Failure || answer.type === "job_suitable") return undefined;
   return isPassing(answer) ? undefined : answer;
+}
+
+/** Tells a worker that is briefly unavailable from one that will never answer a queued job. */
+export class RejectedTurns {
+  readonly #silent = new Map<PeerId, { readonly since: Instant; readonly turns: number }>();
+
+  /** Records that `worker` did not take the job at its turn. Returns whether to give it up. */
+  isLasting(worker: PeerId, { failure, mayPass }: Rejection, now: Instant): boolean {
+    if (failure instanceof RefusedByWorkers || !mayPass) {
+      this.#silent.delete(worker);
+      return !mayPass;
+    }
+    const { since, turns } = this.#silent.get(worker) ?? { since: now, turns: 0 };
+    this.#silent.set(worker, { since, turns: turns + 1 });
+    return turns + 1 >= SILENT_TURNS_MAX && now - since >= SILENT_MS;
+  }
 }
 
 /** What one worker has said. */

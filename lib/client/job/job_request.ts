@@ -81,6 +81,8 @@ export async function addressedRequest(
 export function inputFiles(
   { packagePath, others = [], spec }: Omit<JobRequest, "worker">,
 ): InputFile[] {
+  // A folder of images travels as its files.
+  if (others.some(({ path }) => path.startsWith(`${spec.package}/`))) return [...others];
   return [{ path: spec.package, local: packagePath }, ...others];
 }
 
@@ -113,7 +115,7 @@ export async function describeInputs(
  * Where the owner has the file, with forward slashes, as SLEAP writes them on Windows, too: what was
  * unpacked for the job alone would lie beside its archive.
  */
-function placeHere(local: string, unpacked: UnpackedArchive | undefined): string {
+export function placeHere(local: string, unpacked: UnpackedArchive | undefined): string {
   const isUnpacked = unpacked !== undefined && local.startsWith(unpacked.folder);
   const place = isUnpacked
     ? resolve(dirname(unpacked.archive), relative(unpacked.folder, local))

@@ -8,7 +8,12 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { delay } from "../room/delay.ts";
 import type { Session } from "../room/session.ts";
-import { EligibilityCheck, type EligibilityOptions } from "./eligibility_check.ts";
+import {
+  EligibilityCheck,
+  type EligibilityOptions,
+  RejectedTurns,
+  requestFault,
+} from "./eligibility_check.ts";
 import { holdersFirst } from "./input_holders.ts";
 import { type PlacedRequest, wishOf } from "./job_request.ts";
 import { QueuePlace } from "./queue_place.ts";
@@ -18,6 +23,7 @@ import { isRejection, type Rejection } from "./rejection.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "./worker_choice.ts";
 import type { WorkerSessionParts } from "./worker_session.ts";
 import { isStaying } from "../../job/failover/job_survey.ts";
+import { systemClock } from "../../runtime/system/clock.ts";
 
 /** A room whose admin has just died needs so long to answer again. */
 const DISCOVER_AGAIN_MS = SECOND_MS;
@@ -45,6 +51,8 @@ export async function placeJob<T extends object>(
   inputs: Manifest,
   placement: Placement<T>,
 ): Promise<T> {
+  const fault = requestFault(placement.request.spec, inputs);
+  if (fault !== undefined) throw fault;
   const rejections: Rejection[] = [];
   const eligibility = eligibilityOf(inputs, placement);
   // Where all is to be sent in any case, it does not matter who has some of it.
@@ -90,6 +98,7 @@ async function placeInTurn<T extends object>(
       tell: (queueStatus) => watch({ type: "waiting", jobId, queueStatus }),
     }),
   );
+  const turns = new RejectedTurns();
   for (;;) {
     const worker = await place.turn((workers) => eligibility.isWorthAsking(workers));
     if (worker !== undefined) {
@@ -98,7 +107,9 @@ async function placeInTurn<T extends object>(
       // Once the job runs, it waits no more; until then the place is ours.
       const result = await offerTo(worker.peer_id, placement, () => leave.disposeAsync());
       if (!isRejection(result)) return result;
-      if (!result.mayPass) eligibility.refused(worker, result.failure);
+      if (turns.isLasting(worker.peer_id, result, systemClock.now())) {
+        eligibility.refused(worker, result.failure);
+      }
       await delay(TURN_AGAIN_MS, signal);
     }
     place.change(await eligibility.needs(place.workers));

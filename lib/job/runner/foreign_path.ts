@@ -5,9 +5,6 @@
 
 import type { PathMap } from "../../protocol/job/mount.ts";
 
-/** Parts of a path that are tried as a tail. Higher: more looks at the disk for each mount. */
-const TAIL_PARTS_MAX = 12;
-
 /** A path taken apart, whichever system wrote it. */
 export interface ForeignPath {
   /** `/`, a drive such as `c:/`, a share's `//`, or nothing for a relative path. */
@@ -34,17 +31,14 @@ export function foreignPathOf(path: string): ForeignPath {
   return { root: /^[A-Za-z]:/.test(root) ? `${root.slice(0, 2).toLowerCase()}/` : root, parts };
 }
 
-/**
- * The ends of `path` to look for under a folder, longest first. The bare name is among them only
- * where the path has no more: many folders of a lab have a `video.mp4`.
- */
-export function tailsOf(path: string): string[] {
-  const { parts } = foreignPathOf(path);
-  // What climbs up leads nowhere from the middle on.
-  const sure = parts.slice(parts.lastIndexOf("..") + 1).slice(-TAIL_PARTS_MAX);
-  if (sure.length === 0) return [];
-  if (sure.length === 1) return [sure.join("/")];
-  return sure.slice(0, -1).map((_, index) => sure.slice(index).join("/"));
+/** The last part of a path from any system. */
+export function nameOf(path: string): string {
+  return foreignPathOf(path).parts.at(-1) ?? "";
+}
+
+/** The folder of a path from any system, as it is written there; empty for a bare name. */
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf("/"), path.lastIndexOf("\\")));
 }
 
 /** What `path` becomes by each of `maps` that fits, the longest prefix first. */
@@ -62,12 +56,13 @@ function beginsWith(whole: ForeignPath, prefix: ForeignPath): boolean {
   const isOfWindows = /^(?:[a-z]:|\/\/)/.test(whole.root);
   const same = (one: string | undefined, other: string) =>
     one === other || isOfWindows && one?.toLowerCase() === other.toLowerCase();
-  return whole.root === prefix.root && prefix.parts.length < whole.parts.length &&
-    !whole.parts.includes("..") &&
+  return whole.root === prefix.root && prefix.parts.length <= whole.parts.length &&
+    !whole.parts.includes("..", prefix.parts.length) &&
     prefix.parts.every((part, index) => same(whole.parts[index], part));
 }
 
 function joined(folder: string, parts: readonly string[]): string {
+  if (parts.length === 0) return folder;
   const tail = parts.join("/");
   if (folder.endsWith("/") || folder.endsWith("\\")) return `${folder}${tail}`;
   return /^[A-Za-z0-9][A-Za-z0-9_-]+:$/.test(folder) ? `${folder}${tail}` : `${folder}/${tail}`;
@@ -96,7 +91,7 @@ export function learntMap(path: string, found: string): PathMap | undefined {
 }
 
 /** How many parts at the end of both are the same. */
-function sharedTail(one: readonly string[], other: readonly string[]): number {
+export function sharedTail(one: readonly string[], other: readonly string[]): number {
   let shared = 0;
   const at = (parts: readonly string[]) => parts.at(-1 - shared);
   while (at(one) !== undefined && at(one)?.toLowerCase() === at(other)?.toLowerCase()) shared++;

@@ -8,6 +8,7 @@ import { SLOTS_MAX } from "../../base/limits.ts";
 import { relativePathSchema } from "./manifest.ts";
 import { foreignPathSchema, pathMapSchema } from "./mount.ts";
 import { runOrderSchema } from "./run.ts";
+import { videoSourceSchema } from "./video_source.ts";
 
 /** A name for people and folders. */
 export const runNameSchema = z.string().regex(
@@ -34,6 +35,8 @@ export const jobFields = {
    * sent. The labels themselves decide: a worker looks into them again.
    */
   videos: z.array(foreignPathSchema).max(VIDEOS_MAX).optional(),
+  /** Replaces `videos`. Older workers refuse it, which keeps them from matching a video by name. */
+  video_sources: z.array(videoSourceSchema).max(VIDEOS_MAX).optional(),
   /** Prefixes of those paths, and what stands there on the worker. */
   maps: z.array(pathMapSchema).max(32).optional(),
   /** Which run this is, of a job that may move to another worker. */

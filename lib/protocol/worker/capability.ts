@@ -16,6 +16,7 @@ const CAPABILITIES = "capabilities";
  * - `copies`: runs jobs that may move, keeps copies of others' jobs, and gets files from other workers.
  * - `dial_back`: connects to a port that a client tells of.
  * - `snapshots`: drops a worker's history when that worker compacts it.
+ * - `video_sources`: verifies the videos on its mounts by content or shape.
  */
 export type Capability =
   | "queue"
@@ -24,6 +25,7 @@ export type Capability =
   | "records"
   | "dial_back"
   | "copies"
+  | "video_sources"
   | "snapshots";
 
 /** What workers of this version know. */
@@ -35,6 +37,7 @@ const KNOWN: readonly Capability[] = [
   "dial_back",
   "copies",
   "snapshots",
+  "video_sources",
 ];
 
 /** The properties of a worker of this version. */

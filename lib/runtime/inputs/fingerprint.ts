@@ -31,3 +31,10 @@ export async function fingerprintFile(path: string): Promise<string> {
   }
   return `${size}-${hash.digest("hex").slice(0, 32)}`;
 }
+
+/** The total size of `files`, counting each once. */
+export async function totalBytes(files: readonly string[]): Promise<number> {
+  let bytes = 0;
+  for (const file of new Set(files)) bytes += (await Deno.stat(file)).size;
+  return bytes;
+}

@@ -13,6 +13,7 @@ import type { LabelAnswer, LabelQuestion } from "./label_thread.ts";
 import type { PredictionCount } from "./prediction_count.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
+import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
 
 /** Higher: labels that lead round in circles are told later; lower: a season on a slow disk fails. */
 const READ_MS = 2 * MINUTE_MS;
@@ -23,6 +24,8 @@ const countSchema = z.int().min(0);
 const videosSchema = z.array(z.array(z.object({
   index: countSchema,
   files: z.array(z.string()),
+  shape: videoShapeSchema.optional(),
+  dataset: z.string().optional(),
 })));
 const predictionsSchema = z.object({ animals: countSchema, frames: countSchema });
 
@@ -38,6 +41,7 @@ export type IndexedVideo = ListedVideo & { readonly index: number };
  */
 export class ForeignLabels implements AsyncDisposable {
   readonly #readMs: number;
+  #lastShapes: Promise<VideoShape[]> = Promise.resolve([]);
   #thread: { readonly worker: Worker; readonly ended: Promise<string> } | undefined;
 
   /** @param readMs For each question. */
@@ -60,12 +64,19 @@ export class ForeignLabels implements AsyncDisposable {
     return files.length === 0 ? [] : await this.#ask({ type: "videos", files }, videosSchema);
   }
 
-  /** Names the videos of `file` otherwise: each by the first of its `ways` for which there is room. */
-  async rewriteVideos(
-    file: string,
-    ways: ReadonlyMap<number, readonly ListedVideo[]>,
+  /** Writes `target`: the labels at `source`, with other files for the videos at the given positions. */
+  async relinkVideos(
+    paths: { readonly source: string; readonly target: string },
+    replacements: ReadonlyMap<number, readonly string[]>,
   ): Promise<void> {
-    await this.#ask({ type: "rewrite_videos", file, ways }, z.undefined());
+    await this.#ask({ type: "relink_videos", ...paths, replacements }, z.undefined());
+  }
+
+  /** The shapes that SLEAP may have recorded for a video. Calls may overlap; after a failure all fail. */
+  readShapes(file: string, dataset: string | undefined): Promise<VideoShape[]> {
+    return this.#lastShapes = this.#lastShapes.then(() =>
+      this.#ask({ type: "shapes", file, dataset }, z.array(videoShapeSchema))
+    );
   }
 
   /** Says the paths in each of `files` by other `names`. Gives how many videos had no room for that. */

@@ -3,11 +3,12 @@
  * opened here. Told apart by content and not by name; knows nothing of what is in labels.
  */
 
-import { basename, join } from "node:path";
-import { relativePathSchema } from "../../protocol/job/manifest.ts";
-import { decode } from "../../protocol/name/decode.ts";
+import { Buffer } from "node:buffer";
+import { basename, extname, join, resolve } from "node:path";
 import { unpackZip } from "./archive/unpacking.ts";
 import { hdf5Start, isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";
+import { nameKey } from "../../protocol/name/file_name.ts";
+import { transferName } from "./transfer_name.ts";
 
 /** Files of a folder that are looked at. */
 const FILES_MAX = 10_000;
@@ -37,15 +38,22 @@ export class InputRefused extends Error {
 
 /** Inputs that were opened. Disposing of it removes what was unpacked. */
 export class InputBundle implements AsyncDisposable {
-  /** The labels to work on. */
+  /** The labels, video or folder of images to work on. */
   readonly labels: InputFile;
   /** Whatever else was found, sorted by path. It is sent only where somebody needs it. */
   readonly others: readonly InputFile[];
   /** The archive that all of it was in; `undefined` where there was none. */
   readonly unpacked: UnpackedArchive | undefined;
+  /** The frames, if the input is a folder of images. */
+  readonly images: readonly InputFile[];
 
-  private constructor(labels: InputFile, others: readonly InputFile[], unpacked?: UnpackedArchive) {
-    this.labels = labels;
+  private constructor(
+    labels: InputFile,
+    others: readonly InputFile[],
+    { unpacked, images = [] }: Partial<Pick<InputBundle, "unpacked" | "images">> = {},
+  ) {
+    this.labels = { ...labels, path: transferName(labels.path) };
+    this.images = images;
     this.others = others;
     this.unpacked = unpacked;
   }
@@ -85,8 +93,14 @@ export class InputBundle implements AsyncDisposable {
         labels.push(file);
       }
     }
+    // Earlier predictions do not turn a folder of images into a project.
+    const isProject = labels.some(({ path }) => !path.endsWith("predictions.slp"));
+    const video = isProject ? undefined : await readImageFolder(folder);
+    if (video !== undefined) {
+      return new InputBundle(video.folder, [], { unpacked, images: video.images });
+    }
     const chosen = theOne(labels, given);
-    return new InputBundle(chosen, files.filter((file) => file !== chosen), unpacked);
+    return new InputBundle(chosen, files.filter((file) => file !== chosen), { unpacked });
   }
 
   /** Those of the other files whose name ends in one of `endings`, which are in lower case. */
@@ -118,23 +132,23 @@ function theOne(labels: readonly InputFile[], given: string): InputFile {
   const more = labels.length > LISTED_MAX ? ` and ${labels.length - LISTED_MAX} more` : "";
   throw new InputRefused(
     labels.length === 0
-      ? `Expected labels (.slp) in ${given}, got none; name the file itself`
-      : `Expected one file of labels in ${given}, got ${names}${more}; name the one that is meant`,
+      ? `${given} contains no labels (.slp) file. Name the file to use.`
+      : `${given} contains several labels files: ${names}${more}. Name the one to use.`,
   );
 }
 
-/** Every regular file below `folder` whose name can travel. Links are left out. */
+/** Every regular file below `folder`. Links are left out. */
 async function filesBelow(folder: string, given: string): Promise<InputFile[]> {
   const files: InputFile[] = [];
   const visit = async (prefix: string, depth: number): Promise<void> => {
     for await (const entry of Deno.readDir(join(folder, prefix))) {
       const path = `${prefix}${entry.name}`;
       if (entry.isDirectory && depth < DEPTH_MAX) await visit(`${path}/`, depth + 1);
-      if (!entry.isFile || !decode(path, relativePathSchema).ok) continue;
+      if (!entry.isFile) continue;
       files.push({ path, local: join(folder, path) });
       if (files.length > FILES_MAX) {
         throw new InputRefused(
-          `Expected at most ${FILES_MAX} files in ${given}, got more; name the labels themselves`,
+          `${given} contains more than ${FILES_MAX} files. Name the labels file or video to use.`,
         );
       }
     }
@@ -159,4 +173,28 @@ async function headOf(path: string): Promise<Uint8Array> {
   const head = new Uint8Array(SIGNATURE_BYTES);
   const count = await file.read(head) ?? 0;
   return head.subarray(0, count);
+}
+
+/** sleap-io ignores upper-case extensions. */
+const IS_IMAGE = /.\.(?:png|jpe?g|tiff?|bmp)$/;
+
+/** A folder of images as one video, in frame order; `undefined` if it has no images. */
+async function readImageFolder(
+  local: string,
+): Promise<{ folder: InputFile; images: InputFile[] } | undefined> {
+  const entries = await Array.fromAsync(Deno.readDir(local));
+  const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
+  // Python sorts by code point, which is the order of UTF-8 bytes.
+  const names = files.filter((name) => IS_IMAGE.test(name)).map((name) => Buffer.from(name))
+    .toSorted(Buffer.compare).map(String);
+  if (names.length === 0) return undefined;
+  const path = `images/${transferName(basename(resolve(local)))}`;
+  const isPortable = names.every((name) => transferName(name) === name) &&
+    new Set(names.map(nameKey)).size === names.length;
+  // Renaming only some images would change the order of the frames.
+  const images = names.map((name, frame) => ({
+    path: `${path}/${isPortable ? name : String(frame).padStart(9, "0") + extname(name)}`,
+    local: join(local, name),
+  }));
+  return { folder: { path, local }, images };
 }

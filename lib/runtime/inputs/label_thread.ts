@@ -9,7 +9,7 @@ import { countPredictions } from "./prediction_count.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
-import { type ListedVideo, listVideos, rewriteVideos } from "./training_package/video_list.ts";
+import { listVideos, relinkVideos } from "./training_package/video_list.ts";
 
 /** What HDF5 may take. Higher: strangers' labels take more; lower: lists of many pictures fail. */
 const HDF5_BYTES_MAX = 1024 ** 3;
@@ -22,12 +22,15 @@ export type LabelQuestion =
   | { readonly type: "are_whole"; readonly files: readonly string[] }
   /** The videos of each of `files`. */
   | { readonly type: "videos"; readonly files: readonly string[] }
-  /** To name the videos of `file` otherwise. */
+  /** To write `target`, which is `source` with other paths for some videos. */
   | {
-    readonly type: "rewrite_videos";
-    readonly file: string;
-    readonly ways: ReadonlyMap<number, readonly ListedVideo[]>;
+    readonly type: "relink_videos";
+    readonly source: string;
+    readonly target: string;
+    readonly replacements: ReadonlyMap<number, readonly string[]>;
   }
+  /** The shapes that SLEAP may have recorded for the video `file`. */
+  | { readonly type: "shapes"; readonly file: string; readonly dataset: string | undefined }
   /** To say the paths in each of `files` otherwise; gives how many videos had no room for that. */
   | {
     readonly type: "translate_paths";
@@ -53,8 +56,12 @@ async function valueFor(question: LabelQuestion): Promise<unknown> {
       return await forEach(question.files, (path) => withLabelsFile(path, "r", () => true));
     case "videos":
       return await forEach(question.files, listVideos);
-    case "rewrite_videos":
-      return await rewriteVideos(question.file, question.ways);
+    case "relink_videos":
+      return await relinkVideos(question, question.replacements);
+    case "shapes": {
+      const { readShapes } = await import("./videos/video_shape.ts");
+      return await readShapes(question.file, question.dataset);
+    }
     case "translate_paths": {
       const translate = translationOf(question.names);
       return await forEach(question.files, (path) => translatePaths(path, translate));

@@ -1,71 +1,50 @@
-/**
- * A copy of labels whose videos are those of this worker. The labels as they came stay as they are;
- * knows nothing of how the videos were found.
- */
+/** Writes the labels that a trainer opens: the uploaded ones, with this worker's paths of the videos. */
 
-import { basename, dirname, extname, join } from "node:path";
-import { pathWithRoomFor } from "../../job/output/path_translation.ts";
-import { foreignPathOf } from "../../job/runner/foreign_path.ts";
-import type { ForeignLabels } from "./foreign_labels.ts";
-import type { ListedVideo } from "./training_package/video_list.ts";
+import { basename, dirname, join } from "node:path";
+import { pathWithRoomFor, type SharedName } from "../../job/output/path_translation.ts";
+import { nameOf, parentOf } from "../../job/runner/foreign_path.ts";
+import type { ForeignLabels, IndexedVideo } from "./foreign_labels.ts";
 
-/** The folder of the copies, each in one of its own with the links to its videos, within the job's. */
+/** The folder within a job's own that holds one numbered folder for each rewritten labels file. */
 export const RESOLVED_NAME = "resolved";
 
-/** A video, and where its first file is on this worker. */
-export interface PlacedVideo extends ListedVideo {
-  /** Its place in the labels' list. */
-  readonly index: number;
-  /** Absolute. */
-  readonly place: string;
+/** A video on this worker. `files` are the paths that results should use for it. */
+export interface PlacedVideo extends IndexedVideo {
+  /** Absolute; `undefined` if the job does not read the video. */
+  readonly paths: readonly string[] | undefined;
 }
 
 /**
- * Writes a copy of the labels at `path` into the folder `name` of `jobFolder`, which is where the trainer will be started.
- * Gives its path.
- *
- * The copy keeps every byte but the videos' paths. Where a path of this worker is longer than HDF5
- * has room for, a link in the copy's own folder stands for it: SLEAP finds a video by its path, from
- * where it was started, and by its name beside the labels.
- *
- * @throws {LabelsRefused} Where not even a link's name fits.
- * @throws {Error} Where the copy cannot be written.
+ * Writes `target`, which shows the labels at `source` with the given videos. Returns how to translate
+ * the paths in it back for results.
  */
 export async function writeResolved(
-  path: string,
-  { jobFolder, name, reader }: {
-    readonly jobFolder: string;
-    readonly name: string;
-    readonly reader: ForeignLabels;
-  },
+  { source, target }: { readonly source: string; readonly target: string },
   videos: readonly PlacedVideo[],
-): Promise<string> {
-  const folder = join(jobFolder, name);
-  await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
-  const copy = join(folder, basename(path));
-  await Deno.copyFile(path, copy);
-  const ways = new Map<number, ListedVideo[]>();
-  for (const video of videos) {
-    const isSequence = video.files.length > 1;
-    const target = isSequence ? dirname(video.place) : video.place;
-    const link = isSequence ? `${video.index}` : `${video.index}${extname(video.place)}`;
-    // The trainer writes down what it reads here, and its results are to have room for the labels' path.
-    const files = (place: string) =>
-      video.files.map((file) =>
-        pathWithRoomFor(isSequence ? `${place}/${nameOf(file)}` : place, file)
-      );
-    ways.set(
-      video.index,
-      [target, `${name}/${link}`, link].map((at) => ({ files: files(at) })),
-    );
-    // Windows gives links to administrators only: there the path itself must fit.
-    if (Deno.build.os !== "windows") await Deno.symlink(target, join(folder, link));
+  reader: ForeignLabels,
+): Promise<SharedName[]> {
+  await Deno.mkdir(dirname(target), { recursive: true, mode: 0o700 });
+  const replacements = new Map<number, readonly string[]>();
+  const names = new Map<string, string>();
+  const unused = new Map<string, number>();
+  // A path that does not exist, so the trainer cannot open whatever the labels name on this machine.
+  const placeholder = (file: string) => {
+    const number = unused.get(parentOf(file)) ?? unused.size;
+    unused.set(parentOf(file), number);
+    return join(dirname(target), "unused", String(number), nameOf(file));
+  };
+  for (const { index, files, paths } of videos) {
+    const pairs = files.map((there, at) => ({ there, here: paths?.[at] ?? placeholder(there) }));
+    for (const { here, there } of pairs) {
+      // One entry stands for a whole folder of images.
+      const folder = names.get(dirname(here)) ?? parentOf(there);
+      const isInFolder = files.length > 1 && parentOf(there) === folder && folder !== "" &&
+        nameOf(there) === basename(here);
+      if (isInFolder) names.set(dirname(here), folder);
+      else names.set(here, there);
+    }
+    replacements.set(index, pairs.map(({ here, there }) => pathWithRoomFor(here, there)));
   }
-  await reader.rewriteVideos(copy, ways);
-  return copy;
-}
-
-/** The last part of a path of whichever machine. */
-export function nameOf(path: string): string {
-  return foreignPathOf(path).parts.at(-1) ?? "";
+  await reader.relinkVideos({ source, target }, replacements);
+  return [...names].map(([here, there]) => ({ here, there }));
 }

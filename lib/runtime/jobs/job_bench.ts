@@ -71,10 +71,10 @@ export class JobBench {
     const { preparation } = this.#options;
     const gpuMemoryUsedMb = mostUsedMb(this.#gpusOf(job.slots));
     const prepare = async (ended: AbortSignal) => {
-      const copies = await preparation.copiesFor(owner.client_id, spec, folder, ended);
-      const paths = folder.pathsWith(await withRoomForOwner(copies, folder, spec));
-      await writeNames(paths.names, folder, spec);
-      return paths;
+      const labels = await preparation.prepareLabels(owner.client_id, spec, folder, ended);
+      for (const text of labels.notes) this.#happened({ type: "remarked", jobId: job.jobId, text });
+      await writeNames(folder, labels);
+      return folder.pathsWith(await withRoomForOwner(labels.copies, folder, spec));
     };
     this.#put(job, folder, { type: "new", prepare, gpuMemoryUsedMb });
   }

@@ -4,27 +4,35 @@
  */
 
 import { statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { Refused } from "../../job/slot/refusal.ts";
 import { runnerCalled, runnerJobOf } from "../../job/runner/registry.ts";
 import type { Executables } from "../../job/runner/runner_command.ts";
-import { MISSING_MAX } from "../../protocol/link/job_message.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import type { MissingFile, PathMap } from "../../protocol/job/mount.ts";
+import type { PathMap } from "../../protocol/job/mount.ts";
 import { within } from "../system/deadline.ts";
 import { SPARE_BYTES } from "../system/disk_room.ts";
 import { isExecutable } from "../system/executable.ts";
-import { ForeignLabels, type IndexedVideo } from "../inputs/foreign_labels.ts";
+import { ForeignLabels } from "../inputs/foreign_labels.ts";
 import { isLabels } from "../inputs/input_bundle.ts";
 import { diskAmount } from "../system/disk_room.ts";
 import { leftAside } from "../transfer/file_destination.ts";
 import { MapMemory } from "../inputs/map_memory.ts";
-import type { MountTable } from "../inputs/mount_table.ts";
-import { type Resolution, resolvePaths } from "../inputs/path_resolution.ts";
-import { nameOf, RESOLVED_NAME, writeResolved } from "../inputs/resolved_labels.ts";
+import { isWithin, type MountTable } from "../inputs/mount_table.ts";
+import type { SharedName } from "../../job/output/path_translation.ts";
+import { learntMap } from "../../job/runner/foreign_path.ts";
+import { RESOLVED_NAME, writeResolved } from "../inputs/resolved_labels.ts";
+import { describeSubstitution, type Resolution } from "../inputs/videos/resolver.ts";
+import {
+  type WorkerSearch,
+  type WorkerVideo,
+  WorkerVideos,
+} from "../inputs/videos/worker_videos.ts";
+import { totalBytes } from "../inputs/fingerprint.ts";
+import { placeOf } from "../../job/output/origin.ts";
 
 /** For a worker's disks to tell of a job's videos: less than clients wait for an answer. */
 const LOOK_MS = 8 * SECOND_MS;
@@ -33,14 +41,25 @@ const IS_HDF5_VIDEO = /\.(?:slp|h5|hdf5)$/i;
 /** For the same when the inputs are here and nobody waits but the job itself. */
 const PREPARE_MS = 5 * 60 * SECOND_MS;
 
-const LATE =
-  "Expected this worker's disks to tell of the job's videos and its trainer in time, got " +
-  "nothing; look at its mounts";
+const LATE = "The worker's disks did not respond in time. Check its mounts.";
+/** Characters of a note about a video, which must fit into one line of a job's log. */
+const NOTE_LENGTH_MAX = 4_000;
+
+/** The labels of a job, ready for its trainer. */
+export interface PreparedLabels {
+  /** What the trainer opens in place of labels with external videos, by their paths among the inputs. */
+  readonly copies: ReadonlyMap<string, string>;
+  /** What results should call the videos. */
+  readonly videoNames: readonly SharedName[];
+  /** One sentence for each video that the worker chose a file for. */
+  readonly notes: readonly string[];
+}
 
 /** Where a job's files are, as far as its preparation needs to know. */
 export interface PreparedFolder {
   readonly path: string;
   readonly inputs: string;
+  manifest(): Promise<Manifest | undefined>;
 }
 
 /** With what jobs are prepared. */
@@ -65,6 +84,7 @@ export class JobPreparation {
   readonly #spareableBytes: () => number;
   readonly #inputsBytesMax: number;
   readonly #memory: MapMemory;
+  readonly #videos: WorkerVideos;
 
   /**
    * @param folder The worker's own, where jobs and lessons are kept.
@@ -78,6 +98,7 @@ export class JobPreparation {
     this.#programs = programs;
     this.#spareableBytes = spareableBytes;
     this.#memory = new MapMemory(folder);
+    this.#videos = new WorkerVideos(mounts);
   }
 
   /**
@@ -136,139 +157,130 @@ export class JobPreparation {
     spec: JobSpec,
     inputs: Manifest,
   ): Promise<Refused | undefined> {
-    const sent = inputs.files.map(({ path }) => path);
-    const looking = this.#resolve(client, spec, spec.videos ?? [], { folder: "", sent });
-    const { missing } = await within(looking, LOOK_MS, LATE);
-    return missing.length === 0 ? undefined : refusalOf(missing, this.#mounts.labels);
+    const videos: WorkerVideo[] = spec.video_sources?.map((source) => ({ ...source, source })) ??
+      spec.videos?.map((file) => ({ files: [file] })) ?? [];
+    const uploads = { folder: "", paths: inputs.files.map(({ path }) => path) };
+    const look = async () => {
+      await using reader = new ForeignLabels();
+      const resolved = await this.#resolve(videos, { client, spec, uploads, reader });
+      return await this.#videos.refusal(resolved);
+    };
+    return await within(look(), LOOK_MS, LATE);
   }
 
   /**
-   * Looks into the labels that have come and finds their videos. Gives the copies that name them by this
-   * worker's paths, by the paths of the labels among the inputs; none for labels that need no copy.
+   * Reads the uploaded labels, resolves their videos again and points the labels to them.
    *
-   * @param ended Aborted, nobody waits for them any more.
-   * @throws {Error} Where a video is not found, or the labels cannot be read or copied.
+   * @param ended Aborted once nobody waits for the result.
+   * @throws {Error} If a video is not found, or the labels cannot be read.
    */
-  async copiesFor(
+  async prepareLabels(
     client: PeerId,
     spec: JobSpec,
     folder: PreparedFolder,
     ended: AbortSignal,
-  ): Promise<ReadonlyMap<string, string>> {
-    return await within(this.#copiesFor(client, spec, folder), PREPARE_MS, LATE, ended);
+  ): Promise<PreparedLabels> {
+    return await within(this.#prepareLabels(client, spec, folder), PREPARE_MS, LATE, ended);
   }
 
-  async #copiesFor(
+  async #prepareLabels(
     client: PeerId,
     spec: JobSpec,
     folder: PreparedFolder,
-  ): Promise<ReadonlyMap<string, string>> {
-    const copies = new Map<string, string>();
-    const sent = await pathsBelow(folder.inputs);
-    // What is no HDF5 names no video; the trainer says what is wrong with it.
-    const packed = new Set<string>();
-    for (const path of sent) if (await isLabels(join(folder.inputs, path))) packed.add(path);
-    const labels = labelsOf(spec);
-    const read = labels.filter((path) => packed.has(path));
+  ): Promise<PreparedLabels> {
     await using reader = new ForeignLabels();
-    const placesOf = (paths: readonly string[]) => paths.map((path) => join(folder.inputs, path));
-    await reader.requireWhole(placesOf([...packed].filter((path) => !read.includes(path))));
-    const listed = await reader.listVideos(placesOf(read));
-    for (const [index, file] of read.entries()) {
-      const videos = listed[index] ?? [];
-      if (videos.length === 0) continue;
-      const name = `${RESOLVED_NAME}/${labels.indexOf(file)}`;
-      copies.set(
-        file,
-        await this.#copyOf(client, spec, { file, videos, name, sent, folder, reader }),
-      );
+    const uploads = { folder: folder.inputs, paths: await pathsBelow(folder.inputs) };
+    const listed = await listJobVideos(spec, { uploads, reader });
+    const videos = await this.#resolve(listed, { client, spec, uploads, reader });
+    const refusal = await this.#videos.refusal(videos);
+    if (refusal !== undefined) throw new Error(refusal.reason);
+    for (const video of videos) await requireSameSize(video);
+    await reader.requireWhole(await hdf5Among(videos.flatMap(({ match }) => match?.paths ?? [])));
+    const copies = new Map<string, string>();
+    const names: SharedName[][] = [];
+    const { origins = [] } = await folder.manifest() ?? {};
+    const origin = (path: string | undefined) =>
+      path && placeOf(relative(folder.inputs, path).replaceAll(sep, "/"), origins);
+    for (const [labels, own] of Map.groupBy(videos, (video) => video.labels)) {
+      const target = join(folder.path, RESOLVED_NAME, String(copies.size), basename(labels));
+      const placed = own.map(({ index, files, source, match }) => ({
+        index,
+        files: files.length === 1 && source?.place
+          ? [source.place]
+          : files.map((file, at) => origin(match?.paths[at]) ?? file),
+        paths: match?.paths,
+      }));
+      const source = join(folder.inputs, labels);
+      names.push(await writeResolved({ source, target }, placed, reader));
+      copies.set(labels, target);
     }
-    return copies;
+    const notes = new Set<string>();
+    const lessons = new Map<string, PathMap>();
+    for (const { match, ...video } of videos) {
+      if (match === undefined || match.kind === "own") continue;
+      notes.add(describeSubstitution(video, match).slice(0, NOTE_LENGTH_MAX));
+      const [path = ""] = match.paths;
+      const lesson = learntMap(video.files[0] ?? "", path);
+      if (lesson !== undefined && !isWithin(folder.inputs, path)) lessons.set(lesson.from, lesson);
+    }
+    await this.#memory.learn(client, [...lessons.values()]);
+    return { copies, videoNames: names.flat(), notes: [...notes] };
   }
 
-  /** The copy of the labels at `file` among the inputs, in the folder `name` of the job. */
-  async #copyOf(
-    client: PeerId,
-    spec: JobSpec,
-    { file, videos, name, sent, folder: { path: jobFolder, inputs: folder }, reader }: {
-      readonly file: string;
-      /** Those that the labels name. */
-      readonly videos: readonly IndexedVideo[];
-      readonly name: string;
-      /** All inputs. */
-      readonly sent: readonly string[];
-      readonly folder: PreparedFolder;
-      readonly reader: ForeignLabels;
-    },
-  ): Promise<string> {
-    const first = videos.map(({ files: [file = ""] }) => file);
-    const resolution = await this.#resolve(client, spec, first, { folder, sent });
-    if (resolution.missing.length > 0) {
-      throw new Error(refusalOf(resolution.missing, this.#mounts.labels).reason);
-    }
-    const placed = videos.map((video) => {
-      const place = resolution.found.get(video.files[0] ?? "") ?? "";
-      return { ...video, place };
-    });
-    for (const { files, place } of placed) await this.#requirePictures(files, place, folder);
-    await reader.requireWhole(await hdf5Among(placed.map(({ place }) => place)));
-    const copy = await writeResolved(join(folder, file), { jobFolder, name, reader }, placed);
-    await this.#memory.learn(client, resolution.learnt);
-    return copy;
-  }
-
-  async #resolve(
-    client: PeerId,
-    spec: JobSpec,
-    paths: readonly string[],
-    { folder, sent }: { readonly folder: string; readonly sent: readonly string[] },
-  ): Promise<Resolution> {
-    const maps = [...spec.maps ?? [], ...this.#maps, ...await this.#memory.of(client)];
+  async #resolve<Video extends WorkerVideo>(
+    videos: readonly Video[],
+    { client, spec, ...search }:
+      & Pick<WorkerSearch, "uploads" | "reader">
+      & { readonly client: PeerId; readonly spec: JobSpec },
+  ): Promise<(Video & Resolution)[]> {
+    const maps = [...spec.maps ?? [], ...this.#maps];
+    const learnt = await this.#memory.of(client);
     const labels = labelsOf(spec);
-    return await resolvePaths(paths, {
-      mounts: this.#mounts,
-      maps,
-      sent: { folder, paths: sent.filter((path) => !labels.includes(path)) },
-    });
+    const paths = search.uploads.paths.filter((path) => !labels.includes(path));
+    const uploads = { ...search.uploads, paths };
+    return await this.#videos.resolve(videos, { ...search, uploads, maps, learnt });
   }
+}
 
-  /** Where one picture of a sequence is, all must be. */
-  async #requirePictures(files: readonly string[], place: string, sent: string): Promise<void> {
-    if (files.length === 1) return;
-    const folder = dirname(place);
-    const [first = ""] = files;
-    const above = (file: string) => file.slice(0, file.length - nameOf(file).length);
-    for (const file of files) {
-      const path = join(folder, nameOf(file));
-      const isHere = above(file) === above(first) &&
-        (folder.startsWith(sent)
-          ? await isFile(path)
-          : await this.#mounts.find(path) !== undefined);
-      if (isHere) continue;
-      throw new Error(
-        `Expected all pictures of a video in ${folder}, got none for ${file}; copy them there`,
-      );
-    }
-  }
+/** The external videos of all labels of a job. Refuses any upload that keeps its data in other files. */
+async function listJobVideos(
+  spec: JobSpec,
+  { uploads, reader }: Pick<WorkerSearch, "uploads" | "reader">,
+): Promise<(WorkerVideo & { readonly labels: string; readonly index: number })[]> {
+  // A file that is not HDF5 names no video; the trainer reports what is wrong with it.
+  const hdf5: string[] = [];
+  const place = (path: string) => join(uploads.folder, path);
+  for (const path of uploads.paths) if (await isLabels(place(path))) hdf5.push(path);
+  const opened = runnerCalled(spec.runner)?.readsVideos ? labelsOf(spec) : [];
+  const read = [...new Set(opened)].filter((path) => hdf5.includes(path));
+  await reader.requireWhole(hdf5.filter((path) => !read.includes(path)).map(place));
+  const listed = await reader.listVideos(read.map(place));
+  const sources = new Map(spec.video_sources?.map((one) => [`${one.index} ${one.labels}`, one]));
+  return read.flatMap((labels, at) =>
+    (listed[at] ?? []).map((video) => {
+      const source = sources.get(`${video.index} ${labels}`);
+      if (sources.size === 0 || source?.files[0] === video.files[0]) {
+        return { ...video, labels, source };
+      }
+      throw new Error(`${labels} changed while the job was being sent. Send the job again.`);
+    })
+  );
+}
+
+/** Only a sample of a long image sequence is compared by content, so the total size is checked too. */
+async function requireSameSize({ source, match }: WorkerVideo & Resolution): Promise<void> {
+  if (source?.from !== "mount" || source.content === undefined || match === undefined) return;
+  if (await totalBytes(match.paths) === source.content.bytes) return;
+  throw new Error(
+    `Some images next to ${match.name} differ from your copies. Update the mount, or upload yours ` +
+      "with --no-cache.",
+  );
 }
 
 /** What may be labels among the inputs that the job names. */
 export function labelsOf(spec: JobSpec): string[] {
   const inputs = runnerJobOf(spec).inputs;
   return inputs.flatMap(({ path, isLabels = false }) => isLabels ? [path] : []);
-}
-
-/** The refusal that lists what is missing. */
-function refusalOf(missing: readonly MissingFile[], labels: readonly string[]): Refused {
-  const [first] = missing;
-  const where = labels.length === 0
-    ? "it has no mounts (--mount LABEL=PATH)"
-    : `its mounts are ${labels.join(", ")}`;
-  const more = missing.length === 1 ? "" : ` and ${missing.length - 1} more`;
-  const reason =
-    `The worker does not find ${JSON.stringify(first?.path.slice(0, 300))}${more}; ${where}; ` +
-    "say where with --map FROM=TO, or send a package with its frames inside (.pkg.slp)";
-  return { code: "unsuitable", reason, missing: missing.slice(0, MISSING_MAX) };
 }
 
 /** Those of `videos` that the trainer will read by way of HDF5. */
@@ -278,16 +290,6 @@ async function hdf5Among(videos: readonly string[]): Promise<string[]> {
     if (IS_HDF5_VIDEO.test(path) && await isLabels(path)) found.push(path);
   }
   return found;
-}
-
-/** Links among inputs are the worker's own, to files that it has checked under its mounts. */
-async function isFile(path: string): Promise<boolean> {
-  try {
-    return (await Deno.stat(path)).isFile;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
 }
 
 async function pathsBelow(folder: string, prefix = ""): Promise<string[]> {

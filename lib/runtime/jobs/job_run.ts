@@ -200,7 +200,7 @@ export class JobRun {
     // Written down, since it may have been asked for in an earlier life of the worker.
     const request = await this.#folder.run.stopRequest();
     // Who cancels keeps nothing.
-    if (request !== "cancel") await this.#nameAsOwner(spec);
+    if (request !== "cancel") await this.#nameAsOwner();
     const judged = verdictByEnd(end, request);
     if (judged.type !== "finished") return judged;
     try {
@@ -223,10 +223,10 @@ export class JobRun {
   }
 
   /** Whatever is wrong with the paths in it, a trained model is worth having. */
-  async #nameAsOwner(spec: JobSpec): Promise<void> {
+  async #nameAsOwner(): Promise<void> {
     const { remarked } = this.#options.handlers;
     try {
-      for (const remark of await nameAsOwner(this.#folder, spec)) remarked(remark);
+      for (const remark of await nameAsOwner(this.#folder)) remarked(remark);
     } catch (error) {
       remarked(`The results name their inputs as this worker had them: ${messageOf(error)}`);
     }

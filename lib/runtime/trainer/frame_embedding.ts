@@ -20,7 +20,7 @@ const PYTHON = {
 const WITHOUT_SLEAP_IO = 3;
 
 /**
- * Frames with predictions alone stay out: nobody trains on them, and a day of them fills the memory.
+ * Frames with predictions alone stay out unless the job reads them: a day of them fills the memory.
  * Its standard input has each video's files on this machine, where they are known.
  */
 const PROGRAM = `
@@ -35,19 +35,20 @@ labels = sio.load_slp(source, open_videos=False, **({"lazy": True} if can_be_laz
 if can_be_lazy:
     drawn = any(getattr(labels, kind, []) for kind in ("masks", "bboxes", "centroids", "rois"))
     if drawn or "user" not in frames:
-        labels.materialize()
+        labels = labels.materialize()
     else:
         labels = sio.Labels(
             labeled_frames=labels.user_labeled_frames, videos=labels.videos, tracks=labels.tracks,
             skeletons=labels.skeletons, suggestions=labels.suggestions, provenance=labels.provenance)
-for video, files in zip(labels.videos, json.load(sys.stdin)):
+for index, files in json.load(sys.stdin):
+    video = labels.videos[index]
     if files:
-        video.replace_filename(files if len(files) > 1 else files[0])
+        video.replace_filename(files if isinstance(video.filename, list) else files[0])
 labels.save(target, embed=frames)
 `;
 
 /** Which frames are embedded, as sleap-io names them. */
-export type EmbeddedFrames = "user" | "user+suggestions" | "suggestions";
+export type EmbeddedFrames = "user" | "user+suggestions" | "suggestions" | "all";
 
 /** What is embedded, and where. */
 export interface Embedding {
@@ -55,8 +56,8 @@ export interface Embedding {
   /** The package to make; its name ends in `.pkg.slp`. */
   readonly target: string;
   readonly frames: EmbeddedFrames;
-  /** Each video's files on this machine, in the order of the labels; none where they are inside. */
-  readonly videos: readonly (readonly string[])[];
+  /** The position of each external video in the labels, and its files on this machine, if any. */
+  readonly videos: readonly (readonly [index: number, files: readonly string[]])[];
 }
 
 /** Where an embedding is made. */
@@ -84,7 +85,7 @@ export async function embedFrames(
     if (code === 0) return true;
     if (code !== WITHOUT_SLEAP_IO) {
       throw new Error(
-        `Expected a package of the labelled frames from ${python}, got ${complaint}`,
+        `${python} could not pack the frames: ${complaint}`,
       );
     }
   }
@@ -128,7 +129,7 @@ async function run(
       child.status,
       output.read(),
     ]);
-    if (isLate) return { code, complaint: `none within ${formatDuration(limitMs)}` };
+    if (isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
     return { code, complaint: complaint.text || `exit code ${code}` };
   } finally {
     clearTimeout(timer);

@@ -7,7 +7,7 @@ import { enter, standInName } from "../../../lib/cli/entrance.ts";
 import { placeOfResult } from "../../../lib/client/job/result_layout.ts";
 import { wishArgs } from "../../../lib/job/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../../../lib/job/runner/sleap_nn_job.ts";
-import { findVideos } from "../../../lib/runtime/inputs/video_search.ts";
+import { findLocalVideos } from "../../../lib/runtime/inputs/videos/local_videos.ts";
 import { findProgram } from "../../../lib/runtime/trainer/trainer_search.ts";
 import { fakeIo } from "../fake_io.ts";
 
@@ -79,7 +79,9 @@ Deno.test("videos are taken from where the command line says", () =>
         folder,
       ]] as const
     ) {
-      deepEqual(await findVideos("/nowhere/x.slp", [{ files: [file] }], [{ from, to }]), [[clip]]);
+      const video = { files: [file], folder: "/nowhere", scope: 0, isNeeded: true };
+      const [found] = await findLocalVideos([video], { moved: [{ from, to }] });
+      deepEqual(found?.match?.paths, [clip]);
     }
   }));
 

@@ -28,7 +28,7 @@ Deno.test("labels to validate on are looked into and sent along", () =>
       [{ valLabels: [config] }, 3, /Expected/],
       [{ valLabels: [] }, 3, /val_labels_path, got a list.*--val-labels/],
       [{ runner: "demo", configs: [] }, 2, /no --val-labels with --runner demo/],
-      [{ valLabels: [validation] }, 3, /Expected labels of head.* at .*val, as in .*fly\.pkg\.slp/],
+      [{ valLabels: [validation] }, 3, /val has the keypoints .*, but .*fly\.pkg\.slp has head/],
     ];
     for (const [change, exitCode, message] of wrong) {
       await rejects(prepareTraining({ ...flags, ...change }), isMistake(exitCode, message));

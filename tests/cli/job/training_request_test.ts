@@ -156,10 +156,13 @@ Deno.test("an archive brings its own configurations and videos, and is gone afte
     const { spec } = job;
     ok(spec.kind === "train" && spec.runner === "sleap-nn");
     deepEqual(spec["model_types"], ["centroid", "centered_instance"]);
-    deepEqual(spec.videos, ["C:\\ann\\fly\\clip.mp4", "/elsewhere/other.mp4"]);
+    deepEqual(job.videos?.flatMap(({ files }) => files), [
+      "C:\\ann\\fly\\clip.mp4",
+      "/elsewhere/other.mp4",
+    ]);
     deepEqual(spec.maps, [{ from: "/elsewhere", to: "lab:fly" }, ...settings]);
-    deepEqual(job.others.map(({ path }) => path), ["job/clip.mp4"]);
-    match(job.facts.join("\n"), /Videos outside of the labels: 2, .* but 1 sent along/);
+    deepEqual(job.sources, [join(job.packagePath, "..", "clip.mp4")]);
+    match(String(job.videoNotes), /other\.mp4 in .* was not found on this computer/);
     // Which labels of it were taken is not to be guessed.
     match(job.facts[0] ?? "", /^Package .*fly\.zip \(job\/labels\.slp\): /);
     ok(existsSync(job.packagePath));
@@ -179,10 +182,8 @@ Deno.test("a folder brings every picture of a sequence, and a large project all 
       await Deno.writeTextFile(join(folder, file), "");
     }
     await using job = await prepareTraining({ ...TRAINING, file: folder });
-    const sent = job.others.map(({ path }) => path);
-    deepEqual(sent.slice(0, 4), [...files.slice(0, 3), "day 0/clip.mp4"]);
-    deepEqual([sent.length, job.spec.videos?.length, job.bringVideos], [1_203, 1_201, undefined]);
-    match(job.facts.join("\n"), /Videos outside of the labels: 1201, sent along/);
+    const wanted = [...files.slice(0, 3), ...clips.map((_, day) => `day ${day}/clip.mp4`)];
+    deepEqual(job.sources, wanted.map((file) => join(folder, file)));
   }));
 
 Deno.test("a training goes on from a checkpoint of earlier results, and says so", () =>
@@ -235,13 +236,8 @@ Deno.test("labels bring the video that lies beside them, where no worker has it"
     const file = join(folder, "labels.slp");
     await writeOutsideLabels(file, ["C:\\ann\\clip.mp4"]);
     await using alone = await prepareTraining({ ...TRAINING, file });
-    equal(alone.bringVideos, undefined);
+    equal(alone.sources?.length, 0);
     await Deno.writeTextFile(join(folder, "clip.mp4"), "frames");
     await using job = await prepareTraining({ ...TRAINING, file });
-    const brought = await job.bringVideos?.({
-      env: () => undefined,
-      signal: new AbortController().signal,
-      tell: () => {},
-    });
-    deepEqual(brought?.others.map(({ local }) => local), [join(folder, "clip.mp4")]);
+    deepEqual(job.sources, [join(folder, "clip.mp4")]);
   }));

@@ -14,7 +14,6 @@ import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../../lib/runtime/config/credentials.ts";
 import { MountTable } from "../../../lib/runtime/inputs/mount_table.ts";
 import { writeSamplePackage } from "../../../lib/runtime/inputs/training_package/label_writer.ts";
-import { listVideos } from "../../../lib/runtime/inputs/training_package/video_list.ts";
 import { SAMPLE_CONFIG } from "../../job/config/sample_config.ts";
 import { withFolder } from "../../runtime/condition.ts";
 import { writeOutsideLabels } from "../../runtime/outside_labels.ts";
@@ -30,8 +29,7 @@ const RECORDS = [
   "mkdir -p output/fly; echo model > output/fly/best.ckpt",
   // The worker removes them when the job has ended.
   "[ -e seen ] || cp -a inputs seen",
-  "ls -la resolved/0 > output/resolved.txt 2>/dev/null || true",
-  "cp resolved/0/*.slp output/labels.slp 2>/dev/null || true",
+  "cat resolved/0/*.slp 2>/dev/null | tr -cd '[:print:]' > output/resolved.txt",
 ].join("\n");
 
 const SPEC: JobSpec = {
@@ -93,17 +91,16 @@ test("videos are found under the worker's mount, and the labels that are trained
   await write(join(mount, "fly", "day2", "other.mp4"));
   const packagePath = join(folder, "labels.slp");
   await writeOutsideLabels(packagePath, videos);
-  await submit(signaling, { folder, packagePath, spec: { ...SPEC, videos } });
+  const events: SubmissionEvent[] = [];
+  const watch = (event: SubmissionEvent) => events.push(event);
+  await submit(signaling, { folder, packagePath, watch, spec: { ...SPEC, videos } });
   const calls = await Deno.readTextFile(join(folder, "results", "calls.0"));
   match(calls, /^\+\+data_config\.train_labels_path=\[.*\/resolved\/0\/labels\.slp\]$/m);
-  // A link beside the labels stands for a path that does not fit.
   const links = await Deno.readTextFile(join(folder, "results", "resolved.txt"));
-  for (const [index, path] of ["fly/day1/clip.mp4", "fly/day2/other.mp4"].entries()) {
-    ok(links.includes(`${index}.mp4 -> ${join(mount, path)}`), links);
+  for (const path of ["fly/day1/clip.mp4", "fly/day2/other.mp4"]) {
+    ok(links.includes(join(mount, path)), links);
   }
-  // At home they are what they were.
-  const listed = await listVideos(join(folder, "results", "labels.slp"));
-  deepEqual(listed.flatMap((video) => video.files), videos);
+  match(JSON.stringify(events), /Using lab:fly\/day2\/other\.mp4 for \/home\/ann/);
 });
 
 test("what lies under a mount of both is not sent, and what the worker's mount lacks is", async (scene) => {
@@ -160,7 +157,7 @@ test("a video that is missing is refused before anything is sent, with what come
   ]]);
   match(
     error.message,
-    /does not find "\/home\/ann\/fly\/clip\.mp4"; its mounts are lab; say where with --map/,
+    /cannot find the video "\/home\/ann\/fly\/clip\.mp4": it searched the mounts lab\. Give its location with --map/,
   );
   ok(!events.some(({ type }) => type === "uploaded" || type === "leased"));
   deepEqual(worker.statuses, []);
@@ -179,7 +176,7 @@ test("labels that name a video which the client did not tell of are looked into 
   const error = await submit(signaling, { folder, packagePath, spec: SPEC }).catch((failure) =>
     failure
   );
-  match(String(error), /does not find "\/etc\/passwd"/);
+  match(String(error), /cannot find the video "\/etc\/passwd"/);
   equal(existsSync(join(folder, "results")), false);
 });
 
@@ -192,7 +189,7 @@ test("a video that is sent along is used", async (scene) => {
   const others = [{ path: "videos/clip.mp4", local: join(folder, "sent", "clip.mp4") }];
   await submit(signaling, { folder, packagePath, others, spec: { ...SPEC, videos } });
   const links = await Deno.readTextFile(join(folder, "results", "resolved.txt"));
-  match(links, /0\.mp4 -> .*\/inputs\/videos\/clip\.mp4/);
+  match(links, /\/inputs\/videos\/clip\.mp4/);
 });
 
 test("several models are trained one after the other, and then predict", async (scene) => {

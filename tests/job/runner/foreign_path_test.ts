@@ -5,7 +5,6 @@ import {
   mappedPaths,
   mayBeMeant,
   nearest,
-  tailsOf,
 } from "../../../lib/job/runner/foreign_path.ts";
 
 const paths: [string, string, string[]][] = [
@@ -24,24 +23,6 @@ for (const [path, root, parts] of paths) {
   });
 }
 
-const tails: [string, string[]][] = [
-  ["/a/b/c.mp4", ["a/b/c.mp4", "b/c.mp4"]],
-  ["c.mp4", ["c.mp4"]],
-  ["/c.mp4", ["c.mp4"]],
-  ["../../data/fly/c.mp4", ["data/fly/c.mp4", "fly/c.mp4"]],
-  ["/a/b/..", []],
-  ["", []],
-];
-for (const [path, wanted] of tails) {
-  Deno.test(`the tails of ${JSON.stringify(path)}, longest first, none of them climbing`, () => {
-    deepEqual(tailsOf(path), wanted);
-  });
-}
-
-Deno.test("a path with hundreds of parts has few tails", () => {
-  equal(tailsOf("a/".repeat(500) + "c.mp4").length, 11);
-});
-
 const maps: [string, [string, string][], string[]][] = [
   ["/home/ann/fly/c.mp4", [["/home/ann", "/mnt/lab"]], ["/mnt/lab/fly/c.mp4"]],
   ["/home/ann/fly/c.mp4", [["/home/ann/", "/mnt/lab/"]], ["/mnt/lab/fly/c.mp4"]],
@@ -55,7 +36,7 @@ const maps: [string, [string, string][], string[]][] = [
   ["\\\\GPFS.corp\\flies\\c.mp4", [["//gpfs.corp/Flies", "lab:2026"]], ["lab:2026/c.mp4"]],
   ["/Data/c.mp4", [["/data", "/x"]], []],
   ["/data/../../etc/passwd", [["/data", "/mnt"]], []],
-  ["/data/c.mp4", [["/data/c.mp4", "/mnt"]], []],
+  ["/data/c.mp4", [["/data/c.mp4", "/mnt/d.mp4"]], ["/mnt/d.mp4"]],
 ];
 for (const [path, given, wanted] of maps) {
   Deno.test(`${path} by ${JSON.stringify(given)} is ${JSON.stringify(wanted)}`, () => {

@@ -76,7 +76,7 @@ Deno.test("what is neither a folder nor an archive is taken for labels", () =>
   }));
 
 const refused: [string, Record<string, Uint8Array>, RegExp][] = [
-  ["nothing", { "a.txt": bytesOf("x") }, /Expected labels \(\.slp\) in .*, got none/],
+  ["nothing", { "a.txt": bytesOf("x") }, /contains no labels/],
   ["several labels", { "a.slp": HDF5, "b.slp": HDF5 }, /Expected one file.*"a\.slp", "b\.slp"/],
   [
     "several packages",

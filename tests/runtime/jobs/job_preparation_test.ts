@@ -9,14 +9,13 @@ import { isPeerId, type PeerId } from "../../../lib/base/id.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { MapMemory } from "../../../lib/runtime/inputs/map_memory.ts";
 import { MountTable } from "../../../lib/runtime/inputs/mount_table.ts";
-import { listVideos } from "../../../lib/runtime/inputs/training_package/video_list.ts";
-import { JobPreparation } from "../../../lib/runtime/jobs/job_preparation.ts";
+import { JobPreparation, type PreparedFolder } from "../../../lib/runtime/jobs/job_preparation.ts";
 import { sha256Of } from "../../../lib/runtime/transfer/file_digest.ts";
 import { SAMPLE_CONFIG } from "../../job/config/sample_config.ts";
 import { withFolder } from "../condition.ts";
 import { labelsLeadingOut } from "../inputs/leading_out.ts";
 import { stepsInLongestTurn } from "../turn_steps.ts";
-import { writeOutsideLabels } from "../outside_labels.ts";
+import { videosSeenByTrainer, writeOutsideLabels } from "../outside_labels.ts";
 
 function peer(text: string): PeerId {
   if (!isPeerId(text)) throw new Error(`Expected a peer id, got ${text}`);
@@ -27,7 +26,13 @@ const ANN = peer("ann-aaaaaaaaaaaaaaaaaaaa");
 const NEVER = new AbortController().signal;
 const ANN_AGAIN = peer("ann-2-aaaaaaaaaaaaaaaaaaaa");
 const BOB = peer("bob-bbbbbbbbbbbbbbbbbbbb");
-const SPEC: JobSpec = { kind: "train", runner: "demo", package: "labels.slp", run_name: "x" };
+const SPEC: JobSpec = {
+  kind: "train",
+  runner: "sleap-nn",
+  config_content: SAMPLE_CONFIG,
+  package: "labels.slp",
+  run_name: "x",
+};
 
 /** Steps on the disk for which everybody may wait. */
 const STEPS_MAX = 2;
@@ -37,7 +42,7 @@ const NOWHERE = sha256Of("f".repeat(64));
 interface Worker {
   readonly folder: string;
   readonly mount: string;
-  readonly job: { readonly path: string; readonly inputs: string };
+  readonly job: PreparedFolder;
   readonly preparation: JobPreparation;
 }
 
@@ -49,7 +54,11 @@ function test(what: string, body: (worker: Worker) => Promise<void>): void {
       withFolder(async (given) => {
         const folder = await Deno.realPath(given);
         const mount = join(folder, "mount");
-        const job = { path: join(folder, "job"), inputs: join(folder, "job", "inputs") };
+        const job = {
+          path: join(folder, "job"),
+          inputs: join(folder, "job", "inputs"),
+          manifest: () => Promise.resolve(undefined),
+        };
         await Deno.mkdir(mount);
         await Deno.mkdir(job.inputs, { recursive: true });
         const mounts = await MountTable.open([{ label: "lab", path: mount }]);
@@ -165,7 +174,7 @@ test("a trainer that is gone since the worker began is an objection", async ({ f
   equal(await preparation.objectionOfTrainer(trains), undefined);
   await Deno.remove(sleapNn);
   equal((await preparation.objectionOfTrainer(trains))?.code, "no_runner");
-  equal(await preparation.objectionOfTrainer(SPEC), undefined);
+  equal(await preparation.objectionOfTrainer({ ...SPEC, runner: "demo" }), undefined);
 });
 
 test("what is learnt of one key's paths leads no other key's jobs", async ({ mount, folder, preparation }) => {
@@ -200,14 +209,11 @@ test("the labels as they came stay as they are", async ({ mount, job, preparatio
   await Deno.mkdir(join(mount, "fly"));
   await Deno.writeTextFile(join(mount, "fly", "clip.mp4"), "frames");
   const before = await Deno.readFile(path);
-  const copy = (await preparation.copiesFor(ANN, SPEC, job, NEVER)).get(SPEC.package) ?? "";
+  const copy = (await preparation.prepareLabels(ANN, SPEC, job, NEVER)).copies.get(SPEC.package) ??
+    "";
   equal(copy, join(job.path, "resolved", "0", "labels.slp"));
   deepEqual(await Deno.readFile(path), before);
-  const [video] = await listVideos(copy);
-  const file = video?.files[0] ?? "";
-  // Where the path itself does not fit, the trainer finds the video by a link, from where it starts.
-  const real = await Deno.realPath(file.startsWith("/") ? file : join(job.path, file));
-  equal(real, join(mount, "fly", "clip.mp4"));
+  deepEqual(await videosSeenByTrainer(copy), [[join(mount, "fly", "clip.mp4")]]);
 });
 
 /** Labels of a sequence of pictures. */
@@ -226,20 +232,15 @@ test("a sequence of pictures is found as a whole", async ({ mount, job, preparat
   await Deno.mkdir(folder);
   await Deno.writeTextFile(join(folder, "0001.png"), "");
   await rejects(
-    preparation.copiesFor(ANN, SPEC, job, NEVER),
-    /all pictures of a video.*got none for .*0002\.png/,
+    preparation.prepareLabels(ANN, SPEC, job, NEVER),
+    /but .*0002\.png is not/,
   );
-  await Deno.symlink("/etc/passwd", join(folder, "0002.png"));
-  await rejects(preparation.copiesFor(ANN, SPEC, job, NEVER), /got none for .*0002\.png/);
+  await Deno.symlink(join(job.inputs, "labels.slp"), join(folder, "0002.png"));
+  await rejects(preparation.prepareLabels(ANN, SPEC, job, NEVER), /but .*0002\.png is not/);
   await Deno.remove(join(folder, "0002.png"));
   await Deno.writeTextFile(join(folder, "0002.png"), "");
-  const [video] = await listVideos(
-    (await preparation.copiesFor(ANN, SPEC, job, NEVER)).get(SPEC.package) ?? "",
-  );
-  const files = await Promise.all(
-    (video?.files ?? []).map((file) =>
-      Deno.realPath(file.startsWith("/") ? file : join(job.path, file))
-    ),
+  const [files] = await videosSeenByTrainer(
+    (await preparation.prepareLabels(ANN, SPEC, job, NEVER)).copies.get(SPEC.package) ?? "",
   );
   deepEqual(files, [join(folder, "0001.png"), join(folder, "0002.png")]);
 });
@@ -256,14 +257,13 @@ test("labels to validate on find their videos, too, beside those to train on", a
     val_packages: ["validation/labels.slp"],
     maps: [{ from: "/home/ann", to: "lab:" }],
   };
-  const copies = await preparation.copiesFor(ANN, spec, job, NEVER);
+  const { copies } = await preparation.prepareLabels(ANN, spec, job, NEVER);
   deepEqual([...copies], [
     ["labels.slp", join(job.path, "resolved", "0", "labels.slp")],
     ["validation/labels.slp", join(job.path, "resolved", "1", "labels.slp")],
   ]);
-  const linked = (folder: string) => Deno.realPath(join(job.path, folder, "0.mp4"));
-  equal(await linked("resolved/0"), join(mount, "one.mp4"));
-  equal(await linked("resolved/1"), join(mount, "two.mp4"));
+  const seen = await Promise.all([...copies.values()].map(videosSeenByTrainer));
+  deepEqual(seen.flat(2), [join(mount, "one.mp4"), join(mount, "two.mp4")]);
 });
 
 for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "mount"]] as const) {
@@ -274,7 +274,7 @@ for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "m
     await Deno.mkdir(join(video, ".."));
     await Deno.writeFile(video, labelsLeadingOut("a virtual dataset"));
     await rejects(
-      preparation.copiesFor(ANN, SPEC, job, NEVER),
+      preparation.prepareLabels(ANN, SPEC, job, NEVER),
       /frames\.h5 with a virtual dataset, which is read from other files, at video0\/video/,
     );
   });

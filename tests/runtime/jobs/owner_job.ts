@@ -3,11 +3,11 @@
 import { dirname, join } from "node:path";
 import { isJobId, isPeerId } from "../../../lib/base/id.ts";
 import { originsOf } from "../../../lib/job/output/origin.ts";
-import { type JobSpec, jobSpecSchema } from "../../../lib/protocol/job/job_spec.ts";
+import { jobSpecSchema } from "../../../lib/protocol/job/job_spec.ts";
 import { MountTable } from "../../../lib/runtime/inputs/mount_table.ts";
 import { JobFolder } from "../../../lib/runtime/jobs/job_folder.ts";
 import { JobPreparation } from "../../../lib/runtime/jobs/job_preparation.ts";
-import { withRoomForOwner } from "../../../lib/runtime/jobs/result_paths.ts";
+import { withRoomForOwner, writeNames } from "../../../lib/runtime/jobs/result_paths.ts";
 import { digestFile } from "../../../lib/runtime/transfer/file_digest.ts";
 import { withFolder } from "../condition.ts";
 
@@ -26,7 +26,6 @@ export interface OwnersFile {
 /** A job whose trainer may begin. */
 export interface OwnersJob {
   readonly folder: JobFolder;
-  readonly spec: JobSpec;
   /** What the trainer is to work on. */
   readonly data: string;
 }
@@ -67,9 +66,10 @@ export async function withOwnersJob(
       programs: {},
       spareableBytes: () => 0,
     });
-    const copies = await preparation.copiesFor(ANN, spec, folder, new AbortController().signal);
-    const paths = folder.pathsWith(await withRoomForOwner(copies, folder, spec));
-    await body({ folder, spec, data: paths.inputOf(spec.package) });
+    const labels = await preparation.prepareLabels(ANN, spec, folder, new AbortController().signal);
+    await writeNames(folder, labels);
+    const paths = folder.pathsWith(await withRoomForOwner(labels.copies, folder, spec));
+    await body({ folder, data: paths.inputOf(spec.package) });
   });
 }
 

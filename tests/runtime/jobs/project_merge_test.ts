@@ -56,10 +56,10 @@ for (const [what, videos, isPackage] of projects) {
           ...videos.map((video) => ({ path: `videos/${video}`, place: join(home, video) })),
         ];
         const predictions = join(home, "predictions.slp");
-        await withOwnersJob(inputs, [], async ({ data, folder, spec }) => {
+        await withOwnersJob(inputs, [], async ({ data, folder }) => {
           const written = join(folder.output, "predictions.slp");
           await sleapPython(PREDICT, data, written);
-          deepEqual(await nameAsOwner(folder, spec), []);
+          deepEqual(await nameAsOwner(folder), []);
           await Deno.copyFile(written, predictions);
         });
         const [there, count] = JSON.parse(await sleapPython(MERGE, project, predictions));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { isLabels } from "../../../lib/runtime/inputs/input_bundle.ts";
 import { listVideos } from "../../../lib/runtime/inputs/training_package/video_list.ts";
 import { nameAsOwner } from "../../../lib/runtime/jobs/result_paths.ts";
-import { writeOutsideLabels } from "../outside_labels.ts";
+import { videosSeenByTrainer, writeOutsideLabels } from "../outside_labels.ts";
 import { type OwnersFile, type OwnersJob, withOwnersJob } from "./owner_job.ts";
 
 interface Situation {
@@ -72,7 +72,9 @@ const situations: Situation[] = [
 /** As a trainer does: predictions on the videos that it reads of, a file for people, and one for itself. */
 async function predict({ data, folder }: OwnersJob): Promise<void> {
   const files = await isLabels(data)
-    ? (await listVideos(data)).map(({ files }) => files.length > 1 ? [...files] : files[0] ?? "")
+    ? (await videosSeenByTrainer(data)).map((files) =>
+      files.length > 1 ? [...files] : files[0] ?? ""
+    )
     : [data];
   await writeOutsideLabels(join(folder.output, "predictions.slp"), files);
   const config =
@@ -87,10 +89,10 @@ for (const { what, inputs, mounted = [], named } of situations) {
     ignore: Deno.build.os === "windows",
     fn: () =>
       withOwnersJob(inputs, mounted, async (job) => {
-        const { folder, spec } = job;
+        const { folder } = job;
         await predict(job);
 
-        deepEqual(await nameAsOwner(folder, spec), []);
+        deepEqual(await nameAsOwner(folder), []);
 
         const videos = await listVideos(join(folder.output, "predictions.slp"));
         deepEqual(videos.flatMap((video) => video.files), named);

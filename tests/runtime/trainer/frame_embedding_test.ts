@@ -19,7 +19,7 @@ Deno.test({
           signal: new AbortController().signal,
           limitMs: 20,
         }),
-        /Expected a package of the labelled frames from .*python, got none within 20ms/,
+        /python could not pack the frames: timed out after 20ms/,
       );
     }),
 });

@@ -26,6 +26,10 @@ export interface LabelCount {
   readonly instances: number;
   /** Labelled frames of each video, by its place in the file's list. */
   readonly ofVideo: ReadonlyMap<number, number>;
+  /** Frames of each video with predicted poses. */
+  readonly predictedOfVideo: Uint32Array;
+  /** Frames of each video without any pose. */
+  readonly emptyOfVideo: Uint32Array;
 }
 
 /**
@@ -42,6 +46,8 @@ export function countLabels(
   if (frames === undefined || instances === undefined) return undefined;
   const drawn = drawnFrames(file);
   const ofVideo = new Map<number, number>();
+  const predictedOfVideo = new Uint32Array(datasets.length);
+  const emptyOfVideo = new Uint32Array(datasets.length);
   const add = (video: number) => {
     ofVideo.set(video, (ofVideo.get(video) ?? 0) + 1);
     if (ofVideo.size <= TEXTS_MAX) return;
@@ -56,12 +62,22 @@ export function countLabels(
       videos?.forEach((video, row) => {
         const users = (before[ends?.[row] ?? 0] ?? 0) - (before[starts?.[row] ?? 0] ?? 0);
         const place = placeOf(video);
+        const poses = (ends?.[row] ?? 0) - (starts?.[row] ?? 0);
+        if (poses > users) predictedOfVideo[place] = (predictedOfVideo[place] ?? 0) + 1;
+        if (poses === 0) emptyOfVideo[place] = (emptyOfVideo[place] ?? 0) + 1;
         if (users > 0 && !drawn.has(frameKey(place, indices?.[row] ?? 0))) add(place);
       });
     }
   }
   const labelledFrames = [...ofVideo.values()].reduce((sum, count) => sum + count, 0);
-  return { frames: frames.rows, labelledFrames, instances: before.at(-1) ?? 0, ofVideo };
+  return {
+    frames: frames.rows,
+    labelledFrames,
+    instances: before.at(-1) ?? 0,
+    ofVideo,
+    predictedOfVideo,
+    emptyOfVideo,
+  };
 }
 
 /** For each row of `instances`, and for the end, how many above it are a person's. */

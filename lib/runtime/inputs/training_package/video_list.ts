@@ -1,14 +1,11 @@
-/**
- * The list of videos in an `.slp` file: read, and written anew in place. Knows HDF5 and nothing of
- * labels, and opens no video.
- */
+/** Reads the list of videos in an `.slp` file, and writes labels that list them at other paths. */
 
-import { Dataset, type File } from "h5wasm/node";
+import { Dataset, File } from "h5wasm/node";
 import { z } from "zod";
 import { textsIn } from "./label_texts.ts";
 import { withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
-import { overwriteTexts, type TextPatch } from "./text_patch.ts";
+import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_source.ts";
 
 /** Pictures of one video. */
 const PICTURES_MAX = 200_000;
@@ -29,6 +26,10 @@ type Listed = z.infer<typeof listedSchema>;
 export interface ListedVideo {
   /** Every file of it, by the path that the labels have; one, or a picture a frame. */
   readonly files: readonly string[];
+  /** The shape that the labels record. SLEAP 1.4 and older record none. */
+  readonly shape?: VideoShape | undefined;
+  /** The dataset with its frames, in an HDF5 video or in the labels themselves. */
+  readonly dataset?: string | undefined;
 }
 
 /**
@@ -38,7 +39,7 @@ export interface ListedVideo {
  */
 export async function listVideos(path: string): Promise<(ListedVideo & { index: number })[]> {
   const videos = await readVideos(path);
-  return videos.flatMap(({ files }, index) => files.length === 0 ? [] : [{ index, files }]);
+  return videos.flatMap((video, index) => video.files.length === 0 ? [] : [{ index, ...video }]);
 }
 
 /**
@@ -50,79 +51,59 @@ export async function readVideos(path: string): Promise<ListedVideo[]> {
   return await withLabelsFile(path, "r", (file) => videosIn(file, path));
 }
 
-/** A video of the list, whose frames may be in the file itself. */
-export interface KeptVideo extends ListedVideo {
-  /** Where its pictures are in the file, if they are. */
-  readonly dataset?: string;
-}
-
 /** As {@linkcode readVideos}, of a file that is open. */
-export function videosIn(file: File, path: string): KeptVideo[] {
+export function videosIn(file: File, path: string): ListedVideo[] {
+  // An HDF5 video is not labels, and refers to no other file.
+  if (/\.(?:h5|hdf5)$/i.test(path) && !file.keys().includes("videos_json")) return [];
   return textsIn(listOf(file, path)).map((text, index) => {
     const video = decodeVideo(text, index, path);
-    const [files, dataset] = [filesOf(video), video.backend?.dataset];
-    return files.length > 0 || !dataset ? { files } : { files, dataset };
+    const dataset = video.backend?.dataset;
+    const [frames, height, width] = [video.backend?.["shape"]].flat();
+    const shape = videoShapeSchema.safeParse({ frames, height, width }).data;
+    return { files: filesOf(video), ...(dataset && { dataset }), ...(shape && { shape }) };
   });
 }
 
 /**
- * Writes other paths for the videos of the file at `path`. The list alone is touched: whatever else
- * the labels hold keeps every byte. A text cannot grow in HDF5, so several ways to say each path are
- * given, and the first that fits is taken.
+ * Writes `target`: labels with other paths for some videos of `source`, which must be absolute. A text
+ * cannot grow in HDF5, so `target` gets a new list of videos and links to everything else in `source`.
  *
- * @param ways For each video by its index, the paths of its files, in the order of preference.
- * @throws {LabelsRefused} Where none of them fits.
+ * @param replacements The files of each video to change, by its position in the list.
  */
-export async function rewriteVideos(
-  path: string,
-  ways: ReadonlyMap<number, readonly ListedVideo[]>,
+export async function relinkVideos(
+  { source, target }: { readonly source: string; readonly target: string },
+  replacements: ReadonlyMap<number, readonly string[]>,
 ): Promise<void> {
-  const patches: TextPatch[] = [];
-  await withLabelsFile(path, "a", (file) => {
-    const dataset = listOf(file, path);
-    const { size, vlen } = dataset.metadata;
-    const texts = textsIn(dataset);
-    for (const [index, text] of texts.entries()) {
-      const roomBytes = vlen ? utf8(text).length : size;
-      const video = decodeVideo(text, index, path);
-      const choices = (ways.get(index) ?? []).map((way) => asciiJson(renamed(video, way.files)));
-      if (choices.length === 0) continue;
-      const after = choices.find((candidate) => candidate.length <= roomBytes);
-      if (after === undefined) {
-        throw new LabelsRefused(
-          `Expected room for a path of video ${
-            index + 1
-          } in ${path}, got ${roomBytes} bytes; export a training package (.pkg.slp), which has its frames inside`,
-        );
+  await withLabelsFile(source, "r", (original) => {
+    const data = textsIn(listOf(original, source)).map((text, index) => {
+      const video = decodeVideo(text, index, source);
+      const files = replacements.get(index);
+      return asciiJson(files === undefined ? video : renamed(video, files));
+    });
+    const file = new File(target, "w");
+    try {
+      for (const name of original.keys()) {
+        if (name !== "videos_json") file.create_external_link(source, `/${name}`, name);
       }
-      if (vlen) patches.push({ before: utf8(text), after: utf8(after.padEnd(roomBytes)) });
-      else dataset.write_slice([[index, index + 1]], [after]);
+      file.create_dataset({ name: "videos_json", data, dtype: "S" });
+    } finally {
+      file.close();
     }
   });
-  // Texts of varying length lie as they are in the file; spaces at the end of JSON mean nothing.
-  if ((await overwriteTexts(path, patches)).includes(0)) {
-    throw new LabelsRefused(
-      `Expected the paths of the videos as plain text in ${path}, got none; export a training package (.pkg.slp)`,
-    );
-  }
 }
 
 function listOf(file: File, path: string): Dataset {
   const list = file.keys().includes("videos_json") ? file.get("videos_json") : null;
   if (list instanceof Dataset) return list;
-  throw new LabelsRefused(`Expected a list of videos in ${path}, got none; save it again in SLEAP`);
+  throw new LabelsRefused(`${path} has no list of videos. Save it again in SLEAP.`);
 }
 
 function decodeVideo(text: string, index: number, path: string): Listed {
   const decoded = listedSchema.safeParse(parsed(text));
   if (decoded.success) return decoded.data;
   throw new LabelsRefused(
-    `Expected video ${index + 1} of ${path} as SLEAP writes it, got other`,
+    `The entry for video ${index + 1} in ${path} is damaged. Save the labels again in SLEAP.`,
   );
-}
-
-function utf8(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
 }
 
 function parsed(text: string): unknown {

@@ -2,17 +2,18 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { Dataset, File, ready } from "h5wasm/node";
+import { File, ready } from "h5wasm/node";
 import { writeSamplePackage } from "../../../../lib/runtime/inputs/training_package/label_writer.ts";
 import {
   listVideos,
-  rewriteVideos,
+  relinkVideos,
 } from "../../../../lib/runtime/inputs/training_package/video_list.ts";
 import { LabelsRefused } from "../../../../lib/runtime/inputs/training_package/refusal.ts";
 import { overwriteTexts } from "../../../../lib/runtime/inputs/training_package/text_patch.ts";
 import { withFolder } from "../../condition.ts";
-import { writeOutsideLabels } from "../../outside_labels.ts";
+import { videosSeenByTrainer, writeOutsideLabels } from "../../outside_labels.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
+import { loadSlp } from "@talmolab/sleap-io.js";
 
 /** A file whose list of videos is `texts`, each of `size` bytes. */
 async function withList(path: string, texts: readonly string[], size?: number): Promise<void> {
@@ -21,22 +22,6 @@ async function withList(path: string, texts: readonly string[], size?: number): 
   const dtype = `S${size ?? Math.max(1, ...texts.map((text) => text.length))}`;
   file.create_dataset({ name: "videos_json", data: [...texts], shape: [texts.length], dtype });
   file.close();
-}
-
-/** All datasets of a file but the list of videos, as bytes. */
-async function everythingElse(path: string): Promise<Record<string, unknown>> {
-  await ready;
-  const file = new File(path, "r");
-  try {
-    return Object.fromEntries(
-      file.keys().filter((key) => key !== "videos_json").map((key) => {
-        const entity = file.get(key);
-        return [key, entity instanceof Dataset ? entity.value : undefined];
-      }),
-    );
-  } finally {
-    file.close();
-  }
 }
 
 const real: [string, readonly string[]][] = [
@@ -53,56 +38,11 @@ for (const [name, files] of real) {
   });
 }
 
-Deno.test({
-  name: "other paths are written, and every other byte of the labels stays",
-  fn: () =>
-    withFolder(async (folder) => {
-      for (const name of ["windows_path.slp", "relative_path.slp", "predictions.slp"]) {
-        const copy = join(folder, name);
-        await Deno.copyFile(fixture(name), copy);
-        const before = await everythingElse(copy);
-        const long = `/mnt/${"long/".repeat(100)}clip.mp4`;
-        await rewriteVideos(
-          copy,
-          new Map([[0, [{ files: [long] }, { files: ["resolved/0.mp4"] }]]]),
-        );
-        deepEqual(await listVideos(copy), [{ index: 0, files: ["resolved/0.mp4"] }]);
-        deepEqual(await everythingElse(copy), before);
-      }
-    }),
-});
-
 Deno.test("a package whose frames are inside names no video", () =>
   withFolder(async (folder) => {
     const path = join(folder, "sample.pkg.slp");
     await writeSamplePackage(path, { frames: 2, seed: 1, width: 32, height: 32 });
     deepEqual(await listVideos(path), []);
-  }));
-
-Deno.test("texts of varying length, as the web's SLEAP writes them, are overwritten in place", () =>
-  withFolder(async (folder) => {
-    const path = join(folder, "labels.slp");
-    const videos = [
-      "/home/ann/fly/day1/clip.mp4",
-      "/home/ann/fly/day2/clip.mp4",
-      "/home/ann/x.mp4",
-    ];
-    await writeOutsideLabels(path, videos);
-    const before = await everythingElse(path);
-    await rewriteVideos(
-      path,
-      new Map([[0, [{ files: ["/mnt/a.mp4"] }]], [1, [{ files: ["resolved/1.mp4"] }]]]),
-    );
-    deepEqual((await listVideos(path)).flatMap(({ files }) => files), [
-      "/mnt/a.mp4",
-      "resolved/1.mp4",
-      "/home/ann/x.mp4",
-    ]);
-    deepEqual(await everythingElse(path), before);
-    await rejects(
-      rewriteVideos(path, new Map([[2, [{ files: [`/${"x".repeat(300)}.mp4`] }]]])),
-      /Expected room/,
-    );
   }));
 
 Deno.test("a text is overwritten wherever it stands, over the borders of reads, too", () =>
@@ -124,34 +64,6 @@ Deno.test("a text is overwritten wherever it stands, over the borders of reads, 
       overwriteTexts(path, [{ before: text("a"), after: text("ab") }]),
       /Expected 1 bytes/,
     );
-  }));
-
-Deno.test("pictures of a sequence are listed and written one by one", () =>
-  withFolder(async (folder) => {
-    const path = join(folder, "labels.slp");
-    const filenames = ["/home/ann/frames/0001.png", "/home/ann/frames/0002.png"];
-    await withList(path, [JSON.stringify({ backend: { filename: filenames[0], filenames } })]);
-    deepEqual(await listVideos(path), [{ index: 0, files: filenames }]);
-    const files = ["resolved/0/0001.png", "resolved/0/0002.png"];
-    await rewriteVideos(path, new Map([[0, [{ files }]]]));
-    deepEqual(await listVideos(path), [{ index: 0, files }]);
-  }));
-
-Deno.test("a path that is not ASCII comes back as it was written", () =>
-  withFolder(async (folder) => {
-    const path = join(folder, "labels.slp");
-    await withList(path, [JSON.stringify({ filename: "/a/very/long/path/to/a/clip.mp4" })]);
-    await rewriteVideos(path, new Map([[0, [{ files: ["/été/ü.mp4"] }]]]));
-    deepEqual(await listVideos(path), [{ index: 0, files: ["/été/ü.mp4"] }]);
-  }));
-
-Deno.test("where no way to say a path fits, nothing is cut", () =>
-  withFolder(async (folder) => {
-    const path = join(folder, "labels.slp");
-    await withList(path, [JSON.stringify({ filename: "a.mp4" })]);
-    const ways = new Map([[0, [{ files: ["longer.mp4"] }]]]);
-    await rejects(rewriteVideos(path, ways), /Expected room for a path of video 1/);
-    deepEqual(await listVideos(path), [{ index: 0, files: ["a.mp4"] }]);
   }));
 
 const hostile: [string, readonly string[]][] = [
@@ -203,4 +115,17 @@ Deno.test("reading a list leaves the file closed and unchanged", () =>
     await listVideos(path);
     equal((await Deno.readFile(path)).length, before.length);
     ok(before.every((byte, at) => byte === before[at]));
+  }));
+
+Deno.test("videos get paths of any length and script, and the rest of the labels stays", () =>
+  withFolder(async (folder) => {
+    const paths = { source: join(folder, "labels.slp"), target: join(folder, "relinked.slp") };
+    await writeOutsideLabels(paths.source, ["a.mp4", "b.mp4", ["1.png", "2.png"]]);
+    const before = await Deno.readFile(paths.source);
+    const [long, images] = [[`/${"été/".repeat(100)}蝇.mp4`], ["/x/1.png", "/y/1.png"]];
+    await relinkVideos(paths, new Map([[0, long], [2, images]]));
+    deepEqual(await videosSeenByTrainer(paths.target), [long, ["b.mp4"], images]);
+    const { labeledFrames } = await loadSlp(paths.target, { openVideos: false });
+    deepEqual(labeledFrames.map((frame) => frame.numpy()), Array(3).fill([[[1, 2], [3, 4]]]));
+    deepEqual(await Deno.readFile(paths.source), before);
   }));

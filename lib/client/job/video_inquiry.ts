@@ -1,0 +1,70 @@
+/** Asks a room whether a job's videos can come from a worker's mounts instead of being uploaded. */
+
+import { Failure } from "../../base/failure.ts";
+import { MISSING_MAX } from "../../protocol/link/job_message.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { LinkedSession } from "../room/linked_session.ts";
+import { Session } from "../room/session.ts";
+import { askEligibility, requestFault } from "./eligibility_check.ts";
+import { addressedRequest, describeInputs, type JobRequest, wishOf } from "./job_request.ts";
+import { serversOf } from "./queue_status.ts";
+import type { SubmissionOptions } from "./submission.ts";
+import { chooseWorkers, needsOf } from "./worker_choice.ts";
+
+/** The best that the workers that fit a job can do. `outdated` ones cannot verify videos. */
+export type VideoSupport = "mounts" | "uploads" | "outdated" | "no_worker";
+
+/** What the workers with mounts say about a job. */
+export interface MountAnswer {
+  readonly isAccepted: boolean;
+  /** All videos that the worker with the most of them lacks; `undefined` if that is not known. */
+  readonly missing: readonly string[] | undefined;
+}
+
+/** Reads the room's list of workers, and returns how to ask those that have mounts. */
+export async function inquireVideoSupport(
+  request: JobRequest,
+  options: SubmissionOptions,
+): Promise<{ support: VideoSupport; ask(request: JobRequest): Promise<MountAnswer> }> {
+  const session = await Session.open(options);
+  try {
+    const wish = wishOf(await addressedRequest(request, session, options.signal));
+    const { list } = await session.discover({});
+    const fitting = request.mayWait === true
+      ? serversOf(list, needsOf(wish))
+      : chooseWorkers(list.workers, wish).candidates;
+    const capable = fitting.filter(({ metadata }) => isCapable(metadata, "video_sources"));
+    const mounted = capable.filter(({ metadata }) =>
+      request.isFresh !== true && "mounts" in metadata.properties
+    );
+    const ask = (request: JobRequest) => askWorkers(mounted, request, options);
+    if (capable.length > 0) return { support: mounted.length > 0 ? "mounts" : "uploads", ask };
+    return { support: fitting.length > 0 ? "outdated" : "no_worker", ask };
+  } finally {
+    await session.close();
+  }
+}
+
+async function askWorkers(
+  workers: readonly WorkerView[],
+  request: JobRequest,
+  options: SubmissionOptions,
+): Promise<MountAnswer> {
+  const { spec } = request;
+  const inputs = await describeInputs(request, () => options.signal.throwIfAborted());
+  let missing: string[] | undefined;
+  // A package of the frames makes a smaller request.
+  if (requestFault(spec, inputs) !== undefined) return { isAccepted: false, missing };
+  await using linked = await LinkedSession.open(options);
+  const { session, backend } = linked;
+  for (const { peer_id } of workers) {
+    const answer = await askEligibility(peer_id, { session, backend, options, spec, inputs });
+    if (answer instanceof Failure) continue;
+    if (answer.type === "job_suitable") return { isAccepted: true, missing: [] };
+    const paths = answer.missing?.map(({ path }) => path);
+    // A list of the maximum length may have been cut short.
+    if (paths !== undefined && paths.length < (missing?.length ?? MISSING_MAX)) missing = paths;
+  }
+  return { isAccepted: false, missing };
+}
