@@ -1,0 +1,91 @@
+"""Runs Python commands in forks of one process that has already imported sleap-nn.
+
+`serve FOLDER` starts that process. `run FOLDER ARGS...` behaves like `python ARGS...`.
+Every frame that a sleap-nn command decodes is appended to FOLDER/reads.
+"""
+
+import importlib
+import json
+import os
+import runpy
+import signal
+import socket
+import sys
+import traceback
+from pathlib import Path
+from typing import Any
+
+PRELOADED = ["cli", "train", "inference.run", "inference.predictor"]
+
+
+def run(folder: Path, args: list[str]) -> int:
+    with socket.socket(socket.AF_UNIX) as link:
+        link.connect(str(folder / "socket"))
+        socket.send_fds(link, [b"."], [0, 1, 2])
+        link.sendall(json.dumps([args, os.getcwd(), dict(os.environ)]).encode() + b"\n")
+        return int(link.recv(8) or 1)
+
+
+def serve(folder: Path) -> None:
+    for module in PRELOADED:
+        importlib.import_module(f"sleap_nn.{module}")
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    with socket.create_server(str(folder / "socket"), family=socket.AF_UNIX) as server:
+        print("ready", flush=True)
+        while True:
+            with server.accept()[0] as link:
+                if os.fork() == 0:
+                    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+                    link.sendall(str(execute(link, folder)).encode())
+                    os._exit(0)
+
+
+def execute(link: socket.socket, folder: Path) -> int:
+    for target, descriptor in enumerate(socket.recv_fds(link, 1, 3)[1]):
+        os.dup2(descriptor, target)
+    args, cwd, environment = json.loads(link.makefile().readline())
+    os.chdir(cwd)
+    os.environ.update(environment)
+    sys.argv = ["-c", *args[2:]] if args[0] == "-c" else args
+    if sys.argv[1:2] in (["train"], ["predict"], ["track"]):
+        record_reads(folder / "reads")
+    try:
+        if args[0] == "-c":
+            exec(args[1], {"__name__": "__main__"})  # noqa: S102 - this is `python -c`
+        else:
+            runpy.run_path(args[0], run_name="__main__")
+    except SystemExit as end:
+        if not isinstance(end.code, str):
+            return end.code or 0
+        print(end.code, file=sys.stderr)
+        return 1
+    except Exception:  # noqa: BLE001 - reported as the interpreter would
+        traceback.print_exc()
+        return 1
+    finally:
+        sys.stdout.flush()
+        sys.stderr.flush()
+    return 0
+
+
+def record_reads(log: Path) -> None:
+    import sleap_io as sio
+    from projects import identify
+
+    read = sio.Video.__getitem__
+
+    def recording(video: Any, index: Any) -> Any:
+        frames = read(video, index)
+        with log.open("a") as file:
+            for frame in frames if frames.ndim == 4 else [frames]:
+                print(identify(frame), file=file)
+        return frames
+
+    sio.Video.__getitem__ = recording
+
+
+if __name__ == "__main__":
+    if sys.argv[1] == "serve":
+        serve(Path(sys.argv[2]))
+    else:
+        sys.exit(run(Path(sys.argv[2]), sys.argv[3:]))
