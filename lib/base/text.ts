@@ -61,6 +61,14 @@ export function hideSecrets(text: string): string {
     .replace(/:\/\/[^\s/]{1,512}@/g, "://[hidden]@");
 }
 
+/** Prepares an error message for printing: hides secrets, and cuts words longer than any path. */
+export function safeMessage(message: string): string {
+  return hideSecrets(message).replace(
+    /\S{1024,}/g,
+    (word) => `${word.slice(0, QUOTED_LENGTH_MAX)}…`,
+  );
+}
+
 /** Quotes a user's value for an error message: on one line, shortened, and without secrets. */
 export function quote(text: string): string {
   const safe = hideSecrets(text).replace(/\p{Cc}/gu, " ");

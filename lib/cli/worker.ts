@@ -17,6 +17,7 @@ import type { Leaving } from "../runtime/jobs/leaving.ts";
 import { guardAgainstBrokenConnections } from "../runtime/system/broken_connection.ts";
 import { systemClock } from "../runtime/system/clock.ts";
 import { defineCommand } from "./command/command.ts";
+import { secondsValue } from "./option/duration_value.ts";
 import { lifetimeOptions } from "./option/lifetime_option.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { mapOption, mountOption } from "./option/mount_option.ts";
@@ -24,6 +25,7 @@ import { type RoomFlags, roomLayer, roomOptions } from "./option/room_option.ts"
 import { runnerChoice } from "./option/runner_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option.ts";
+import { diskSizeValue, gpuMemoryValue } from "./option/typed_value.ts";
 import { openMounts, runnerSetup, slotPlace } from "./option/worker_setup.ts";
 import { workerLayer } from "./option/worker_layer.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -43,7 +45,7 @@ export const workerOptions = object("Worker", {
   gpus: multiple(option("--gpu", integer({ min: 0, max: 63, metavar: "N" }), {
     description: message`GPU to share, numbered as in nvidia-smi; may be repeated (default: all)`,
   })),
-  gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
+  gpuMemory: optional(option("--gpu-memory", gpuMemoryValue, {
     description: message`GPU memory to report instead of detecting it (0 for no GPU)`,
   })),
   gpuModel: optional(option("--gpu-model", string({ metavar: "MODEL" }), {
@@ -69,15 +71,15 @@ export const workerOptions = object("Worker", {
   sandbox: sandboxOption,
   mounts: mountOption,
   maps: mapOption,
-  cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
+  cacheMax: optional(option("--cache-max", diskSizeValue(), {
     description:
-      message`Size of the cache that avoids repeated uploads (default: 20; 0 turns it off)`,
+      message`Size of the cache that avoids repeated uploads (default: 20GB; 0 turns it off)`,
   })),
-  inputsMax: optional(option("--inputs-max", integer({ min: 1, max: 100_000, metavar: "GB" }), {
+  inputsMax: optional(option("--inputs-max", diskSizeValue({ allowsZero: false }), {
     description: message`Maximum upload size per job (default: limited by free disk space)`,
   })),
   drainTimeout: optional(
-    option("--drain-timeout", integer({ min: 0, max: 604_800, metavar: "SECONDS" }), {
+    option("--drain-timeout", secondsValue(0, 604_800), {
       description:
         message`How long to wait for running jobs after SIGTERM or Ctrl-C (default: until they finish; a second signal stops them)`,
     }),
@@ -192,8 +194,8 @@ export async function serveRoom(
       mounts,
       maps: config.get("maps")?.value ?? [],
       iceServers: config.get("ice_servers")?.value ?? [],
-      ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax * 1e9 }),
-      inputsBytesMax: given.inputsMax === undefined ? undefined : given.inputsMax * 1e9,
+      ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax }),
+      inputsBytesMax: given.inputsMax,
       leaving,
       manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
       directPort: given.noDirect ? undefined : given.directPort,

@@ -153,7 +153,7 @@ Deno.test("an invite goes into a file that is new, its owner's alone, and enough
     const invite = await Deno.readTextFile(file);
     const again = await create("--server", url);
     equal(again.code, 2);
-    match(again.told, /a new file for the invite, got .*lab\.invite, which is there already/);
+    match(again.told, /lab\.invite already exists/);
     equal(await Deno.readTextFile(file), invite);
   }));
 
@@ -188,7 +188,7 @@ Deno.test(
         equal(await enter(["create-room", "--server", url, "--invite-file", file], io), 2);
         match(
           io.errLines.join("\n"),
-          /^Error: Expected room for the invite in .*, got a full disk/,
+          /^Error: The disk is too full for the invite file/,
         );
         ok(!existsSync(file));
       } finally {

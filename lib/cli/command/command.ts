@@ -7,7 +7,7 @@ import { runParser } from "@optique/core/facade";
 import { text } from "@optique/core/message";
 import type { Parser } from "@optique/core/parser";
 import type { Usage, UsageTerm } from "@optique/core/usage";
-import { containsInvite, hideSecrets } from "../../base/text.ts";
+import { containsInvite, safeMessage } from "../../base/text.ts";
 import {
   EXIT,
   EXIT_MEANINGS,
@@ -107,7 +107,7 @@ async function execute<T extends object>(
     aboveError: "none",
     stdout: io.out,
     stderr: (text) => {
-      const shown = hideSecrets(text).slice(0, COMPLAINT_LENGTH_MAX);
+      const shown = safeMessage(text).slice(0, COMPLAINT_LENGTH_MAX);
       complaint += `${shown}\n`;
       io.err(shown);
     },
@@ -145,7 +145,7 @@ export async function tellFailure(error: unknown, given: object, io: Io): Promis
   if (
     isVerbose && verdict.kind === "fault" && error instanceof Error && error.stack !== undefined
   ) {
-    for (const line of hideSecrets(error.stack).split("\n")) io.err(cleanText(line));
+    for (const line of safeMessage(error.stack).split("\n")) io.err(cleanText(line));
   }
   return verdict.exitCode;
 }

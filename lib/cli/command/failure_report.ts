@@ -1,7 +1,7 @@
 /** What an error means to the person and the script: a sentence and an exit code. */
 
 import { Failure } from "../../base/failure.ts";
-import { hideSecrets } from "../../base/text.ts";
+import { safeMessage } from "../../base/text.ts";
 import { TextFileError } from "../../disk/text_file.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
@@ -25,7 +25,7 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
   if (!(error instanceof Error)) {
     return { exitCode: EXIT.fault, kind: "fault", message: cleanText(String(error)) };
   }
-  const message = hideSecrets(storyOf(error));
+  const message = safeMessage(storyOf(error));
   if (error instanceof Failure) {
     return { exitCode: exitCodeOf(error.kind), kind: error.kind, message };
   }

@@ -19,8 +19,12 @@ const ALIASES_MAX = 100;
 /** Nesting: what stands above a value. Higher: to read a few lines takes minutes; lower: models fail. */
 const LEVELS_MAX = 64;
 
-/** About 8,000 lines. sleap-nn writes 200, and 1,000 for a large skeleton. */
-const TOKENS_MAX = 64_000;
+/** Lines and list items. sleap-nn writes 200; SLEAP 1.4 adds one for each labelled frame. */
+const VALUES_MAX = 16_000;
+const TOKENS_MAX = 6 * VALUES_MAX;
+const TOO_MANY = "It has too many values";
+/** The library searches the whole document for each alias. */
+const ALIAS_USES_MAX = 500;
 const TOO_DEEP = `It is nested more than ${LEVELS_MAX} levels deep`;
 
 const OPTIONS = {
@@ -49,7 +53,7 @@ export function readYaml(text: string): YamlText | YamlFault {
   const oversized = sizeFault(text);
   if (oversized !== undefined) return oversized;
   const counter = new LineCounter();
-  const document = parseDocument(text, { ...OPTIONS, lineCounter: counter });
+  const document = parseWithoutStacks(text, counter);
   const lineAt = (offset: number) => Math.max(1, counter.linePos(offset).line);
   const [error] = document.errors;
   if (error !== undefined) {
@@ -80,12 +84,32 @@ export function readYaml(text: string): YamlText | YamlFault {
   };
 }
 
+/** A file of another format can have an error in every word, and their stack traces take seconds. */
+function parseWithoutStacks(
+  text: string,
+  lineCounter: LineCounter,
+): ReturnType<typeof parseDocument> {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return parseDocument(text, { ...OPTIONS, lineCounter });
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
 /** Refuses a text that would take seconds or overflow the stack, before any value is built. */
 function sizeFault(text: string): YamlFault | undefined {
-  let [line, tokens] = [1, 0];
+  if (text.split(/[,\n]\s*/, VALUES_MAX + 1).length > VALUES_MAX) {
+    return { line: 1, reason: TOO_MANY };
+  }
+  let [line, tokens, aliases] = [1, 0, 0];
   const parser = new Parser(() => line++);
   for (const token of new Lexer().lex(text)) {
-    if (++tokens > TOKENS_MAX) return { line, reason: "It has too many values" };
+    if (++tokens > TOKENS_MAX) return { line, reason: TOO_MANY };
+    if (token.startsWith("*") && ++aliases > ALIAS_USES_MAX) {
+      return { line, reason: "It has too many aliases" };
+    }
     for (const parsed of parser.next(token)) {
       if (parsed.type === "error") return { line, reason: withoutContent(parsed.message) };
     }
