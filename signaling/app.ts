@@ -56,7 +56,7 @@ export function createApp(ports: AppPorts): Hono<AppEnv> {
   app.use(bodyLimit({
     maxSize: limits.bodyBytesMax,
     onError: () => {
-      const text = `Expected a body of at most ${limits.bodyBytesMax} bytes, got more`;
+      const text = `The request body is larger than ${limits.bodyBytesMax} bytes`;
       throw new HttpRefusal(413, "BODY_TOO_LARGE", text);
     },
   }));
@@ -75,7 +75,7 @@ export function createApp(ports: AppPorts): Hono<AppEnv> {
     if (page !== undefined && path === "/") return sendPage(c, page);
     meter.count({ kind: "refused", by: "http", code: "NOT_FOUND" });
     if (page !== undefined) return sendPage(c, page, 404);
-    const text = `Expected a known route, got ${method} ${path.slice(0, 100)}`;
+    const text = `Unknown route: ${method} ${path.slice(0, 100)}`;
     return c.json(new HttpRefusal(404, "NOT_FOUND", text).body, 404);
   });
 
@@ -83,7 +83,7 @@ export function createApp(ports: AppPorts): Hono<AppEnv> {
     const refused = error instanceof HttpRefusal ? error : new HttpRefusal(
       500,
       "INTERNAL",
-      "The server failed at this request; its log says why",
+      "Internal server error; see the server's log",
       { cause: error },
     );
     meter.count({ kind: "refused", by: "http", code: refused.code });

@@ -49,12 +49,13 @@ export async function openClusterMember(
     turnedAway: (code) => meter.count({ kind: "refused", by: "connection", code }),
   }, log).catch((cause: unknown) => {
     throw new SetupError(
-      `Expected to listen on ${hostname}:${port} for the other servers, got refused by the system; give another --cluster-host or --cluster-port`,
+      `Cannot listen on ${hostname}:${port} for the other servers. ` +
+        "Choose another --cluster-host or --cluster-port.",
       { cause },
     );
   });
   const address = listener.url.replace("http://", "");
-  log.write("info", "The server joins its cluster, which takes one lease if Redis is new", {
+  log.write("info", "Joining the cluster; this takes one lease period if Redis is new", {
     address,
   });
   const rooms = new ClusterRooms({ url, leaseMs, address }, ports);

@@ -46,12 +46,12 @@ export class Housekeeping {
    */
   keep(roomId: RoomId, rooms: Pick<LiveRooms, "dateRoom" | "removeRoom">): void {
     const before = this.#latest.length < LANES ? undefined : this.#latest.shift();
-    const kept = this.#run("A room's expiry could not be moved", async () => {
+    const kept = this.#run("Could not extend a room's expiry", async () => {
       if (before !== undefined) await before;
       const until = this.#nowSeconds() + this.#limits.roomTtlSeconds;
       const room = await this.#ports.store.extendRoom(roomId, until, EXPIRED_NEVER);
       // It was deleted, here while somebody was on the way in, or by another server on this store.
-      if (room === undefined) rooms.removeRoom(roomId, "The room does not exist any more");
+      if (room === undefined) rooms.removeRoom(roomId, "The room no longer exists");
       else rooms.dateRoom(roomId, room.expires_at);
     });
     this.#latest.push(kept);
@@ -76,10 +76,10 @@ export class Housekeeping {
 
   /** When nothing that was asked is outstanding, or `waitMs` later: a sweep may take minutes. */
   async finished(waitMs: number): Promise<void> {
-    const late = new Error(`Expected the store to be done within ${waitMs} ms, got no answer`);
+    const late = new Error(`The store did not finish within ${waitMs} ms`);
     const done = Promise.all(this.#running);
     await inTime(() => done, waitMs, () => late).catch((error: unknown) =>
-      this.#ports.log.write("warning", "What was asked of the store is left", {
+      this.#ports.log.write("warning", "Abandoned pending store operations", {
         error: String(error),
       })
     );

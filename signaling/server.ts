@@ -167,7 +167,11 @@ export async function startSignaling(
   const connectionsMax = connectionsWithin(await openFilesMax(), limits.connectionsMax);
   if (connectionsMax < limits.connectionsMax) {
     const fields = { wanted: limits.connectionsMax, got: connectionsMax };
-    log.write("warning", "The system's limit of open files allows fewer connections", fields);
+    log.write(
+      "warning",
+      "The system's open file limit reduces the maximum number of connections",
+      fields,
+    );
   }
 
   const listener = await listen({ ...options, ...limits, connectionsMax, isProxied }, {
@@ -193,7 +197,7 @@ export async function startSignaling(
     }, limits.sweepMs),
   ];
   const { url } = listener;
-  log.write("info", "The signaling server listens", {
+  log.write("info", "The signaling server is listening", {
     url,
     store: choice.kind,
     identity: options.identity?.kind ?? "local",

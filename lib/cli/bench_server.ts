@@ -69,7 +69,8 @@ export const benchServerCommand = defineCommand({
     const server = addressOf("the server", given.server);
     if (!isOwn && !isLoopback(server)) {
       throw new Mistake(
-        `Expected a server on this machine, got ${server}; a load disturbs its users: if it is yours, add --yes-i-own-this-server`,
+        `${server} is not on this computer, and a load test would disrupt its users. ` +
+          "If it is your server, add --yes-i-own-this-server.",
       );
     }
     const { runLoad } = await import("./load/server_load.ts");
@@ -77,7 +78,7 @@ export const benchServerCommand = defineCommand({
     const { rooms, workers, seconds, churnPercent } = given;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);
     const told = (afterSeconds: number, memoryMb: number) =>
-      io.err(`After ${afterSeconds} s the server holds ${Math.round(memoryMb)} MB`);
+      io.err(`After ${afterSeconds} s, the server uses ${Math.round(memoryMb)} MB of memory`);
     try {
       const signal = io.interruption();
       const { numbers, memory } = await runLoad({ ...given, server, told, signal, log });
@@ -99,8 +100,9 @@ function reportLines(
     ...Object.entries(numbers).map(([name, value]) => `${name.padEnd(15)} ${value}`),
     `${"memory".padEnd(15)} ${
       verdict === "too_short"
-        ? "six minutes or more would tell whether it grows"
-        : `${verdict}: ${slope_mb_per_min} MB a minute, ${first_third_mb} MB at first, ${last_third_mb} MB at last`
+        ? "run for at least six minutes to measure growth"
+        : `${verdict}: ${slope_mb_per_min} MB per minute, ${first_third_mb} MB at the start, ` +
+          `${last_third_mb} MB at the end`
     }`,
     `${"each 30 s".padEnd(15)} ${curve_mb.join(" ")} MB`,
   ];

@@ -79,9 +79,8 @@ export const cleanupCognitoCommand = defineCommand({
       tookMs: systemClock.now() - start,
     });
     io.err(
-      `Looking in ${settings.userPoolId} for anonymous users not used for ${
-        formatDuration(olderThanMs)
-      }`,
+      `Searching ${settings.userPoolId} for anonymous users inactive for ` +
+        `${formatDuration(olderThanMs)}`,
     );
     try {
       const isLive = io.isTerminal && !json;

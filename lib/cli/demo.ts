@@ -48,7 +48,7 @@ export const demoCommand = defineCommand({
   async run({ file, sample, rtc = "auto", verbose, json }, io) {
     if (sample !== undefined) {
       if (file !== undefined) {
-        throw new Mistake("Expected FILE or --sample, got both; leave one out");
+        throw new Mistake("FILE and --sample cannot be used together. Remove one of them.");
       }
       const { writeSample } = await import("./demo/sample.ts");
       await writeSample(sample);

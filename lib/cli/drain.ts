@@ -31,7 +31,7 @@ const parser = object("Drain", {
     option("--reason", string({ metavar: "TEXT" }), {
       description: message`Reason to show to people whose jobs are rejected`,
     }),
-    "The worker is to be maintained",
+    "The worker is under maintenance",
   ),
   end: withDefault(
     flag("--end", { description: message`End maintenance and accept jobs again` }),
@@ -60,7 +60,8 @@ export const drainCommand = defineCommand({
     const { name, folder, reason } = given;
     if (reason.trim() === "" || reason.length > MAINTENANCE_REASON_MAX) {
       throw new Mistake(
-        `Expected --reason of 1 to ${MAINTENANCE_REASON_MAX} characters, got ${reason.length}`,
+        `--reason must have 1 to ${MAINTENANCE_REASON_MAX} characters, but it has ` +
+          `${reason.length}.`,
       );
     }
     const config = await loadConfig({
@@ -77,7 +78,8 @@ export const drainCommand = defineCommand({
     } catch (cause) {
       if (!(cause instanceof Deno.errors.NotFound)) throw cause;
       throw new Mistake(
-        `Expected a worker's folder at ${at}, got none; give --name, --gpu or --folder as that worker has it`,
+        `No worker folder found at ${at}. ` +
+          "Use the same --name, --gpu or --folder that the worker was started with.",
         { cause },
       );
     }
@@ -88,8 +90,9 @@ export const drainCommand = defineCommand({
     } else {
       io.out(
         given.end
-          ? `The worker of ${at} takes jobs again`
-          : `The worker of ${at} takes no more jobs; a running one will finish. Undo this with --end`,
+          ? `The worker in ${at} is accepting jobs again`
+          : `The worker in ${at} no longer accepts jobs. Running jobs will finish. ` +
+            "To undo this, add --end.",
       );
     }
     return EXIT.ok;

@@ -47,10 +47,8 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   const { findSimilar } = await import("@optique/core/suggestion");
   const known = [...COMMANDS.map(({ name }) => name), "--help", "--version"];
   const [similar] = findSimilar(wrong.slice(0, 80), known, { maxDistance: 3 });
-  const hint = similar === undefined ? "" : `; did you mean \`${similar}\`?`;
-  const message = `Expected a command, got \`${
-    cleanText(hideSecrets(wrong).slice(0, 80))
-  }\`${hint}`;
+  const hint = similar === undefined ? "" : ` Did you mean \`${similar}\`?`;
+  const message = `Unknown command \`${cleanText(hideSecrets(wrong).slice(0, 80))}\`.${hint}`;
   tellWrongLine(message, args, io);
   io.err(`Error: ${message}`);
   io.err("See `sleap-rtc --help`");

@@ -93,5 +93,5 @@ function historyLines(runs: readonly PastRun[], total: number, screen: Io): stri
     { head: "GPUS", droppedAt: 6, align: "right", cell: ({ gpus }) => String(gpus) },
   ], screen);
   if (runs.length === total) return table;
-  return [...table, "", `${runs.length} of ${total} jobs; --last N shows more`];
+  return [...table, "", `Showing ${runs.length} of ${total} jobs. Use --last N to show more.`];
 }

@@ -69,12 +69,12 @@ export const holdCommand = defineCommand({
     if (given.json) {
       const [held_for, held_until_ms] = given.end ? [null, null] : [person, hold.untilMs];
       io.out(jsonText({ worker: worker.peer_id, held_for, held_until_ms }));
-    } else if (given.end) io.out(`${name} takes everybody's jobs`);
+    } else if (given.end) io.out(`${name} accepts jobs from everyone`);
     else {
       io.out(`${name} is held for ${cleanText(person)} until ${localTime(hold.untilMs, "minute")}`);
       for (const job of jobsOf(worker).filter((job) => personOf(job) !== person && job.isStarted)) {
         io.out(
-          `${job.job_id} of ${cleanText(personOf(job))} is still running there, and will finish`,
+          `${job.job_id} from ${cleanText(personOf(job))} is still running there and will finish`,
         );
       }
       io.out(`To end the hold early: sleap-rtc hold ${name} --end`);
@@ -95,13 +95,12 @@ function untilMsOf(
   ];
   if (untilMs === undefined || others.length > 0) {
     const got = untilMs === undefined ? "none" : "several";
-    throw new Mistake(`Expected one of --until, --for and --end, got ${got}`);
+    throw new Mistake(`Use exactly one of --until, --for and --end (${got} given).`);
   }
   if (untilMs - nowMs <= LONGEST_HOLD_MS) return untilMs;
   throw new Mistake(
-    `Expected a hold of at most ${formatDuration(LONGEST_HOLD_MS)}, got ${
-      formatDuration(untilMs - nowMs)
-    }; ` +
-      "`sleap-rtc drain` takes a worker out of service for longer",
+    `A hold can last at most ${formatDuration(LONGEST_HOLD_MS)}, not ` +
+      `${formatDuration(untilMs - nowMs)}. ` +
+      "To take a worker out of service for longer, use `sleap-rtc drain`.",
   );
 }

@@ -42,7 +42,7 @@ const EXITS: readonly ExitName[] = [
 ];
 
 const BETWEEN_RUNS =
-  "The job is between two runs; this command stops the next one, so keep it running";
+  "The job is moving to another worker. Keep this command running to stop it there.";
 
 /** `sleap-rtc cancel`. */
 export const cancelCommand = endingCommand(
@@ -105,9 +105,9 @@ function endingText(ending: Ending): string {
 
 /** Where it ran, or who let it go. */
 function placeOf(ending: Ending): string {
-  return ending.type === "withdrawn" ? "was taken out of the queue by" : "on";
+  return ending.type === "withdrawn" ? "was removed from the queue by" : "on";
 }
 
 function nextStep(ending: Ending, jobId: string): string {
-  return ending.type !== "done" ? "" : `; fetch its results: sleap-rtc results ${jobId}`;
+  return ending.type !== "done" ? "" : `. To download its results: sleap-rtc results ${jobId}`;
 }

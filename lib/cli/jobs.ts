@@ -50,7 +50,7 @@ export const jobsCommand = defineCommand({
       const { discoverWorkers } = await import("../client/room/discovery.ts");
       const { listJobs } = await import("../client/job/job_list.ts");
       const { room, identity, records } = options;
-      const unread = (reason: string) => io.err(`One job is left out: ${cleanText(reason)}`);
+      const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
       const { list } = await discoverWorkers(room, {}, options);
       const jobs = listJobs({
         list,
@@ -115,7 +115,7 @@ export function jobLines(
   // A reason is a sentence: it stands below the table, where it is not cut off.
   const reasons = jobs.flatMap(({ jobId, standing, queueStatus }) =>
     standing === "waiting" && queueStatus !== undefined
-      ? [`${jobId} waits: ${waitingText(queueStatus, now)}`]
+      ? [`${jobId} is queued: ${waitingText(queueStatus, now)}`]
       : []
   );
   const footer = ["", count(jobs.length, "job")];

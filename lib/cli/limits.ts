@@ -83,14 +83,16 @@ export const limitsCommand = defineCommand({
   async run(given, io) {
     const { person, high, hold, reset } = given;
     if (!personSchema.safeParse(person).success) {
-      throw new Mistake(`Expected a person as \`sleap-rtc usage\` names them, got \`${person}\``);
+      throw new Mistake(
+        `Invalid person name \`${person}\`. Run \`sleap-rtc usage\` to see the names.`,
+      );
     }
     const isChange = high !== undefined || hold !== undefined || reset;
     const { records, staleBecause } = await (isChange ? change : ledgerFor)(given, io);
     const limits = limitsIn(records);
     const known = [...spansByPerson(records).keys()];
     if (person !== EVERYONE && !known.includes(person)) {
-      io.err(`Nobody called ${cleanText(person)} has used this room yet; check the spelling`);
+      io.err(`Nobody named ${cleanText(person)} has used this room yet. Check the spelling.`);
     }
     const all = new Set([...known, ...limits.exceptions.map(({ person }) => person)]);
     const people = (person === EVERYONE ? [...all].sort() : [person]).map((person) => ({
@@ -126,7 +128,7 @@ export function changedLimits(
   }
   if (others.length >= EXCEPTIONS_MAX) {
     throw new Mistake(
-      `At most ${EXCEPTIONS_MAX} people can have limits of their own; --reset somebody's first`,
+      `At most ${EXCEPTIONS_MAX} people can have custom limits. Use --reset for one of them first.`,
     );
   }
   return { ...limits, exceptions: [...others, { ...before, person, ...set }] };

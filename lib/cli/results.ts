@@ -95,7 +95,7 @@ export function fetchedReport(
   }
   const what = `${count(files.length, "file")} of ${jobId}`;
   const animals = found === undefined ? "" : `, ${foundText(found)}`;
-  return `${isHomeAlready ? "Fetched before:" : "Fetched"} ${what} from ${
+  return `${isHomeAlready ? "Already downloaded" : "Downloaded"} ${what} from ${
     cleanText(workerName(worker))
   }${animals}, results in ${folder}`;
 }

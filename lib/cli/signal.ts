@@ -98,7 +98,7 @@ export const signalCommand = defineCommand({
     const { warnIfShared } = await import("../runtime/system/private_file.ts");
     if (given.tlsKey !== undefined) await warnIfShared(given.tlsKey, "the server's key", io.err);
     if (given.metricsTokenFile !== undefined) {
-      await warnIfShared(given.metricsTokenFile, "the metrics' token", io.err);
+      await warnIfShared(given.metricsTokenFile, "the metrics token", io.err);
     }
     const { giveUpRights, logRights } = await import("../runtime/system/rights.ts");
     const dataFolder = data ?? join(installationFolder(io.env), "signal");
@@ -154,13 +154,14 @@ function explained(
   const code = codeOf(cause);
   if (code === "EADDRINUSE") {
     return new Mistake(
-      `Expected port ${port} of ${host} to be free, got one that is taken; stop what listens there, or give another --port (0 for any)`,
+      `Port ${port} on ${host} is already in use. ` +
+        "Stop the program that uses it, or choose another --port (0 picks a free port).",
       { cause },
     );
   }
   if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND" || code === "EINVAL") {
     return new Mistake(
-      `Expected an address of this machine for --host, got ${host}; 0.0.0.0 stands for all of them`,
+      `--host ${host} is not an address of this computer. Use 0.0.0.0 to listen on all addresses.`,
       { cause },
     );
   }
@@ -168,7 +169,8 @@ function explained(
     cause instanceof Deno.errors.NotFound || cause instanceof Deno.errors.NotADirectory;
   if (!isForbidden) return cause;
   return new Mistake(
-    `Expected to listen on ${host}:${port} and to keep files in ${dataFolder}, got refused by the system; give another --port (from 1024) or --data`,
+    `No permission to listen on ${host}:${port} or to write to ${dataFolder}. ` +
+      "Choose another --port (1024 or higher) or --data folder.",
     { cause },
   );
 }

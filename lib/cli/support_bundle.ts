@@ -40,15 +40,17 @@ export const supportBundleCommand = defineCommand({
     const file = given.output ?? `sleap-rtc-support-${time}.json`;
     const bundle = await collectBundle(given, io, versionFacts);
     await Deno.writeTextFile(file, bundle.text, { createNew: true, mode: 0o600 }).catch((cause) => {
-      const why = cause instanceof Deno.errors.AlreadyExists ? "it exists" : String(cause);
-      throw new Mistake(`Cannot write ${file}: ${why}; give another --output`, { cause });
+      const why = cause instanceof Deno.errors.AlreadyExists
+        ? "the file already exists"
+        : String(cause);
+      throw new Mistake(`Cannot write ${file}: ${why}. Choose another --output.`, { cause });
     });
     if (given.json) io.out(jsonText({ file, missing: bundle.missing }));
     else {
       for (const sentence of bundle.missing) io.err(cleanText(sentence));
       io.out(`Wrote ${file}; nothing was uploaded`);
-      io.out("It has no invites, keys, passwords, labels or videos. It does name people,");
-      io.out("machines, addresses and files, so read it before you post it in public.");
+      io.out("It contains no invites, keys, passwords, labels or videos. It does name people,");
+      io.out("computers, addresses and files, so read it before you post it in public.");
     }
     return EXIT.ok;
   },

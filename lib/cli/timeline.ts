@@ -55,7 +55,10 @@ export const timelineCommand = defineCommand({
     const entries = all.filter(({ at_ms }) => at_ms >= sinceMs);
     if (given.json) io.out(jsonText({ entries }));
     else if (all.length === 0 && !given.merge) {
-      io.out("No worker has recorded anything on this machine; --merge asks the room's workers");
+      io.out(
+        "No worker events are recorded on this computer. " +
+          "Add --merge to get them from the room's workers.",
+      );
     } else {
       for (const line of timelineLines(entries, io.isColored)) io.out(line);
       for (const note of clockNotes(entries)) io.err(note);

@@ -54,9 +54,13 @@ export const topCommand = defineCommand({
   parser,
   async run(given, io) {
     const { once, json, logLevel, web, port } = given;
-    if (web && once) throw new Mistake("Expected either --web or --once, got both");
+    if (web && once) {
+      throw new Mistake("--web and --once cannot be used together. Remove one of them.");
+    }
     if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
-    if (port !== undefined) throw new Mistake("Expected --web with --port, got --port alone");
+    if (port !== undefined) {
+      throw new Mistake("--port only applies to the dashboard. Add --web, or remove --port.");
+    }
     const way = json
       ? once ? "json_once" : "json"
       : once || !io.isTerminal

@@ -19,7 +19,7 @@ const LEARNING_RATE = {
   min: 1e-10,
   max: 1,
   errors: {
-    belowMinimum: (value: number) => message`Expected a value above 0, but got ${String(value)}.`,
+    belowMinimum: (value: number) => message`Must be greater than 0, not ${String(value)}.`,
   },
 };
 

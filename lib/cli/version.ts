@@ -101,7 +101,7 @@ async function findTrainer(io: Io): Promise<Trainer> {
 }
 
 function trainerText({ sleap_nn, sleap_nn_version }: Trainer): string {
-  if (sleap_nn === null) return "none (workers need sleap-nn, clients do not)";
+  if (sleap_nn === null) return "not installed (only workers need sleap-nn)";
   return `sleap-nn${sleap_nn_version === null ? "" : ` ${sleap_nn_version}`}, ${sleap_nn}`;
 }
 

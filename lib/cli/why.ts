@@ -92,7 +92,7 @@ export function whyAnswer(
   }
   throw new Failure(
     "no_worker",
-    `Expected a job that waits or runs in the room, got ${jobId}; \`sleap-rtc jobs\` lists them`,
+    `${jobId} is not queued or running in this room. Run \`sleap-rtc jobs\` to list the jobs.`,
   );
 }
 
@@ -100,16 +100,14 @@ export function whyAnswer(
 export function whyLines(jobId: JobId, answer: WhyAnswer): readonly string[] {
   switch (answer.type) {
     case "running":
-      return [`${jobId} runs on ${cleanText(workerName(answer.worker))}`];
+      return [`${jobId} is running on ${cleanText(workerName(answer.worker))}`];
     case "reserved":
       return [
-        `${jobId} has the slot of ${
-          cleanText(workerName(answer.worker))
-        }: its package is on its way`,
+        `${jobId} is uploading its inputs to ${cleanText(workerName(answer.worker))}`,
       ];
     case "remembered":
       return [
-        `${jobId} is over (${answer.standing}); ${cleanText(workerName(answer.worker))} had it`,
+        `${jobId} has ended on ${cleanText(workerName(answer.worker))} (${answer.standing})`,
       ];
     case "waiting":
       break;
@@ -120,17 +118,21 @@ export function whyLines(jobId: JobId, answer: WhyAnswer): readonly string[] {
   const { obstacles, turnAt } = queueStatus;
   if (turnAt !== undefined) {
     return [
-      `It is the turn of ${jobId} at ${cleanText(workerName(turnAt))}, which waits for its client`,
+      `${jobId} can start on ${cleanText(workerName(turnAt))}, which is waiting for the ` +
+      "computer that submitted it",
     ];
   }
-  const lines = [`${jobId} waits: ${placeText(queueStatus)}`];
+  const lines = [`${jobId} is queued: ${placeText(queueStatus)}`];
   if (!isPresent) {
-    lines.push("  Its client is offline: the job keeps its place for a week, and others go first");
+    lines.push(
+      "  The computer that submitted it is offline. " +
+        "The job keeps its place for a week, but other jobs go first.",
+    );
   }
-  if (obstacles.length === 0) lines.push("  The room has no worker now");
+  if (obstacles.length === 0) lines.push("  The room has no workers");
   for (const obstacle of obstacles) {
     const first = obstacle.kind === "free" && (queueStatus.position ?? 2) > 1
-      ? ": jobs ahead of it that fit there go first"
+      ? ", but jobs ahead in the queue go first"
       : "";
     lines.push(`  ${obstacleText(obstacle)}${first}`);
   }

@@ -132,7 +132,7 @@ export class Lab {
     const workers = await Promise.all(started.map(async ({ name, program }) => {
       const line = await program.line(({ event }) => event === "ready", "its ready line", START_MS);
       const peerId = String(line["peer_id"]);
-      if (!isPeerId(peerId)) throw new Error(`Expected a peer id from ${name}, got ${peerId}`);
+      if (!isPeerId(peerId)) throw new Error(`${name} printed an invalid peer ID: ${peerId}`);
       return { name, peerId, program };
     }));
     this.workers.push(...workers);
@@ -175,7 +175,7 @@ export class Lab {
         if (living.sort().join() === wanted && (via === "admin" || mayServerAnswer)) return;
         if (performance.now() > deadline) {
           throw new Error(
-            `Expected the admin to list ${wanted} within ${limitMs} ms, got ${living.join()}`,
+            `The admin worker listed ${living.join()} instead of ${wanted} after ${limitMs} ms`,
           );
         }
         await new Promise((resolve) => setTimeout(resolve, LIST_POLL_MS));
@@ -283,7 +283,7 @@ async function createRoomThere(
   const { invite } = await program.line(({ invite }) => invite !== undefined, "a room", START_MS)
     .finally(() => program.end());
   const decoded = decodeInvite(String(invite));
-  if (!decoded.ok) throw new Error(`Expected an invite from create-room, got: ${decoded.reason}`);
+  if (!decoded.ok) throw new Error(`create-room did not print a valid invite: ${decoded.reason}`);
   const { server, room_id: roomId, token, secret } = decoded.value;
   return { server, roomId, token, secret };
 }

@@ -94,7 +94,7 @@ export class Program {
       if (this.#ended || restMs <= 0) {
         const why = this.#ended ? "it ended" : `${limitMs} ms passed`;
         throw new Error(
-          `Expected process ${this.pid} to print ${what}, but ${why}\n${this.#lastWords()}`,
+          `Process ${this.pid} did not print ${what} before ${why}\n${this.#lastWords()}`,
         );
       }
       await this.#change(restMs);
@@ -112,7 +112,7 @@ export class Program {
       const restMs = deadline - performance.now();
       if (restMs <= 0) {
         throw new Error(
-          `Expected process ${this.pid} to end within ${limitMs} ms, but it runs\n${this.#lastWords()}`,
+          `Process ${this.pid} did not exit within ${limitMs} ms\n${this.#lastWords()}`,
         );
       }
       await this.#change(restMs);

@@ -134,11 +134,11 @@ export class AdminDuties {
         }
         return;
       case "demote":
-        outbox.log("info", "demoted", "Another worker leads now", { term: decision.term });
+        outbox.log("info", "demoted", "Another worker is now the admin", { term: decision.term });
         return;
       case "partition": {
         const { partitioned, living, agreed, missing } = decision;
-        const reach = `${living} of ${agreed} workers are in reach`;
+        const reach = `${living} of ${agreed} workers are reachable`;
         heartbeats.dueNow(now);
         if (!partitioned) {
           return outbox.log("info", "healed", `Healed: ${reach}`, { living, agreed });
@@ -146,9 +146,10 @@ export class AdminDuties {
         const names = missing.slice(0, MISSING_TOLD_MAX).map(workerName).join(" ");
         // A newcomer misses nobody itself: it has only heard that the others do.
         const message = missing.length === 0
-          ? "Partitioned: the workers in reach miss most of their room, so nobody is elected admin; jobs go on. Their logs say who is missing"
-          : `Partitioned: ${reach}, so nobody is elected admin; jobs go on. ` +
-            `If they are gone for good: \`sleap-rtc room forget ${names}\``;
+          ? "Partitioned: most workers are unreachable, so no admin can be elected. " +
+            "Jobs keep running. The other workers' logs list the missing workers."
+          : `Partitioned: ${reach}, so no admin can be elected. Jobs keep running. If the ` +
+            `missing workers are permanently offline, run \`sleap-rtc room forget ${names}\``;
         return outbox.log("warning", "partitioned", message, { living, agreed, missing });
       }
     }
@@ -191,7 +192,7 @@ export class AdminDuties {
 
   #nextRequestId(): RequestId {
     const id = `verify-${++this.#requests}`;
-    if (!isRequestId(id)) throw new Error(`Expected a request id, got ${id}`);
+    if (!isRequestId(id)) throw new Error(`Invalid request ID: ${id}`);
     return id;
   }
 }

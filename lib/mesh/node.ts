@@ -85,7 +85,7 @@ export class MeshNode {
     if (lateMs > timing.heartbeatMs) {
       membership.excuse(lateMs, now);
       subscribers.excuse(lateMs);
-      const message = "Own timers came late; waiting longer for others";
+      const message = "This worker's timers ran late; allowing other workers more time to respond";
       outbox.log("warning", "held_up", message, { late_ms: Math.round(lateMs) });
     }
     // One that comes early, by a clock that stood still, is used up all the same.
@@ -148,7 +148,7 @@ export class MeshNode {
       case "woke":
         return;
       case "replaced":
-        return this.#standDown("the server let in a newer process");
+        return this.#standDown("the server accepted a newer process");
       case "stopping":
         return own.work([{ status: "left", current_job: null }]);
     }
@@ -179,13 +179,13 @@ export class MeshNode {
     const newcomer = { peer_id: peerId, incarnation, metadata };
     const isEarlier = (membership.get(peerId)?.incarnation ?? incarnation) > incarnation;
     if (isEarlier && !membership.returned(newcomer, now)) {
-      return roster.drop(linkId, "A later life of this worker is in the room");
+      return roster.drop(linkId, "A newer instance of this worker is in the room");
     }
     roster.meet(newcomer, now, true);
     membership.heard(peerId, now);
     const link = { linkId, peerId, openedAt: now };
     const replaced = links.open(link);
-    if (replaced !== undefined) roster.drop(replaced.linkId, "A newer link is open");
+    if (replaced !== undefined) roster.drop(replaced.linkId, "A newer connection is open");
     sync.greet(linkId);
     roster.greet(linkId, now);
     this.#parts.compaction.greet(peerId, now);
@@ -203,10 +203,10 @@ export class MeshNode {
     queue.close(linkId);
     const facts = { peer_id: peerId, link_id: linkId };
     if (!links.close(peerId, linkId)) {
-      const message = `No link to ${peerId} by this dial: ${reason}`;
+      const message = `Connection attempt to ${peerId} failed: ${reason}`;
       return outbox.log("debug", "dial_over", message, facts);
     }
-    outbox.log("info", "link_closed", `Link to ${peerId} closed: ${reason}`, facts);
+    outbox.log("info", "link_closed", `Connection to ${peerId} closed: ${reason}`, facts);
     // Whoever goes closes its links itself, and has nothing to find out any more.
     if (this.#stopped) return;
     roster.doubt(peerId, now);
@@ -222,10 +222,10 @@ export class MeshNode {
     // Before our own entry is written, which would hide what another life wrote.
     const { laterLife } = state;
     if (laterLife !== undefined) {
-      return this.#standDown(`life ${laterLife} of it lives and knows of this one`);
+      return this.#standDown(`instance ${laterLife} has replaced this one`);
     }
     if (state.isLiar(this.#parts.self)) {
-      return this.#standDown("its key has signed two changes under one number");
+      return this.#standDown("its key signed two different changes with the same sequence number");
     }
     if (this.#arrived && server.keepsRegistry) this.#parts.adminDuties.reconcile(now);
     dialler.reconcile(now);
@@ -275,16 +275,19 @@ export class MeshNode {
     const { incarnation, links, outbox, roster, self } = this.#parts;
     this.#superseded = true;
     this.#stopped = true;
-    for (const { linkId } of links.links) roster.drop(linkId, "Another process is this worker");
-    const message = `Expected life ${incarnation} to be the only process that is ${self}, got ` +
-      `another: ${found}; stop one of them, or give it another --name`;
+    for (const { linkId } of links.links) {
+      roster.drop(linkId, "Another process is running as this worker");
+    }
+    const message =
+      `Another process is also running as ${self} (this is instance ${incarnation}): ${found}. ` +
+      "Stop one of them, or give it a different --name.";
     outbox.add({ type: "stand_down", message });
   }
 
   /** Another process is this worker: whoever links to this one has come to the wrong one. */
   #refuse(input: Input): Effect[] {
     if (input.type !== "link_opened" || input.role !== "worker") return [];
-    this.#parts.roster.drop(input.linkId, "Another process is this worker");
+    this.#parts.roster.drop(input.linkId, "Another process is running as this worker");
     return this.#parts.outbox.take();
   }
 
@@ -294,7 +297,7 @@ export class MeshNode {
     const { incarnation, links, outbox, roster } = this.#parts;
     for (const { linkId } of links.links) {
       outbox.send(linkId, { type: "leave", incarnation });
-      roster.drop(linkId, "The worker stops");
+      roster.drop(linkId, "The worker is stopping");
     }
   }
 }

@@ -69,7 +69,7 @@ export class PeerListener {
         );
       }
       case "mesh_undeliverable": {
-        const reason = `${from} has no link to ${message.to_peer_id}`;
+        const reason = `${from} is not connected to ${message.to_peer_id}`;
         return signalRouter.undelivered(message.link_id, { by: "peer", peerId: from }, reason);
       }
       case "heartbeat":
@@ -104,8 +104,9 @@ export class PeerListener {
       case "forget_workers":
         return roster.forgetGone(message.peer_ids, now);
       case "unknown_request": {
-        const what = `${workerName(from)} is of an earlier version that does not know ` +
-          `${message.asked}; update it`;
+        const what =
+          `${workerName(from)} runs an older version that does not support ${message.asked}; ` +
+          "update sleap-rtc on that worker";
         return outbox.log("warning", "unknown_request", what, { peer_id: from });
       }
     }
@@ -149,7 +150,10 @@ export class PeerListener {
     const direct = signs.filter((sign) => sign.direct).map((sign) => sign.peer_id);
     links.reported(from, direct);
     if (!direct.includes(self) && now - link.openedAt > suspicionMs) {
-      roster.drop(link.linkId, "We hear the worker, but it does not hear us");
+      roster.drop(
+        link.linkId,
+        "The connection works in one direction only: the worker is not receiving messages",
+      );
     }
     this.#spokenOf ||= report.suspects.includes(self);
     const { agreed, joining } = report;

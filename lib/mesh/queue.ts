@@ -25,7 +25,10 @@ import type { RoomView } from "./view/room_view.ts";
 import type { Subscribers } from "./view/subscribers.ts";
 
 /** What a client is told whose request another process of its key withdrew. */
-const WITHDRAWN = { reason: "Another process withdrew it", is_withdrawn: true } as const;
+const WITHDRAWN = {
+  reason: "Another process removed it from the queue",
+  is_withdrawn: true,
+} as const;
 
 /** Between two decisions while nothing changes: the places of absent clients expire by time alone. */
 const RECHECK_MS = MINUTE_MS;
@@ -74,7 +77,7 @@ export class Queue {
     const reason = subscribers.has(linkId)
       ? this.#obstacle(now) ??
         this.#book.join(linkId, this.#vetted(visitor, now), this.#requests(now))
-      : "Expected a client that watches the room; watch it first";
+      : "A client must watch the room before it can use the queue";
     if (reason === undefined) return;
     const message = { type: "queue_refused", job_id: visitor.jobId, reason } as const;
     outbox.add({ type: "tell_subscriber", linkId, message });
@@ -130,12 +133,12 @@ export class Queue {
       if (change.type === "held") {
         const { job_id } = change.job;
         this.#parts.sharing.noteTurn(job_id, facts.requests);
-        outbox.log("info", "held", `It is the turn of ${job_id}: the slot is held for it`, {
+        outbox.log("info", "held", `Holding the slot for ${job_id}, which is next in the queue`, {
           job_id,
         });
       } else {
         const { jobId: job_id } = change;
-        const message = `${job_id} did not begin in time; others come first for a while`;
+        const message = `${job_id} did not start in time; other jobs go first for now`;
         outbox.log("info", "passed_over", message, { job_id });
       }
     }
@@ -167,9 +170,8 @@ export class Queue {
     if (state.rows.size > 0) return undefined;
     const unaware = membership.living(now).find(({ metadata }) => !isCapable(metadata, "queue"));
     if (unaware === undefined) return undefined;
-    return `Expected every worker of the room to know who waits, got ${
-      workerName(unaware.peerId)
-    } of an earlier version; update it`;
+    return `${workerName(unaware.peerId)} runs an older version that does not support the queue; ` +
+      "update sleap-rtc on that worker";
   }
 
   /** A keeper may name the job's owner: as a worker it could write that row itself. */

@@ -10,7 +10,8 @@ import type { Membership } from "./membership/membership.ts";
 
 /** Why nobody can watch such a room through a worker. */
 export const REGISTRY_OFF =
-  "The room keeps no registry to watch; ask the server for its workers instead";
+  "Cannot watch the room because its registry is turned off; ask the server for the workers " +
+  "instead";
 
 /** The parts that know of other workers. */
 export interface RegistryOffParts {
@@ -22,7 +23,7 @@ export interface RegistryOffParts {
 
 /** Has the parts know of no other worker. Twice is as good as once. */
 export function applyRegistryOff({ links, membership, election, roster }: RegistryOffParts): void {
-  for (const { linkId } of links.links) roster.drop(linkId, "The room keeps no registry");
+  for (const { linkId } of links.links) roster.drop(linkId, "The room's registry is turned off");
   for (const { peerId } of [...membership.members]) roster.forget(peerId);
   election.resign();
 }

@@ -77,7 +77,7 @@ export class ServerListener {
       case "room_expiring":
       case "room_closed":
       case "server_draining":
-        return outbox.log("warning", message.type, `The server says ${message.type}`);
+        return outbox.log("warning", message.type, `The server sent ${message.type}`);
       case "challenge":
       case "move":
       case "resumed":

@@ -33,7 +33,7 @@ export function retirementOf(
     return { notice: `The worker reaches its time limit in ${formatDuration(drainMs)}`, drainMs };
   }
   if (idleMs < idleTimeoutMs) return undefined;
-  const notice = `The worker leaves after ${formatDuration(idleTimeoutMs)} idle`;
+  const notice = `The worker is exiting after ${formatDuration(idleTimeoutMs)} without a job`;
   // A pool serves the results, so no GPU is held for a slow download or a sleeping laptop.
   return { notice, drainMs: startedBy === undefined ? drainMs : Math.min(drainMs, idleTimeoutMs) };
 }

@@ -60,7 +60,7 @@ export function encodeMessage(text: string, frameBytesMax: number): Uint8Array[]
   const bytes = new TextEncoder().encode(text);
   if (bytes.length > LINK_MESSAGE_BYTES_MAX) {
     throw new RangeError(
-      `Expected a message of at most ${LINK_MESSAGE_BYTES_MAX} bytes, got ${bytes.length}`,
+      `The message is too large: ${bytes.length} bytes (maximum ${LINK_MESSAGE_BYTES_MAX})`,
     );
   }
   const room = roomIn(frameBytesMax, MESSAGE_HEADER_BYTES);
@@ -96,13 +96,15 @@ export function encodeData(
   room: Uint8Array,
 ): Iterable<Uint8Array> {
   if (!Number.isInteger(stream) || stream < 0 || stream > 0xffff_ffff) {
-    throw new RangeError(`Expected a stream number of 0 to 2^32 - 1, got ${stream}`);
+    throw new RangeError(`The stream number must be 0 to 2^32 - 1, not ${stream}`);
   }
   if (offset < 0 || !Number.isSafeInteger(offset) || !Number.isSafeInteger(offset + bytes.length)) {
-    throw new RangeError(`Expected an offset of 0 to 2^53 - 1, got ${offset}`);
+    throw new RangeError(`The offset must be 0 to 2^53 - 1, not ${offset}`);
   }
   if (bytes.length > DATA_BYTES_MAX) {
-    throw new RangeError(`Expected at most ${DATA_BYTES_MAX} bytes of data, got ${bytes.length}`);
+    throw new RangeError(
+      `The data is too large: ${bytes.length} bytes (maximum ${DATA_BYTES_MAX})`,
+    );
   }
   const partBytes = dataBytesIn(room.length);
   return dataFrames(stream, offset, bytes, { room, partBytes });
@@ -155,7 +157,7 @@ export function encodeTurn(turn: Turn): Uint8Array {
 export function turnIn(frame: Uint8Array): Turn | undefined {
   if (frame[0] !== TURN) return undefined;
   const turn = TURNS[frame[1] ?? TURNS.length];
-  if (turn === undefined) throw new FrameError(`Expected a turn of 0 to 2, got ${frame[1]}`);
+  if (turn === undefined) throw new FrameError(`The turn must be 0 to 2, not ${frame[1]}`);
   return turn;
 }
 
@@ -176,7 +178,7 @@ export function encodeSignal(signal: LinkSignal): Uint8Array {
 export function signalIn(frame: Uint8Array): LinkSignal | undefined {
   if (frame[0] !== SIGNAL) return undefined;
   const signal = decodeJson(textOf(frame.subarray(1)), linkSignalSchema);
-  if (!signal.ok) throw new FrameError(`Expected a signal of WebRTC, got other: ${signal.reason}`);
+  if (!signal.ok) throw new FrameError(`Invalid WebRTC signal: ${signal.reason}`);
   return signal.value;
 }
 
@@ -213,9 +215,7 @@ export class FrameReader {
         return readData(bytes);
       default:
         throw new FrameError(
-          bytes.length === 0
-            ? "Expected a frame, got no bytes"
-            : `Expected a frame of kind 1 or 2, got kind ${bytes[0]}`,
+          bytes.length === 0 ? "The frame is empty" : `Unknown frame kind ${bytes[0]}`,
         );
     }
   }
@@ -223,15 +223,15 @@ export class FrameReader {
   #readFragment(bytes: Uint8Array): Frame | undefined {
     const mark = bytes[1];
     if (mark !== 0 && mark !== 1) {
-      throw new FrameError(`Expected a fragment marked 0 or 1, got ${mark ?? "no mark"}`);
+      throw new FrameError(`Invalid fragment marker: ${mark ?? "missing"}`);
     }
     const part = bytes.subarray(MESSAGE_HEADER_BYTES);
     if (mark === 0 && part.length === 0) {
-      throw new FrameError("Expected a fragment with text, got an empty one");
+      throw new FrameError("The fragment is empty");
     }
     const length = this.#begunBytes + part.length;
     if (length > this.#messageBytesMax) {
-      throw new FrameError(`Expected a message of at most ${this.#messageBytesMax} bytes`);
+      throw new FrameError(`The message is larger than ${this.#messageBytesMax} bytes`);
     }
     if (mark === 1 && this.#begunBytes === 0) return { kind: "message", text: textOf(part) };
     if (length > this.#begun.length) {
@@ -251,13 +251,15 @@ export class FrameReader {
 
 function readData(bytes: Uint8Array): Frame {
   if (bytes.length <= DATA_HEADER_BYTES) {
-    throw new FrameError(`Expected data after ${DATA_HEADER_BYTES} bytes, got ${bytes.length}`);
+    throw new FrameError(
+      `The data frame is too short: ${bytes.length} bytes with a ${DATA_HEADER_BYTES}-byte header`,
+    );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const offset = Number(view.getBigUint64(5));
   const data = bytes.subarray(DATA_HEADER_BYTES);
   if (!Number.isSafeInteger(offset) || !Number.isSafeInteger(offset + data.length)) {
-    throw new FrameError("Expected an offset below 2^53, got a larger one");
+    throw new FrameError("The offset must be below 2^53");
   }
   return { kind: "data", stream: view.getUint32(1), offset, bytes: data };
 }
@@ -269,7 +271,7 @@ function readData(bytes: Uint8Array): Frame {
  */
 export function byeIn(bytes: Uint8Array): string {
   if (bytes.length > BYE_HEADER_BYTES + BYE_REASON_BYTES_MAX) {
-    throw new FrameError(`Expected a bye of at most ${BYE_REASON_BYTES_MAX} bytes`);
+    throw new FrameError(`The close reason is longer than ${BYE_REASON_BYTES_MAX} bytes`);
   }
   // Control characters would let a stranger forge lines of our log.
   return textOf(bytes.subarray(BYE_HEADER_BYTES)).replace(/\p{C}+/gu, " ");
@@ -281,13 +283,15 @@ function textOf(bytes: Uint8Array): string {
   try {
     return UTF8.decode(bytes);
   } catch (cause) {
-    throw new FrameError("Expected UTF-8 text, got other bytes", { cause });
+    throw new FrameError("The text is not valid UTF-8", { cause });
   }
 }
 
 function roomIn(frameBytesMax: number, headerBytes: number): number {
   if (!Number.isInteger(frameBytesMax) || frameBytesMax <= headerBytes) {
-    throw new RangeError(`Expected frames of more than ${headerBytes} bytes, got ${frameBytesMax}`);
+    throw new RangeError(
+      `The frame size must be more than ${headerBytes} bytes, not ${frameBytesMax}`,
+    );
   }
   return frameBytesMax - headerBytes;
 }

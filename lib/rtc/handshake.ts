@@ -107,15 +107,16 @@ export class Handshake {
     } catch (cause) {
       if (!(cause instanceof NoiseError)) throw cause;
       throw new HelloError(
-        `Expected ${this.#other} to have the secret of room ${this.#options.self.roomId}, and nobody ` +
-          "in between; use the newest invite at both ends",
+        `Cannot verify ${this.#other}: it has a different secret for room ` +
+          `${this.#options.self.roomId}, or the connection was intercepted; use the newest ` +
+          "invite on both computers",
         { cause },
       );
     }
   }
 
   get #other(): string {
-    return this.#options.expectedPeerId ?? "the other end";
+    return this.#options.expectedPeerId ?? "the peer";
   }
 
   /** Both make keys that nobody else has. */
@@ -140,7 +141,7 @@ export class Handshake {
   #meet(frame: Uint8Array, { hash, sealed }: Conversation): HandshakeStep {
     const said = this.#reader.read(sealed.open(frame));
     if (said === undefined) return { frames: [] };
-    if (said.kind !== "message") throw new HelloError(`Expected a hello, got ${said.kind}`);
+    if (said.kind !== "message") throw new HelloError(`Received ${said.kind} instead of a hello`);
     const { self, role, certificates, expectedPeerId: peerId } = this.#options;
     const theirRole = role === "offerer" ? "answerer" : "offerer";
     const place = { role: theirRole, hash, certificates } as const;
@@ -154,14 +155,15 @@ export class Handshake {
     const [kind, version] = frame;
     const isOld = kind === OPEN_MESSAGE;
     if (kind !== HANDSHAKE && !isOld) {
-      throw new FrameError(`Expected a handshake, got a frame of kind ${kind ?? "nothing"}`);
+      throw new FrameError(`Received a frame of kind ${kind ?? "nothing"} instead of a handshake`);
     }
     const protocol = isOld ? 1 : version ?? 0;
     if (protocol !== PROTOCOL_VERSION) {
       // Both ends read it, and so it names the one that is behind.
       const older = protocol > PROTOCOL_VERSION ? this.#options.self.peerId : this.#other;
       throw new HelloError(
-        `Expected protocol ${PROTOCOL_VERSION}, got ${protocol}; update sleap-rtc on ${older}`,
+        `The peer uses protocol ${protocol}, but this computer uses ${PROTOCOL_VERSION}; ` +
+          `update sleap-rtc on ${older}`,
       );
     }
     return frame.subarray(HEADER_BYTES);

@@ -99,22 +99,22 @@ export function readHello(text: string, { self, place, peerId }: HelloExpectatio
   if (!parsed.success) throw malformed(parsed.error);
   const hello = parsed.data;
   if (peerId !== undefined && hello.peer_id !== peerId) {
-    throw new HelloError(`Expected peer ${peerId}, got ${hello.peer_id}`);
+    throw new HelloError(`Connected to ${hello.peer_id} instead of ${peerId}`);
   }
   if (hello.peer_id === self.peerId) {
-    throw new HelloError(`Expected another peer, got our own peer id ${hello.peer_id}`);
+    throw new HelloError(`The peer is using this process's own peer ID ${hello.peer_id}`);
   }
   if (!ownsPeerId(hello.public_key, hello.peer_id)) {
-    throw new HelloError(`Expected the key that ${hello.peer_id} is bound to, got another key`);
+    throw new HelloError(`The peer's key does not match its ID ${hello.peer_id}`);
   }
   if (!isSignedBy(hello.public_key, signedBytes(place), hello.signature)) {
-    throw new HelloError(`Expected a signature of ${hello.peer_id}, got another`);
+    throw new HelloError(`Invalid signature from ${hello.peer_id}`);
   }
   const { public_key: key, pass, member_signature: proof } = hello;
   if (!self.membership.admits(key, pass, signedBytes(place, key), proof)) {
     throw new HelloError(
-      `Expected ${hello.peer_id} to have an invite that lets it in, got one that the room's owner has taken ` +
-        "back or never made; ask for a new one",
+      `The invite of ${hello.peer_id} was revoked or is not valid; ask the room's owner for ` +
+        "a new one",
     );
   }
   const { certificates: ours } = place;
@@ -123,8 +123,8 @@ export function readHello(text: string, { self, place, peerId }: HelloExpectatio
     (theirs.own === ours.shown && theirs.shown === ours.own);
   if (isSame) return hello;
   throw new HelloError(
-    `Expected ${hello.peer_id} at the other end of the connection, got somebody in between; whoever runs ` +
-      "the signaling server, or the network to it, can try that",
+    `The connection to ${hello.peer_id} was intercepted, possibly at the signaling server or ` +
+      "on the network",
   );
 }
 
@@ -144,14 +144,14 @@ function decodeJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new HelloError("Expected a hello in JSON, got other text", { cause });
+    throw new HelloError("The hello is not valid JSON", { cause });
   }
 }
 
 function malformed(error: z.ZodError): HelloError {
   const issue = error.issues[0];
   const where = issue?.path.join(".") || "hello";
-  return new HelloError(`Expected a hello, got one with a wrong ${where}: ${issue?.message}`, {
+  return new HelloError(`The hello has an invalid ${where}: ${issue?.message}`, {
     cause: error,
   });
 }

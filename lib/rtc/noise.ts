@@ -63,7 +63,9 @@ export class DirectionKey {
   open(sealed: Uint8Array, context: Uint8Array = NOTHING): Uint8Array {
     const length = sealed.length - TAG_BYTES;
     if (length < 0) {
-      throw new NoiseError(`Expected ${TAG_BYTES} bytes or more, got ${sealed.length}`);
+      throw new NoiseError(
+        `The encrypted message is too short: ${sealed.length} bytes (minimum ${TAG_BYTES})`,
+      );
     }
     const decipher = createDecipheriv("chacha20-poly1305", this.#key, this.#next(), CIPHER);
     decipher.setAAD(context, { plaintextLength: length });
@@ -72,7 +74,7 @@ export class DirectionKey {
     try {
       decipher.final();
     } catch (cause) {
-      throw new NoiseError("Expected a message that was sealed for us, got another", { cause });
+      throw new NoiseError("Cannot decrypt the message", { cause });
     }
     return text.length === text.buffer.byteLength ? text : new Uint8Array(text);
   }
@@ -179,7 +181,9 @@ class HandshakeState {
   /** The same, read; `privateKey` where we have shown ours. Gives their public key. */
   read(message: Uint8Array, privateKey?: KeyObject): Uint8Array {
     if (message.length !== NOISE_MESSAGE_BYTES) {
-      throw new NoiseError(`Expected ${NOISE_MESSAGE_BYTES} bytes, got ${message.length}`);
+      throw new NoiseError(
+        `The handshake message has ${message.length} bytes instead of ${NOISE_MESSAGE_BYTES}`,
+      );
     }
     const theirs = message.subarray(0, KEY_BYTES);
     const tag = message.subarray(KEY_BYTES);
@@ -232,7 +236,7 @@ function agreed(privateKey: KeyObject, theirs: Uint8Array): Uint8Array {
     const publicKey = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
     return diffieHellman({ privateKey, publicKey });
   } catch (cause) {
-    throw new NoiseError("Expected an X25519 key, got bytes that are none", { cause });
+    throw new NoiseError("Invalid X25519 key", { cause });
   }
 }
 

@@ -112,7 +112,7 @@ export class Path {
   send(frame: Uint8Array): void {
     const phase = this.#phase;
     if (phase.name !== "open") {
-      throw new Error(`Expected an open link to send on, got one that is ${phase.name}`);
+      throw new Error(`Cannot send: the connection is ${phase.name}`);
     }
     if (!phase.isSealed) return this.#link.send(frame);
     const sealed = phase.sealed.seal(frame);
@@ -153,7 +153,7 @@ export class Path {
     try {
       this.#link.send(bye);
     } catch (error) {
-      this.#link.close(`${reason} (and the peer was not told: ${reasonOf(error)})`);
+      this.#link.close(`${reason} (could not notify the peer: ${reasonOf(error)})`);
       return;
     }
     this.#link.close(reason);
@@ -179,7 +179,7 @@ export class Path {
   /** Ends the path alone: the link goes on by another. */
   leave(): void {
     this.#phase = { name: "closed" };
-    this.#link.close("The link goes on by another path");
+    this.#link.close("The connection moved to another path");
   }
 
   #farewell(reason: string): Uint8Array | undefined {
@@ -206,7 +206,7 @@ export class Path {
     const handshake = new Handshake({ self, expectedPeerId, ...place });
     this.#phase = { name: "greeting", handshake };
     this.#cancelDeadline();
-    this.#cancelDeadline = this.#deadline(HELLO_TIMEOUT_MS, "say hello");
+    this.#cancelDeadline = this.#deadline(HELLO_TIMEOUT_MS, "complete the handshake");
     for (const frame of handshake.begin()) this.#link.send(frame);
   }
 
@@ -245,7 +245,7 @@ export class Path {
     const reason = byeIn(bytes);
     this.#phase = { name: "closed" };
     this.#isSaid = true;
-    this.#link.close(`Peer closed the link: ${JSON.stringify(reason)}`);
+    this.#link.close(`The peer closed the connection: ${JSON.stringify(reason)}`);
   }
 
   #end(reason: string): void {
@@ -257,7 +257,7 @@ export class Path {
   #deadline(delayMs: number, what: string): () => void {
     return this.#options.timers.set(
       delayMs,
-      () => this.close(`Expected the other end to ${what} within ${delayMs} ms, got nothing`),
+      () => this.close(`The peer did not ${what} within ${delayMs} ms`),
     );
   }
 }

@@ -53,10 +53,12 @@ export class PathChoice {
    * answered each time.
    */
   choose(path: Path, role: LinkOptions["role"]): void {
-    if (role === "offerer") throw new FrameError("Expected the end that dials to choose");
-    if (this.#chosen.has(path)) throw new FrameError("Expected each path to be chosen once");
+    if (role === "offerer") {
+      throw new FrameError("Only the peer that opened the connection may choose a path");
+    }
+    if (this.#chosen.has(path)) throw new FrameError("The same path was chosen twice");
     if (this.#awaited !== undefined) {
-      throw new FrameError("Expected one path to be chosen at a time");
+      throw new FrameError("Two paths were chosen at the same time");
     }
     this.#chosen.add(path);
     this.#awaited = path;
@@ -80,7 +82,7 @@ export class PathChoice {
    * @throws {FrameError} Where it has said its last word there.
    */
   hear(path: Path): boolean {
-    if (this.#quitted.has(path)) throw new FrameError("Expected no frame after a path's last one");
+    if (this.#quitted.has(path)) throw new FrameError("Received a frame after the path ended");
     const isFirst = !this.#isAnswered;
     this.#isAnswered = true;
     return isFirst;

@@ -20,7 +20,7 @@ export class PathMove {
     this.to = to;
     this.#cancelDeadline = timers.set(
       MOVE_TIMEOUT_MS,
-      () => failed(`Expected the other end to follow within ${MOVE_TIMEOUT_MS} ms, got nothing`),
+      () => failed(`The peer did not switch paths within ${MOVE_TIMEOUT_MS} ms`),
     );
   }
 

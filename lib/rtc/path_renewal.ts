@@ -64,7 +64,7 @@ export class PathRenewal {
       // What is on its way counts at one end alone.
       if (this.#carriedBytes < this.#renewAfterBytes / 2) {
         throw new FrameError(
-          "Expected a fresh path once the last one has carried much, got one before",
+          "The peer renewed the path too early",
         );
       }
       this.#carriedBytes = 0;

@@ -124,7 +124,7 @@ export class PathSet {
     const move = this.#move;
     if (move === undefined) {
       if (this.#current === undefined) {
-        throw new Error("Expected an open link to send on, got one that is opening");
+        throw new Error("Cannot send: the connection is still opening");
       }
       this.#current.send(frame);
       return this.#renewal.carried(frame.length, this.#current);
@@ -187,7 +187,7 @@ export class PathSet {
   #proven(path: Path, hello: Hello): void {
     const before = this.#hello?.peer_id ?? hello.peer_id;
     if (hello.peer_id !== before) {
-      return path.close(`Expected ${before} on every path, got ${hello.peer_id}`);
+      return path.close(`A path leads to ${hello.peer_id} instead of ${before}`);
     }
     this.#hello = hello;
     // The other end chooses, and says so next.
@@ -230,7 +230,9 @@ export class PathSet {
     const turn = turnIn(frame);
     switch (turn) {
       case undefined:
-        if (this.#current === undefined) throw new FrameError("Expected a path to be chosen first");
+        if (this.#current === undefined) {
+          throw new FrameError("Received a frame before a path was chosen");
+        }
         if (this.#renewal.heard(frame)) return;
         // First: a receiver may take its buffer, and then it has no length.
         this.#renewal.carried(frame.length, this.#current);
@@ -255,7 +257,7 @@ export class PathSet {
   /** The other end has read all that we sent by the old path. */
   #arrive(): void {
     const move = this.#move;
-    if (move === undefined) throw new FrameError("Expected no word of a move, got one");
+    if (move === undefined) throw new FrameError("Unexpected request to switch paths");
     const isNews = move.to.backend !== this.#current?.backend;
     [this.#current, this.#move] = [move.to, undefined];
     move.finish();

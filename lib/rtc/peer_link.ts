@@ -128,7 +128,7 @@ export class PeerLink {
    * else it would have us connect to whomever it likes, as often as it likes.
    */
   async invited(dial: () => Promise<LinkBackend | undefined>): Promise<void> {
-    if (this.#isInvited) return this.close("Expected to be told of one port, got another");
+    if (this.#isInvited) return this.close("The peer announced more than one port");
     this.#isInvited = true;
     const path = await dial();
     if (path !== undefined) this.addPath(path);
@@ -197,7 +197,7 @@ export class PeerLink {
   }
 
   #sendAll(frames: Iterable<Uint8Array>): void {
-    if (this.#isClosed) throw new Error("Expected an open link to send on, got one that is closed");
+    if (this.#isClosed) throw new Error("Cannot send: the connection is closed");
     for (const frame of frames) this.#paths.send(frame);
   }
 }

@@ -37,7 +37,7 @@ export class SealedFrames {
    */
   open(frame: Uint8Array): Uint8Array {
     if (!isSealedFrame(frame)) {
-      throw new FrameError(`Expected a sealed frame, got one of kind ${frame[0] ?? "nothing"}`);
+      throw new FrameError(`Received an unencrypted frame of kind ${frame[0] ?? "nothing"}`);
     }
     return this.#receiving.open(frame.subarray(KIND.length));
   }

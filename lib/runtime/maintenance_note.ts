@@ -39,7 +39,7 @@ export class MaintenanceNote {
 
   /** Why no job is to be taken; `undefined` where there is no note. @throws {Error} Where it is spoilt. */
   async reason(): Promise<string | undefined> {
-    const expected = `${this.#path} as \`sleap-rtc drain\` writes it`;
+    const expected = `the \`sleap-rtc drain\` file ${this.#path}`;
     return (await readJsonFile(this.#path, noteSchema, expected))?.reason;
   }
 

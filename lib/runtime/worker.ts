@@ -153,7 +153,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   // A job of an earlier life shows that its trainer works, and needs the GPU for itself.
   const isTrying = tried !== undefined && options.isTrainerTried && slots.jobIds.length === 0;
   if (isTrying) {
-    const notice = `The worker tries its ${tried.runner.name}, and takes jobs after that`;
+    const notice = `The worker is testing ${tried.runner.name} and will accept jobs afterwards`;
     jobService.maintain(notice, "trial");
   } else known.resolve();
   await using trainerWatch: TrainerWatch | undefined = tried === undefined
@@ -226,7 +226,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       progress: (link, query) => progress.answer(query).then((report) => tellPeer(link, report)),
       disksAsked: (link) => {
         disks.report().then((report) => tellPeer(link, report), (error: unknown) => {
-          log.write("warning", "The disks cannot be looked at", { error: String(error) });
+          log.write("warning", "Cannot check the disks", { error: String(error) });
         });
       },
       removed: (isOut) => {
@@ -244,7 +244,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   failover.watch(peer);
   const left = new AbortController();
   const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason) => {
-    log.write("info", reason ?? "The worker takes jobs again", { event: "maintenance" });
+    log.write("info", reason ?? "The worker is accepting jobs again", { event: "maintenance" });
     jobService.maintain(reason);
   });
   const { leaving, insistence } = options;
@@ -291,4 +291,4 @@ function versionOf(
 
 /** What those who follow a job are told when the server refuses its worker. */
 const REFUSED_NOTICE =
-  "The server lets the worker into its room no more: this job comes to its end first";
+  "The worker has lost access to the room and will stop after this job finishes";

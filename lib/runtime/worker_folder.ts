@@ -30,7 +30,8 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
     lock.close();
     throw new Failure(
       "no_place",
-      `A worker of this name runs on this machine already (it uses ${path}); start this one with --name OTHER, or stop that one`,
+      `A worker with this name is already running on this computer (in ${path}). ` +
+        "Stop it, or start this one with a different --name.",
     );
   }
   try {

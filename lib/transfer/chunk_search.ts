@@ -52,15 +52,17 @@ export class ChunkSearch {
    */
   hear(index: number, chunks: readonly Chunk[]): void {
     const file = this.#files.get(index);
-    if (file === undefined) throw new RangeError(`Expected no chunks of file ${index}, got some`);
+    if (file === undefined) {
+      throw new RangeError(`Received chunks of file ${index} that were not requested`);
+    }
     for (const [crc, bytes] of chunks) {
       file.toldBytes += bytes;
       this.#untoldBytes -= bytes;
       const isLast = file.toldBytes === file.fileBytes;
       if (file.toldBytes > file.fileBytes || bytes < CHUNK_BYTES_MIN && !isLast) {
         throw new RangeError(
-          `Expected chunks of ${CHUNK_BYTES_MIN} bytes or more, ${file.fileBytes} in all, got one of ` +
-            `${bytes} that ends at ${file.toldBytes}`,
+          `Invalid chunk of ${bytes} bytes ending at byte ${file.toldBytes} (minimum chunk ` +
+            `size ${CHUNK_BYTES_MIN}, file size ${file.fileBytes})`,
         );
       }
       const key = keyOf(crc, bytes);

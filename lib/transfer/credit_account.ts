@@ -27,7 +27,7 @@ export class CreditAccount {
     this.#arrivedBytes += bytes;
     const ahead = this.#arrivedBytes - this.#creditedBytes;
     if (ahead <= WINDOW_BYTES) return;
-    throw new RangeError(`Expected the sender to wait for credit, got ${ahead} bytes without`);
+    throw new RangeError(`The sender exceeded its flow-control credit: ${ahead} bytes ahead`);
   }
 
   /** So many of them wait to be written. */

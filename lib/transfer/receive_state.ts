@@ -45,7 +45,8 @@ export interface Digests {
 export function wrongDigest({ path }: Pick<FileEntry, "path">, digests: Digests): Failure {
   return new Failure(
     "corrupt",
-    `Expected ${path} with digest ${digests.promised}, got ${digests.got}; see that nothing writes to it, and send it again`,
+    `${path} changed or was corrupted during the transfer (checksum ${digests.got} instead ` +
+      `of ${digests.promised}); make sure that no program is writing to it, and try again`,
   );
 }
 
@@ -176,7 +177,7 @@ export class ReceiveState {
   take(index: number, offset: number, length: number): Arrival {
     const next = this.#next();
     if (next === undefined) {
-      throw new RangeError(`Expected no data, got some of file ${index}`);
+      throw new RangeError(`Received data for file ${index} that was not requested`);
     }
     const { run, file, block } = next;
     const pieces: readonly Piece[] = run.pieces ?? [[0, bytesOfBlock(file.bytes, block)]];
@@ -186,12 +187,13 @@ export class ReceiveState {
     const expected = block * BLOCK_BYTES + place;
     if (index !== run.index || offset !== expected) {
       throw new RangeError(
-        `Expected byte ${expected} of file ${run.index}, ${file.path}, got byte ${offset} of file ${index}`,
+        `Received byte ${offset} of file ${index} instead of byte ${expected} of file ` +
+          `${run.index} (${file.path})`,
       );
     }
     if (place + length > end) {
       throw new RangeError(
-        `Expected ${end} bytes of block ${block} of ${file.path}, got ${place + length}`,
+        `Block ${block} of ${file.path} has ${place + length} bytes instead of ${end}`,
       );
     }
     const isLast = at + length === sentBytes;
@@ -208,8 +210,8 @@ export class ReceiveState {
   skip(index: number, block: number): FileEntry {
     const next = this.#next();
     if (next?.run.index !== index || next.block !== block || next.run.pieces?.length !== 0) {
-      const got = `one of block ${block} of file ${index}`;
-      throw new RangeError(`Expected the digest of the block before it, got ${got}`);
+      const got = `block ${block} of file ${index}`;
+      throw new RangeError(`Received an out-of-order digest for ${got}`);
     }
     this.#pass(next.run);
     return next.file;
@@ -218,7 +220,7 @@ export class ReceiveState {
   /** That block is here and right. Gives whether its file is whole with it. */
   accept(index: number, block: number): boolean {
     const map = this.#maps[index];
-    if (map === undefined) throw new RangeError(`Expected a file of the manifest, got ${index}`);
+    if (map === undefined) throw new RangeError(`File ${index} is not in the manifest`);
     const before = map.bytes;
     map.add(block);
     this.#bytes += map.bytes - before;

@@ -83,7 +83,7 @@ export class ClusterRooms implements RoomDriver {
       this.#session.step({ kind: "drain" });
       await sleep(DRAIN_STEP_MS);
     }
-    log.write("info", "The hand-over has ended", {
+    log.write("info", "The handover has finished", {
       ...before,
       rooms_left: this.counts().rooms,
       sockets_left: sockets.size,
@@ -162,7 +162,8 @@ export class ClusterRooms implements RoomDriver {
       let reason: string | undefined = await ended;
       if (!this.#isLeaving) meter.count({ kind: "lease_lost" });
       for (let told = ""; reason !== undefined && !this.#isLeaving;) {
-        const text = "The server is out of its cluster, and takes no peers until it is back";
+        const text =
+          "The server is disconnected from its cluster and rejects peers until it reconnects";
         if (reason !== told) log.write("error", text, { reason });
         told = reason;
         await sleep(REJOIN_MS);

@@ -81,7 +81,7 @@ export class ClusterSession {
       this.#bus.send({ kind: "leave", server: this.id });
       await this.#bus.flushed();
     }
-    this.#end("it stops");
+    this.#end("it is stopping");
   }
 
   #end(reason: string): void {

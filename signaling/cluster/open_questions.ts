@@ -25,7 +25,7 @@ export class OpenQuestions {
         this.#open.set(id, (answer) => answers.push(answer) === count && resolve(answers));
         send(id);
       });
-    const text = `Expected the cluster to answer within ${ANSWER_MS} ms, got nothing`;
+    const text = `The cluster did not respond within ${ANSWER_MS} ms`;
     const late = () => new StoreUnavailable(text, { retryAfterMs: ANSWER_MS });
     return await inTime(asked, ANSWER_MS, late).finally(() => this.#open.delete(id));
   }

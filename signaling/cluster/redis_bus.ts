@@ -47,7 +47,7 @@ export class RedisBus {
     await this.#reader.subscribe(`${INBOX_PREFIX}${id}`, (text) => {
       const events = decodeJson(text, eventsSchema());
       if (events.ok) events.value.forEach((event) => heard(event));
-      else failed(`Redis sent what is no event: ${events.reason}`);
+      else failed(`Redis sent an invalid event: ${events.reason}`);
     });
     const info = await this.#writer.ask(["INFO", "server"], z.string().regex(/run_id:\w+/));
     const runId = /run_id:(\w+)/.exec(info)?.[1] ?? "";

@@ -48,18 +48,19 @@ export async function admit(
   const { store, clock, authThrottle, linkHelp = {} } = gate;
   const { room_id, peer_id, role, incarnation, protocol, public_key, signature } = registration;
   if (protocol !== PROTOCOL_VERSION) {
-    const older = protocol > PROTOCOL_VERSION ? "the server" : "this machine";
+    const older = protocol > PROTOCOL_VERSION ? "the server" : "this computer";
     const reason =
-      `Expected protocol ${PROTOCOL_VERSION}, got ${protocol}; update sleap-rtc on ${older}`;
+      `The server uses protocol ${PROTOCOL_VERSION}, but this computer uses ${protocol}; ` +
+      `update sleap-rtc on ${older}`;
     return { ok: false, code: "PROTOCOL_VERSION", reason };
   }
   if (!ownsPeerId(public_key, peer_id)) {
-    const reason = `Expected a peer id that ends in the digest of its public key, got ${peer_id}`;
+    const reason = `The peer ID ${peer_id} does not match its public key`;
     return { ok: false, code: "IDENTITY_REFUSED", reason };
   }
   const claim = registrationBytes({ nonce, room_id, peer_id, role, incarnation });
   if (!isSignedBy(public_key, claim, signature)) {
-    const reason = "Expected a signature over this socket's challenge by the peer's own key";
+    const reason = "The challenge was not signed with the peer's key";
     return { ok: false, code: "IDENTITY_REFUSED", reason };
   }
   const isMember = isSignedBy(registration.member_key, claim, registration.member_signature);
@@ -100,8 +101,9 @@ export async function admit(
     const { message: reason } = tooMany("wrong tokens from this address", waitMs);
     return { ok: false, code: "RATE_LIMITED", reason };
   }
-  const reason = `Expected the token of a room that exists, got another for ${room_id}; ` +
-    "check the invite, or create the room again if it has expired";
+  const reason =
+    `Room ${room_id} does not exist, has expired, or has a different token; ask the room's ` +
+    "owner for a new invite";
   return { ok: false, code: "ROOM_REFUSED", reason };
 }
 

@@ -61,7 +61,8 @@ export class Authority {
    */
   async subject({ bearer }: Credentials): Promise<string> {
     if (bearer === undefined) {
-      const text = "Expected `Authorization: Bearer ID_TOKEN`, got none; POST /anonymous-signin";
+      const text =
+        "Missing `Authorization: Bearer ID_TOKEN` header; get a token from POST /anonymous-signin";
       throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: WHO });
     }
     const verdict = await answered(this.#ports.identity.verify(bearer));
@@ -77,7 +78,7 @@ export class Authority {
   async owned(roomId: RoomId, credentials: Credentials): Promise<StoredRoom> {
     const { room, isOwner } = await this.#enter(roomId, credentials);
     if (isOwner) return room;
-    const text = "Expected the room's owner, got one of its members; ask whoever made the room";
+    const text = "Only the room's owner can do this; ask the person who created the room";
     throw new HttpRefusal(403, "ROOM_REFUSED", text);
   }
 
@@ -95,7 +96,7 @@ export class Authority {
     const { bearer, token, question, address } = credentials;
     const { clock, authThrottle } = this.#ports;
     if (bearer === undefined && token === undefined && question === undefined) {
-      const text = "Expected the room's token, or its owner's id token, as Bearer; got neither";
+      const text = "Missing bearer token; send the room's token or its owner's ID token";
       throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: WHO });
     }
     const found = await this.#find(roomId, credentials);
@@ -103,7 +104,7 @@ export class Authority {
     const waitMs = authThrottle.wrong(address, roomId, clock.now());
     if (waitMs > 0) throw tooMany("wrong credentials from this address", waitMs);
     // Without its name: the room may be that of a peer, and who asks does not know which.
-    const text = "Expected credentials of a room that exists, got others";
+    const text = "The room does not exist, has expired, or has different credentials";
     throw new HttpRefusal(403, "ROOM_REFUSED", text);
   }
 

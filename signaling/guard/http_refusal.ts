@@ -50,7 +50,7 @@ export class HttpRefusal extends Error {
 /** Refuses somebody who has had enough for now of `what`, and says when there is more. */
 export function tooMany(what: string, waitMs: number): HttpRefusal {
   const headers = retryAfter(waitMs);
-  const text = `Expected fewer ${what}, got more; try again in ${headers["retry-after"]} s`;
+  const text = `Too many ${what}; try again in ${headers["retry-after"]} s`;
   return new HttpRefusal(429, "RATE_LIMITED", text, { headers });
 }
 

@@ -156,17 +156,19 @@ export function limitsWith(changes: Partial<SignalingLimits>): SignalingLimits {
   for (const [name, value] of Object.entries(limits)) {
     const numbers = typeof value === "number" ? [value] : [value.capacity, value.perSecond];
     if (!numbers.every((number) => Number.isFinite(number) && number > 0)) {
-      throw new Error(`Expected a positive ${name}, got ${numbers.join(" and ")}`);
+      throw new Error(`${name} must be positive, not ${numbers.join(" and ")}`);
     }
   }
   if (limits.silenceMs <= limits.pingIntervalMs) {
     throw new Error(
-      `Expected silenceMs above pingIntervalMs (${limits.pingIntervalMs}), got ${limits.silenceMs}: healthy peers would be dropped`,
+      `silenceMs must be above pingIntervalMs (${limits.pingIntervalMs}), not ` +
+        `${limits.silenceMs}: healthy peers would be dropped`,
     );
   }
   if (limits.keepMs >= limits.roomTtlSeconds * SECOND_MS) {
     throw new Error(
-      `Expected keepMs below the ${limits.roomTtlSeconds} s that a room lasts, got ${limits.keepMs}: rooms would end under their peers`,
+      `keepMs must be below the room lifetime of ${limits.roomTtlSeconds} s, not ` +
+        `${limits.keepMs}: rooms in use would expire`,
     );
   }
   return limits;

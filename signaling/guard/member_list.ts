@@ -47,16 +47,16 @@ export function entryOf(
   const known = list.passes.find(({ pass }) => pass.key === memberKey);
   if (known === undefined && memberKey !== roomKey) return undefined;
   if (isOut(machineKey, known?.pass, list.removals)) {
-    return refused("one that the room's owner has taken back");
+    return refused("was revoked");
   }
   if (known === undefined) return { ok: true, list };
   const { pass, machines } = known;
   if (machines.some(({ key }) => key === machineKey)) return { ok: true, pass, list };
   if (pass.expires_at !== null && pass.expires_at <= atSeconds) {
-    return refused("one whose time is over");
+    return refused("has expired");
   }
   if (machines.length >= (pass.uses ?? MACHINES_MAX)) {
-    return refused(`one that ${machines.length} machines have come by, as many as may`);
+    return refused(`has reached its limit of computers (${machines.length})`);
   }
   const more = { pass, machines: [...machines, { key: machineKey, since: atSeconds }] };
   const passes = list.passes.map((each) => each === known ? more : each);
@@ -64,7 +64,7 @@ export function entryOf(
 }
 
 function refused(got: string): Entry {
-  const reason = `Expected an invite that lets this machine in, got ${got}; ask for a new one`;
+  const reason = `This invite ${got}; ask the room's owner for a new one`;
   return { ok: false, reason };
 }
 

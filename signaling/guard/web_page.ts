@@ -20,8 +20,9 @@ export function foreignPage(
     ? isFetchedAcross(headers)
     : !isOwn(origin, headers.get("host"), publicUrl);
   if (!isForeign) return undefined;
-  const text = "Expected a program, or a page of this server's own address, got another site's " +
-    "page; a server that has a name is told it by --public-url";
+  const text =
+    "Requests from other websites are not allowed; if this is the server's own address, set it " +
+    "with --public-url";
   return new HttpRefusal(403, "FOREIGN_PAGE", text);
 }
 

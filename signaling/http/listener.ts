@@ -98,7 +98,7 @@ export async function listen(
       limiter.passed(incoming.socket);
       // Without a listener, a connection that breaks would end the process.
       connection.on("error", (error) => {
-        log.write("debug", "A connection broke", { error: String(error) });
+        log.write("debug", "A connection was lost", { error: String(error) });
       });
       handlers.upgrade(incoming, connection, head);
     });
@@ -123,7 +123,7 @@ async function answer(
   const body = method === "GET" || method === "HEAD" ? undefined : await bodyOf(incoming, options);
   const address = addressOf(url, `${scheme}://${headers.host ?? "localhost"}`);
   const response = address === undefined
-    ? refusalOf(new HttpRefusal(400, "BAD_REQUEST", "Expected a path, got something else"))
+    ? refusalOf(new HttpRefusal(400, "BAD_REQUEST", "Invalid request path"))
     : await handlers.answer(
       new Request(address, {
         method,
@@ -153,7 +153,9 @@ function bodyOf(
     const parts: Buffer[] = [];
     let length = 0;
     const timer = setTimeout(() => {
-      reject(new Error(`Expected the whole body within ${requestMs} ms, got ${length} bytes`));
+      reject(
+        new Error(`The request body timed out after ${requestMs} ms (${length} bytes received)`),
+      );
     }, requestMs);
     const done = (isWhole: boolean) => {
       clearTimeout(timer);

@@ -29,7 +29,7 @@ export function addMemberRoutes(
     const room = await authority.owned(pass.room_id, await credentialsOf(c, undefined));
     requireSigned(isPassOf(room.token_key, pass));
     await change(room, (list) => withPass(list, pass, nowSeconds()), "invites in use");
-    return c.json({ status: `The room lets in ${pass.name}` });
+    return c.json({ status: `Added an invite for ${pass.name}` });
   });
 
   app.post("/members", async (c) => {
@@ -55,7 +55,7 @@ export function addMemberRoutes(
       return isOut(machine_key, pass, removals);
     }).map(({ peer_id }) => peer_id);
     rooms.removeMembers(room_id, out, [removal]);
-    log.write("info", "Members were put out of a room", { room_id, peers: out.length });
+    log.write("info", "Members were removed from a room", { room_id, peers: out.length });
     return c.json({ removed: out });
   });
 
@@ -69,18 +69,22 @@ export function addMemberRoutes(
     for (let write = 0; write < WRITES_MAX && current !== undefined; write++) {
       const list = changed(readMembers(current.members));
       if (list === undefined) {
-        const text = `Expected fewer ${what}, got as many as a room may have; make a new room`;
+        const text = `The room has reached its limit of ${what}; create a new room`;
         throw new HttpRefusal(400, "BAD_REQUEST", text);
       }
       const members = writeMembers(list);
       if (await answered(store.keepMembers(room.room_id, members, current.members))) return list;
       current = await answered(store.findRoom(room.room_id, nowSeconds()));
     }
-    throw new HttpRefusal(503, "SERVER_BUSY", "Others change the room's members; try again");
+    throw new HttpRefusal(
+      503,
+      "SERVER_BUSY",
+      "Another request is changing the room's members; try again",
+    );
   }
 }
 
 function requireSigned(isSigned: boolean): void {
   if (isSigned) return;
-  throw new HttpRefusal(400, "BAD_REQUEST", "Expected a signature by the room's key, got another");
+  throw new HttpRefusal(400, "BAD_REQUEST", "The request was not signed with the room's key");
 }

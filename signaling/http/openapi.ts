@@ -13,14 +13,14 @@ export type Json = string | number | boolean | null | readonly Json[] | {
 
 const jsonSchema = z.record(z.string(), z.json());
 const STATUS_TEXT: Readonly<Record<number, string>> = {
-  400: "Malformed; the message names the field and what was wanted",
-  401: "No credentials, or an id token that is none of this server's",
-  403: "Unknown room, ended room and wrong token alike",
+  400: "Invalid request; the message names the field and the problem",
+  401: "Missing credentials, or an ID token that this server did not issue",
+  403: "Unknown room, expired room or wrong token",
   404: "No such peer in the room",
-  413: "Too large",
-  429: "Too many; wait as long as `Retry-After` says",
-  500: "A fault of the server; its log says why",
-  503: "The store does not answer, the server is about to stop, or there is no place",
+  413: "Request too large",
+  429: "Too many requests; wait for the time in `Retry-After`",
+  500: "Internal server error; see the server's log",
+  503: "The store is unavailable, or the server is stopping or full",
 };
 const SECURITY: Readonly<Record<Route["credentials"], Json>> = {
   none: [],
@@ -46,8 +46,9 @@ export function openApiDocument(
     info: {
       title: "sleap-rtc signaling server",
       version: SOFTWARE_VERSION,
-      description: "Rooms over HTTP; peers meet on the WebSocket at `/ws`. Its messages are the " +
-        "schemas `ToServer` and `FromServer`.",
+      description:
+        "Manage rooms over HTTP. Peers connect to the WebSocket at `/ws`, whose messages " +
+        "follow the schemas `ToServer` and `FromServer`.",
     },
     ...(publicUrl === undefined ? {} : { servers: [{ url: publicUrl }] }),
     paths,

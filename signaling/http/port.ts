@@ -30,7 +30,7 @@ export class Port {
 
   private constructor(make: () => Server, server: Server, options: PortOptions, log: Log) {
     const address = server.address();
-    if (!isAddressInfo(address)) throw new Error(`Expected a TCP address, got ${address}`);
+    if (!isAddressInfo(address)) throw new Error(`${address} is not a TCP address`);
     this.#make = make;
     this.#options = { ...options, port: address.port };
     this.#log = log;
@@ -78,7 +78,7 @@ export class Port {
     this.#isLooking = true;
     try {
       if (await isHeard(this.#nearest, this.#options.probeMs) || this.#isClosed) return;
-      this.#log.write("warning", "The port had gone deaf and is opened again");
+      this.#log.write("warning", "The port stopped accepting connections and was reopened");
       await this.#openAgain(server);
     } catch (error) {
       this.#log.write("error", "The port could not be opened again", { error: String(error) });

@@ -43,7 +43,7 @@ export class RelayTunnels {
       home.destroy();
       connection.destroy();
       if (isReached) return;
-      const text = "Another server's relay was not reached; check its --cluster-host and firewall";
+      const text = "Cannot reach another server's relay; check its --cluster-host and firewall";
       this.#log.write("warning", text, { address });
     };
     this.#open.add(end);

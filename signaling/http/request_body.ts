@@ -43,7 +43,7 @@ export const deleteRoomSchema = z.strictObject({
   peer_id: peerIdSchema.optional(),
   token,
 }).refine(({ room_id, peer_id }) => room_id !== undefined || peer_id !== undefined, {
-  error: "Expected room_id, or the peer_id of somebody in the room, got neither",
+  error: "Either room_id or the peer_id of a peer in the room is required",
 });
 
 /** `POST /add-pass`. */

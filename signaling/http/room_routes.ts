@@ -43,11 +43,11 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     limitCreations(c);
     const now = nowSeconds();
     if (await answered(store.countRooms(now)) >= limits.roomsMax) {
-      const text = `Expected at most ${limits.roomsMax} rooms, and they all exist; try again later`;
+      const text = `The server has reached its limit of ${limits.roomsMax} rooms; try again later`;
       throw new HttpRefusal(503, "SERVER_FULL", text, { headers: retryAfter(limits.sweepMs) });
     }
     if (await answered(store.countRooms(now, owner)) >= limits.roomsPerOwnerMax) {
-      throw tooMany("rooms of one owner, who can remove some,", limits.sweepMs);
+      throw tooMany("rooms for one owner (delete unused rooms)", limits.sweepMs);
     }
     // Who makes the token does not have to be told it: nobody hears it on its way.
     const token = wanted.token_key === undefined ? newToken(randomBytes) : undefined;
@@ -69,7 +69,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
       log.write("info", "A room was created", { room_id, expires_at: room.expires_at });
       return c.json({ room_id, token, name: room.name, expires_at: room.expires_at });
     }
-    throw new Error(`Expected a free room id within ${ROOM_ID_ATTEMPTS_MAX} attempts, got none`);
+    throw new Error(`No unused room ID found after ${ROOM_ID_ATTEMPTS_MAX} attempts`);
   });
 
   app.post("/extend-room", async (c) => {
@@ -86,7 +86,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     const wanted = Math.min(Math.max(room.expires_at, now) + bySeconds, latest);
     const extended = await answered(store.extendRoom(room_id, wanted, now));
     if (extended === undefined) {
-      throw new HttpRefusal(403, "ROOM_REFUSED", `Room ${room_id} ended in the meantime`);
+      throw new HttpRefusal(403, "ROOM_REFUSED", `Room ${room_id} no longer exists`);
     }
     rooms.dateRoom(room_id, extended.expires_at);
     return c.json({ room_id, expires_at: extended.expires_at });
@@ -98,7 +98,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     await authority.owned(room_id, await credentialsOf(c, token));
     const removed = rooms.removePeer(room_id, peer_id, "The peer was removed from the room");
     if (!await answered(removed)) {
-      const text = `Expected a peer of the room, got ${peer_id}, which is not here`;
+      const text = `Peer ${peer_id} is not in the room`;
       throw new HttpRefusal(404, "PEER_NOT_FOUND", text);
     }
     return c.json({ status: `Peer ${peer_id} was removed` });
@@ -134,7 +134,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     if (seconds <= limits.roomTtlSecondsMax) return;
     const days = Math.floor(limits.roomTtlSecondsMax * SECOND_MS / DAY_MS);
     const text =
-      `${field}: Expected at most ${limits.roomTtlSecondsMax} seconds (${days} days), got ${seconds}`;
+      `${field}: Must be at most ${limits.roomTtlSecondsMax} seconds (${days} days), not ` +
+      `${seconds}`;
     throw new HttpRefusal(400, "BAD_REQUEST", text);
   }
 }

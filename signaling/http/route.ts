@@ -53,7 +53,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/anonymous-signin",
-    summary: "Makes an identity, which may then make rooms",
+    summary: "Creates an anonymous identity that can create rooms",
     credentials: "none",
     reply: signInReplySchema,
     refusals: [503],
@@ -61,7 +61,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/create-room",
-    summary: "Makes a room; its token is told this once",
+    summary: "Creates a room and returns its token, which cannot be retrieved later",
     credentials: "identity",
     body: createRoomSchema,
     reply: createdReplySchema,
@@ -70,7 +70,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/extend-room",
-    summary: "Moves the expiry of a room, by two hours where nothing else is said",
+    summary: "Extends a room's expiry (default: by two hours)",
     credentials: "room",
     body: extendRoomSchema,
     reply: extendedReplySchema,
@@ -79,7 +79,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/delete-peer",
-    summary: "Closes the socket of a peer of the room",
+    summary: "Disconnects a peer from the room",
     credentials: "room",
     body: deletePeerSchema,
     reply: doneReplySchema,
@@ -88,7 +88,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/delete-peers-and-room",
-    summary: "Closes every socket of a room and forgets it",
+    summary: "Deletes a room and disconnects its peers",
     credentials: "room",
     body: deleteRoomSchema,
     reply: doneReplySchema,
@@ -97,7 +97,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/add-pass",
-    summary: "Lets people in by an invite of their own, which the room's key has signed",
+    summary: "Adds a personal invite, signed with the room's key",
     credentials: "room",
     body: addPassSchema,
     reply: doneReplySchema,
@@ -106,7 +106,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/members",
-    summary: "Lists who may come into a room, who is out of it, and who is there",
+    summary: "Lists a room's invites, removed members and connected peers",
     credentials: "room",
     body: membersSchema,
     reply: roomMembersSchema,
@@ -115,7 +115,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/remove-members",
-    summary: "Puts people out of a room, as the room's key has signed it",
+    summary: "Removes members from a room; must be signed with the room's key",
     credentials: "room",
     body: removeMembersSchema,
     reply: removedReplySchema,
@@ -124,7 +124,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/discover-workers",
-    summary: "Lists the workers of a room by the server's own copy",
+    summary: "Lists a room's workers as known to the server",
     credentials: "room",
     query: discoverQuerySchema,
     reply: discoveredSchema,
@@ -134,7 +134,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/discover-workers",
-    summary: "Lists the workers of a room by the server's own copy",
+    summary: "Lists a room's workers as known to the server",
     credentials: "room",
     body: discoverSchema,
     reply: discoveredSchema,
@@ -144,7 +144,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/health",
-    summary: "Says that the server runs, and how much is on it",
+    summary: "Reports that the server is running, and its load",
     credentials: "none",
     reply: healthReplySchema,
     refusals: [],
@@ -152,7 +152,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/ready",
-    summary: "Says whether the server can take work: its store answers and it is not about to stop",
+    summary: "Reports whether the server is ready: its store responds and it is not stopping",
     credentials: "none",
     reply: readyReplySchema,
     refusals: [503],
@@ -160,7 +160,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/metrics",
-    summary: "Numbers for Prometheus: for this machine, and for whoever has the metrics' token",
+    summary: "Prometheus metrics; requires a local request or the metrics token",
     credentials: "none",
     reply: "text/plain; version=0.0.4",
     refusals: [401],
@@ -168,7 +168,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/openapi.json",
-    summary: "This interface, for programs",
+    summary: "This API as an OpenAPI document",
     credentials: "none",
     reply: "application/json",
     refusals: [],
@@ -176,7 +176,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "get",
     path: "/docs",
-    summary: "This interface, for people",
+    summary: "This API as a web page",
     credentials: "none",
     reply: "text/html",
     refusals: [],

@@ -37,12 +37,14 @@ export function addStatusRoutes(
   app.get("/ready", async (c) => {
     await answered(inTime(() => store.ping(), limits.readyMs, () => {
       return new StoreUnavailable(
-        `Expected the store to answer within ${limits.readyMs} ms, got nothing`,
+        `The store did not respond within ${limits.readyMs} ms`,
         { retryAfterMs: limits.retryAfterMs },
       );
     }));
     if (rooms.draining || !rooms.isServing) {
-      const text = `The server is ${rooms.draining ? "about to stop" : "out of its cluster"}`;
+      const text = `The server is ${
+        rooms.draining ? "about to stop" : "disconnected from its cluster"
+      }`;
       const headers = retryAfter(limits.retryAfterMs);
       throw new HttpRefusal(503, "SERVER_BUSY", text, { headers });
     }
@@ -54,8 +56,9 @@ export function addStatusRoutes(
     const isHere = isLoopback(c.env.address) &&
       isToOwnName(c.req.header("host") ?? null, publicUrl);
     if (!isHere && (metricsToken === undefined || !isSame(bearer ?? "", metricsToken))) {
-      const text = "Expected the token of --metrics-token-file as Bearer, or a request from the " +
-        "server's own machine, got neither";
+      const text =
+        "Metrics require the bearer token from --metrics-token-file, or a request from the " +
+        "server's own computer";
       throw new HttpRefusal(401, "UNAUTHORIZED", text);
     }
     return c.body(await metrics.text(), 200, { "content-type": metrics.contentType });

@@ -79,7 +79,7 @@ export class Upgrades {
     const path = incoming.url?.split("?")[0] ?? "";
     if (path === RELAY_PATH) return this.upgradeLink(incoming, connection, head);
     if (!PATHS.has(path)) {
-      const text = "Expected a WebSocket at /ws, got another path";
+      const text = "Unknown WebSocket path; connect to /ws";
       return refuseUpgrade(connection, new HttpRefusal(404, "NOT_FOUND", text));
     }
     const headers = headersOf(incoming);
@@ -104,7 +104,7 @@ export class Upgrades {
   upgradeLink(incoming: IncomingMessage, connection: Duplex, head: Buffer): void {
     const ticket = incoming.headers.authorization?.replace(/^Bearer /, "") ?? "";
     if (!this.#relay.expects(ticket)) {
-      const text = "Expected a ticket that the server has just given, got none or an old one";
+      const text = "The relay ticket is missing or has expired";
       return refuseUpgrade(connection, new HttpRefusal(401, "UNAUTHORIZED", text));
     }
     this.#relayServer.handleUpgrade(incoming, connection, head, (transport) => {
@@ -154,13 +154,13 @@ export class Upgrades {
     const { retryAfterMs } = this.#limits;
     switch (objection) {
       case "address_full":
-        return tooMany("open sockets of this address", retryAfterMs);
+        return tooMany("open sockets from this address", retryAfterMs);
       case "address_hurried":
-        return tooMany("sockets a second from this address", retryAfterMs);
+        return tooMany("new sockets per second from this address", retryAfterMs);
       case "server_full":
       case "draining": {
         const headers = retryAfter(retryAfterMs);
-        const text = "The server takes no more sockets now; come back";
+        const text = "The server is not accepting connections; try again later";
         return new HttpRefusal(503, "SERVER_FULL", text, { headers });
       }
     }

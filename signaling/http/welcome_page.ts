@@ -15,7 +15,7 @@ export function welcomePage(path: string, version: string, publicUrl: string | u
   const root = "../".repeat(path.split("/").length - 2);
   const address = publicUrl === undefined ? "ADDRESS" : escaped(publicUrl);
   const where = publicUrl === undefined
-    ? " <code>ADDRESS</code> is what your browser shows above, up to the first single slash."
+    ? " Replace <code>ADDRESS</code> with this server's address, as shown in your browser."
     : "";
   return pageOf(
     "sleap-rtc signaling server",

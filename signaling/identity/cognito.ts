@@ -68,7 +68,7 @@ export class CognitoIdentity implements Identity {
   async anonymousSignIn(): Promise<SignIn> {
     const username = `${ANONYMOUS_PREFIX}${this.#name(10)}`;
     const password = `${PASSWORD_PREFIX}${this.#name(20)}`;
-    return await answered("sign somebody in", async () => {
+    return await answered("sign in a user", async () => {
       try {
         await this.#pool.makeUser(this.#clientId, username, password);
         const id_token = await this.#pool.signIn(this.#clientId, username, password);
@@ -86,7 +86,7 @@ export class CognitoIdentity implements Identity {
 
   async keep(subject: string): Promise<void> {
     const nowSeconds = Math.floor(this.#ports.clock.wallMs() / SECOND_MS);
-    await answered("keep a user", async () => {
+    await answered("mark a user as active", async () => {
       const username = await this.#anonymousName(subject);
       if (username !== undefined) await this.#pool.touchUser(username, nowSeconds);
     });
@@ -109,10 +109,14 @@ export class CognitoIdentity implements Identity {
     try {
       await this.#pool.deleteUser(username);
     } catch (error) {
-      this.#ports.log.write("warning", "A user that cannot be used stays until the cleanup", {
-        username,
-        error: String(error),
-      });
+      this.#ports.log.write(
+        "warning",
+        "Could not delete an unusable user; cleanup-cognito will remove it",
+        {
+          username,
+          error: String(error),
+        },
+      );
     }
   }
 
@@ -131,7 +135,7 @@ async function answered<T>(what: string, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (cause) {
-    throw new IdentityUnavailable(`Expected Cognito to ${what}, got an error`, {
+    throw new IdentityUnavailable(`Cognito could not ${what}`, {
       cause,
       retryAfterMs: RETRY_AFTER_MS,
     });

@@ -14,7 +14,7 @@ const TOKEN_BYTES = 16;
 /** A new room's public name: 60 random bits. */
 export function newRoomId(randomBytes: RandomBytes): RoomId {
   const id = base32nopad.encode(randomBytes(8)).toLowerCase().slice(0, ROOM_ID_LENGTH);
-  if (!isRoomId(id)) throw new Error(`Expected a room id, got ${JSON.stringify(id)}`);
+  if (!isRoomId(id)) throw new Error(`Invalid room ID: ${JSON.stringify(id)}`);
   return id;
 }
 

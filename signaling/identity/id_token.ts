@@ -89,7 +89,7 @@ export function remoteKeys(url: string): KeySet {
       return await fetched(header, token);
     } catch (cause) {
       if (cause instanceof errors.JWKSNoMatchingKey) throw cause;
-      throw new IdentityUnavailable(`Expected the identity provider's keys at ${url}, got none`, {
+      throw new IdentityUnavailable(`Cannot get the identity provider's keys from ${url}`, {
         cause,
         retryAfterMs: RETRY_AFTER_MS,
       });
@@ -126,7 +126,7 @@ export async function judgeToken(
   clock: Pick<Clock, "wallMs">,
 ): Promise<TokenVerdict> {
   if (token.length > TOKEN_LENGTH_MAX) {
-    return refused(`at most ${TOKEN_LENGTH_MAX} characters expected`);
+    return refused(`it is longer than ${TOKEN_LENGTH_MAX} characters`);
   }
   let payload: JWTPayload;
   try {
@@ -148,5 +148,5 @@ export async function judgeToken(
 }
 
 function refused(why: string): TokenVerdict {
-  return { ok: false, reason: `Expected a valid id token: ${why}; sign in again` };
+  return { ok: false, reason: `Invalid ID token: ${why}; sign in again` };
 }

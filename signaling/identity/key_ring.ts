@@ -65,7 +65,7 @@ export async function readRing(path: string): Promise<KeyRing | undefined> {
     const mode = Deno.build.os === "windows" ? undefined : sharedMode((await Deno.stat(path)).mode);
     if (mode !== undefined) {
       throw new SetupError(
-        `Expected ${path} to be readable by its owner only, got mode ${mode}; run: chmod 600 ${path}`,
+        `Other users can access ${path} (mode ${mode}). To fix this, run: chmod 600 ${path}`,
       );
     }
     text = await Deno.readTextFile(path);
@@ -77,7 +77,8 @@ export async function readRing(path: string): Promise<KeyRing | undefined> {
   if (ring.ok) return ring.value;
   // The decoder's reason may quote the text, and the text is a private key.
   throw new SetupError(
-    `Expected the server's private Ed25519 keys in ${path}, got something else; restore it, or delete it to end all sign-ins`,
+    `${path} does not contain the server's private Ed25519 keys. ` +
+      "Restore the file, or delete it to sign out all users.",
   );
 }
 

@@ -62,7 +62,7 @@ export class SharedIdentity implements Identity {
     try {
       return await this.#redis.ask(words, replySchema);
     } catch (cause) {
-      const text = "Expected the cluster's keys in Redis, got no answer";
+      const text = "Cannot read the cluster's keys from Redis";
       throw new IdentityUnavailable(text, { cause, retryAfterMs: SECOND_MS });
     }
   }

@@ -176,7 +176,7 @@ export async function cleanUsers(pool: UserPool, options: CleanupOptions): Promi
     }
     if (next !== undefined && (next === pageToken || report.pages >= PAGES_MAX)) {
       throw new PoolLost(
-        `Expected the list of users to go on after page ${report.pages}, got the same page again; run it once more`,
+        `Cognito repeated page ${report.pages} of the user list. Run the command again.`,
       );
     }
     pageToken = next;

@@ -103,7 +103,8 @@ export class CognitoPool implements UserPool {
     const token = AuthenticationResult?.IdToken;
     if (token !== undefined) return token;
     throw new PoolRefused(
-      "Expected an id token of Cognito, got a challenge; switch multi-factor sign-in off for the pool",
+      "Cognito sent a challenge instead of an ID token. " +
+        "Turn off multi-factor authentication for the pool.",
     );
   }
 
@@ -177,20 +178,22 @@ export class CognitoPool implements UserPool {
       return await asked;
     } catch (cause) {
       const name = cause instanceof Error ? cause.name : "";
-      if (THROTTLED.has(name)) throw new PoolThrottled("Cognito wants fewer requests", { cause });
+      if (THROTTLED.has(name)) throw new PoolThrottled("Cognito is throttling requests", { cause });
       if (cause instanceof ResourceNotFoundException || REFUSED.has(name)) {
         throw new PoolRefused(
-          `Expected access to the Cognito user pool ${this.#userPoolId}, got refused; check the pool's id, the region and the AWS credentials`,
+          `Access to the Cognito user pool ${this.#userPoolId} was denied. ` +
+            "Check the pool ID, the region and the AWS credentials.",
           { cause },
         );
       }
       if (cause instanceof NotAuthorizedException) {
         throw new PoolRefused(
-          "Expected Cognito to let an anonymous user in, got refused; allow USER_PASSWORD_AUTH and sign-up for an app client without a secret",
+          "Cognito rejected an anonymous sign-in. " +
+            "Allow USER_PASSWORD_AUTH and sign-up for an app client without a secret.",
           { cause },
         );
       }
-      throw new PoolLost("Expected Cognito to answer, got an error; check the network", { cause });
+      throw new PoolLost("Cannot reach Cognito. Check the network.", { cause });
     }
   }
 }

@@ -70,9 +70,13 @@ export class UserPresence {
 
   #tell(what: () => Promise<void>): void {
     if (this.#waiting >= WAITING_MAX) {
-      this.#log.write("warning", "A notice to the identity provider was dropped: too many wait", {
-        waiting: this.#waiting,
-      });
+      this.#log.write(
+        "warning",
+        "Dropped an update to the identity provider: too many are pending",
+        {
+          waiting: this.#waiting,
+        },
+      );
       return;
     }
     this.#waiting++;
@@ -82,7 +86,7 @@ export class UserPresence {
       try {
         await what();
       } catch (error) {
-        this.#log.write("warning", "The identity provider could not be told who is connected", {
+        this.#log.write("warning", "Could not report connected users to the identity provider", {
           error: String(error),
         });
       }

@@ -64,26 +64,28 @@ export class Metrics implements Meter {
     "direction",
     "type",
   ]);
-  readonly #relays = this.#counter("relays_total", "Frames passed on between peers", ["type"]);
+  readonly #relays = this.#counter("relays_total", "Frames forwarded between peers", ["type"]);
   readonly #linkBytes = this.#counter(
     "relayed_link_bytes_total",
-    "Bytes of links that go through the server",
+    "Bytes relayed through the server",
   );
-  readonly #refusals = this.#counter("refusals_total", "Requests not granted", ["by", "code"]);
-  readonly #registrations = this.#counter("registrations_total", "Peers let into rooms", ["role"]);
-  readonly #elections = this.#counter("admin_elections_total", "Admins granted their place");
+  readonly #refusals = this.#counter("refusals_total", "Requests rejected", ["by", "code"]);
+  readonly #registrations = this.#counter("registrations_total", "Peers admitted to rooms", [
+    "role",
+  ]);
+  readonly #elections = this.#counter("admin_elections_total", "Admin claims accepted");
   readonly #electionSeconds = this.#histogram(
     "admin_election_seconds",
-    "How long a room had no admin before one was granted the place",
+    "Time that a room had no admin worker before a claim was accepted",
   );
   readonly #discoverySeconds = this.#histogram(
     "discovery_seconds",
-    "From a question for workers to its answer, by who answered",
+    "Duration of worker queries, by responder",
     ["way"],
   );
   readonly #legacy = this.#counter(
     "legacy_uses_total",
-    "Uses of what is to go away, by the program that did",
+    "Uses of deprecated features, by program",
     ["feature", "client"],
   );
   readonly #requests = this.#counter("http_requests_total", "HTTP requests answered", [
@@ -93,21 +95,27 @@ export class Metrics implements Meter {
   ]);
   readonly #requestSeconds = this.#histogram(
     "http_request_seconds",
-    "From an HTTP request to its answer",
+    "Duration of HTTP requests",
     ["route"],
   );
-  readonly #roomsCreated = this.#counter("rooms_created_total", "Rooms made");
+  readonly #roomsCreated = this.#counter("rooms_created_total", "Rooms created");
   readonly #roomsDeleted = this.#counter("rooms_deleted_total", "Rooms deleted on request");
   readonly #roomsExpired = this.#counter("rooms_expired_total", "Rooms removed after their expiry");
-  readonly #bridged = this.#counter("bridged_total", "Messages sent to other servers by Redis");
-  readonly #handOvers = this.#counter("rooms_handed_over_total", "Rooms given to another server");
+  readonly #bridged = this.#counter(
+    "bridged_total",
+    "Messages sent to other servers through Redis",
+  );
+  readonly #handOvers = this.#counter(
+    "rooms_handed_over_total",
+    "Rooms handed over to another server",
+  );
   readonly #leasesLost = this.#counter(
     "leases_lost_total",
-    "Times that it fell out of its cluster",
+    "Disconnections from the cluster",
   );
   readonly #dialsFailed = this.#counter(
     "mesh_dial_failures_total",
-    "Attempts to link two workers that failed, as workers report them",
+    "Failed connection attempts between workers, as reported by workers",
   );
   readonly #conflicts = this.#counter(
     "registry_conflicts_total",
@@ -120,21 +128,21 @@ export class Metrics implements Meter {
 
   readonly #unknownMessages = this.#counter(
     "mesh_unknown_messages_total",
-    "Messages of other versions that workers passed over, as they report them",
+    "Messages from other versions that workers ignored, as reported by workers",
   );
 
   /** @param live What the server is at the moment, asked once at each reading. */
   constructor(live: () => LiveCounts) {
     this.#live = live;
-    this.#gauge("rooms", "Rooms that somebody is in", ({ rooms }) => rooms);
+    this.#gauge("rooms", "Rooms with connected peers", ({ rooms }) => rooms);
     this.#gauge(
       "registry_rooms",
-      "Rooms that somebody is in and that keep a registry of their own",
+      "Rooms with connected peers and their own registry",
       ({ registryRooms }) => registryRooms,
     );
     this.#gauge(
       "registry_rooms_ratio",
-      "Share of the rooms that keep a registry of their own",
+      "Share of rooms with their own registry",
       ({ rooms, registryRooms }) => rooms === 0 ? 0 : registryRooms / rooms,
     );
     this.#gauge("servers", "Servers that share the rooms", ({ servers }) => servers);
@@ -143,12 +151,12 @@ export class Metrics implements Meter {
     this.#gauge("sockets", "WebSockets that are open", ({ sockets }) => sockets);
     this.#gauge(
       "relayed_links",
-      "Links that go through the server",
+      "Connections relayed through the server",
       ({ relayedLinks }) => relayedLinks,
     );
     this.#gauge(
       "send_buffer_bytes",
-      "Bytes that slow readers have not taken yet",
+      "Bytes buffered for slow receivers",
       ({ bufferedBytes }) => bufferedBytes,
     );
     new Gauge({

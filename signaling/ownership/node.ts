@@ -279,8 +279,7 @@ export class ClusterNode {
   #read<T>(body: unknown, schema: z.ZodType<T>): T | undefined {
     const read = decode(body, schema);
     if (read.ok) return read.value;
-    const message =
-      "Another server sent what this version cannot read; finish updating the cluster";
+    const message = "Cannot read a message from another server; update all servers in the cluster";
     this.#emit({ kind: "log", level: "error", message, fields: { reason: read.reason } });
     return undefined;
   }

@@ -17,7 +17,7 @@ export const SEAT_LOST: SocketOutput = {
 export const CONGESTED: SocketOutput = {
   kind: "close",
   code: CLOSE_CODE.tryLater,
-  reason: "The room sends more than the cluster can carry",
+  reason: "The room's traffic exceeds the cluster's limit",
 };
 
 /** `message`, ready to be written. */

@@ -126,8 +126,8 @@ export class OwnedRoom {
     this.#budgets.set(seat, budget);
     if (budget.frames.take(sent.frames, now) && budget.bytes.take(sent.bytes, now)) return;
     const text =
-      `Expected to send at most ${frames.perSecond} frames and ${bytes.perSecond} bytes ` +
-      "a second for one peer, got asked for more";
+      `The peer exceeded the limit of ${frames.perSecond} frames or ${bytes.perSecond} bytes ` +
+      "per second";
     this.seats.send(seat.id, frameOutput(refusal("RATE_LIMITED", text)));
     this.seats.send(seat.id, { kind: "close", code: CLOSE_CODE.policy, reason: "RATE_LIMITED" });
     this.#vacate(seat, now);

@@ -77,7 +77,7 @@ export class SocketTable {
       row.isAskedToMove = true;
       const outputs: SocketOutput[] = row.canMove ? [frameOutput({ type: "move" })] : [
         frameOutput({ type: "server_draining", retry_after_ms: retryAfterMs }),
-        { kind: "close", code: CLOSE_CODE.goingAway, reason: "The server stops" },
+        { kind: "close", code: CLOSE_CODE.goingAway, reason: "The server is stopping" },
       ];
       for (const output of outputs) this.#emit({ kind: "output", socket, output });
     }

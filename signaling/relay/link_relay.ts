@@ -17,7 +17,7 @@ const TICKET_BYTES = 18;
 /** What is said to who asks for a link where there are too many. */
 export const RELAY_FULL = refusal(
   "SERVER_BUSY",
-  "The server carries as many links as it may; use a network with a direct path",
+  "The server has reached its limit of relayed connections; use the worker's network or VPN",
 );
 
 /** What a relay allows. */
@@ -164,7 +164,7 @@ export class LinkRelay {
     const flow: Flow = { waitingBytes: 0, isThrottled: false };
     return {
       received: (frame) => this.#pass(link, wire, flow, frame),
-      closed: () => this.#close(link, CLOSE_CODE.goingAway, "The other end closed the link"),
+      closed: () => this.#close(link, CLOSE_CODE.goingAway, "The peer closed the connection"),
     };
   }
 
@@ -175,14 +175,18 @@ export class LinkRelay {
       const silentMs = clock.now() - link.heardAt;
       const isWhole = link.wires.length === 2;
       if (silentMs < (isWhole ? limits.relayIdleMs : limits.relayOpenMs)) continue;
-      this.#close(link, CLOSE_CODE.policy, isWhole ? "Nothing was said" : "Nobody else came");
+      this.#close(
+        link,
+        CLOSE_CODE.policy,
+        isWhole ? "The connection was idle for too long" : "The other peer did not connect",
+      );
     }
   }
 
   /** Ends all of them. */
   drain(): void {
     for (const link of [...this.#links]) {
-      this.#close(link, CLOSE_CODE.goingAway, "The server stops");
+      this.#close(link, CLOSE_CODE.goingAway, "The server is stopping");
     }
   }
 
@@ -191,7 +195,7 @@ export class LinkRelay {
     const { clock, limits, meter, after } = this.#ports;
     const to = link.wires.find((wire) => wire !== from);
     if (to === undefined || !this.#links.has(link)) {
-      return this.#close(link, CLOSE_CODE.policy, "Expected nothing before both ends are there");
+      return this.#close(link, CLOSE_CODE.policy, "Received data before both peers connected");
     }
     const now = clock.now();
     link.heardAt = now;
@@ -200,7 +204,7 @@ export class LinkRelay {
     const isFree = () => !flow.isThrottled && flow.waitingBytes <= limits.relayBufferedBytesMax;
     flow.waitingBytes += bytes;
     if (flow.waitingBytes > limits.relayWaitingBytesMax) {
-      return this.#close(link, CLOSE_CODE.policy, "Expected fewer frames at once");
+      return this.#close(link, CLOSE_CODE.policy, "Too many frames at once");
     }
     this.#countWaiting(link, bytes);
     to.send(frame, () => {
@@ -236,7 +240,7 @@ export class LinkRelay {
       .map((links) => ({ links, bytes: bytesOf(links) }))
       .reduce((a, b) => b.bytes > a.bytes ? b : a);
     const fullest = links.reduce((a, b) => b.waitingBytes > a.waitingBytes ? b : a);
-    this.#close(fullest, CLOSE_CODE.policy, "Reads too slowly");
+    this.#close(fullest, CLOSE_CODE.policy, "The peer is receiving data too slowly");
   }
 
   #close(link: RelayedLink, code: number, reason: string): void {

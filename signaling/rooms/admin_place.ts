@@ -70,12 +70,13 @@ export class AdminPlace {
     const about = { admin_peer_id: this.admin ?? null, term: this.#term };
     if (term > this.#term + TERM_JUMP_MAX) {
       const message =
-        `Expected a claim of at most ${TERM_JUMP_MAX} above term ${this.#term}, got ${term}`;
+        `The claimed term ${term} is more than ${TERM_JUMP_MAX} above the current term ` +
+        `${this.#term}`;
       return refusal("TERM_TOO_FAR", message, about);
     }
     const isHeld = this.#holder?.peer_id === peer_id && this.#holder.incarnation === incarnation;
     if (term > this.#term || (isHeld && term === this.#term)) return undefined;
-    const message = `Expected a claim above term ${this.#term}, got ${term}`;
+    const message = `The claimed term ${term} is not above the current term ${this.#term}`;
     return refusal("STALE_TERM", message, about);
   }
 

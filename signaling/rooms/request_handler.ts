@@ -72,7 +72,7 @@ export function answerTo(message: PeerRequest, seat: Seat, now: Instant): RoomsE
       return room.resign(member, message.term, now);
     case "mesh_report": {
       if (member.role !== "worker") {
-        const text = "Expected a worker to report of its mesh, got a client";
+        const text = "Only workers can send mesh reports";
         return reply(refusal("NOT_A_WORKER", text, asked(message.request_id)));
       }
       const fact = {
@@ -113,8 +113,8 @@ function ask(
   const { socket, peer_id: from_peer_id } = member;
   if (admin === undefined) {
     const text = room.keepsRegistry
-      ? "The room has no admin at the moment; ask again, or ask the server itself"
-      : "The room keeps no registry, so nobody but the server itself can be asked";
+      ? "The room has no admin worker right now; try again, or query the server"
+      : "The room's registry is turned off, so only the server can be queried";
     return [{ kind: "send", socket, message: refusal("NO_ADMIN", text, { request_id }) }];
   }
   room.openQueries.ask(from_peer_id, request_id, now);
@@ -132,7 +132,7 @@ function answer(
 ): RoomsEffect[] {
   const { socket, peer_id: from_peer_id } = member;
   if (room.admin !== member) {
-    const text = "Expected the admin to answer a query, got another peer";
+    const text = "Only the admin worker can answer a query";
     const about = { request_id, admin_peer_id: room.admin?.peer_id ?? null, term: room.term };
     return [{ kind: "send", socket, message: refusal("NOT_THE_ADMIN", text, about) }];
   }
@@ -153,7 +153,7 @@ function answer(
 }
 
 function absent(to: PeerId, about: Partial<Refusal>): Refusal {
-  const text = `Expected a peer of the room, got ${to}, which is not here`;
+  const text = `Peer ${to} is not in the room`;
   return refusal("PEER_NOT_FOUND", text, { ...about, target_peer_id: to });
 }
 
@@ -189,5 +189,5 @@ export function metadataObjection(
   const bytes = utf8Length(JSON.stringify(metadata));
   return bytes <= CLIENT_METADATA_BYTES_MAX
     ? undefined
-    : `Expected at most ${CLIENT_METADATA_BYTES_MAX} bytes of a client's metadata, got ${bytes}`;
+    : `The client's metadata is too large: ${bytes} bytes (maximum ${CLIENT_METADATA_BYTES_MAX})`;
 }

@@ -22,7 +22,7 @@ export const EVERY_ROOM: RegistryRollout = { isEnabled: true, percent: 100 };
  */
 export function keepsRegistry(roomId: RoomId, { isEnabled, percent }: RegistryRollout): boolean {
   if (!(percent >= 0 && percent <= 100)) {
-    throw new Error(`Expected a share of the rooms from 0 to 100 percent, got ${percent}`);
+    throw new Error(`The share of rooms must be from 0 to 100 percent, not ${percent}`);
   }
   const digest = createHash("sha256").update(`registry ${roomId}`).digest();
   return isEnabled && digest.readUInt32BE(0) / 2 ** 32 * 100 < percent;

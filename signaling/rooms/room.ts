@@ -115,7 +115,8 @@ export class Room {
     );
     return others.length < max
       ? undefined
-      : `Expected at most ${max} ${member.role}s in this room, and they are all here; wait for one to leave or use another room`;
+      : `The room is full (maximum ${max} ${member.role}s); wait for one to leave, or use ` +
+        "another room";
   }
 
   /** Takes `member` in; where its peer is here already, the newer socket wins (invariant 1). */
@@ -124,7 +125,7 @@ export class Room {
     const effects: RoomsEffect[] = [];
     const old = this.#members.get(member.peer_id);
     if (old !== undefined) {
-      const message = "A newer socket has registered this peer, so this one is closed";
+      const message = "This peer has registered on a newer connection, so this one is closed";
       effects.push(
         { kind: "send", socket: old.socket, message: refusal("REPLACED", message) },
         {
@@ -148,7 +149,7 @@ export class Room {
       effects.push({
         kind: "log",
         level: "warning",
-        message: "A room is nearly full of workers",
+        message: "A room is close to its worker limit",
         fields: { room_id: this.id, workers, workers_max: stored.max_workers },
       });
     }
@@ -202,7 +203,7 @@ export class Room {
     if (this.admin !== member || term !== this.term) return [];
     this.#adminPlace.vacate(now);
     const fields = { room_id: this.id, peer_id: member.peer_id, term };
-    const message = "The admin is cut off from most of its room, and leads it no more";
+    const message = "The admin worker cannot reach most of its room and is no longer the admin";
     return [...this.#announceAdmin(), { kind: "log", level: "info", message, fields }];
   }
 
@@ -250,11 +251,12 @@ export class Room {
 
   #claimObjection(member: Member, term: number): Refusal | undefined {
     if (member.role !== "worker") {
-      const message = "Expected a worker to claim the admin's place, got a client";
+      const message = "Only a worker can become the admin";
       return refusal("NOT_A_WORKER", message);
     }
     if (!this.keepsRegistry) {
-      const message = "This server keeps no registry for the room, so it has no admin";
+      const message =
+        "The room has no admin worker because its registry is turned off on this server";
       return refusal("REGISTRY_OFF", message);
     }
     return this.#adminPlace.objection(member, term);

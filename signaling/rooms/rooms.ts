@@ -30,7 +30,7 @@ export interface RoomsLimits {
 }
 
 /** What somebody is told whom the room's owner has put out. */
-const PUT_OUT = "The room's owner has taken this invite back";
+const PUT_OUT = "The room's owner has revoked this invite";
 
 /** How much there is. */
 export interface RoomsCounts {
@@ -226,7 +226,7 @@ export class Rooms {
     const effects: RoomsEffect[] = [];
     for (const [socket, { member }] of [...this.#seats]) {
       if (now - member.heardAt >= this.#limits.silenceMs) {
-        const reason = `Nothing heard for ${this.#limits.silenceMs} ms`;
+        const reason = `No response for ${this.#limits.silenceMs} ms`;
         effects.push({ kind: "close", socket, code: CLOSE_CODE.policy, reason });
         effects.push(...this.#leave(socket, now));
       } else if (now - member.pingedAt >= this.#limits.pingIntervalMs) {

@@ -29,7 +29,7 @@ export function readFrame(text: string): DecodedFrame {
   const json = decodeJson(text, anything);
   if (!json.ok) return { ok: false, refusal: refusal("INVALID_JSON", json.reason) };
   if (isDeeperThan(DEPTH_MAX, json.value)) {
-    const reason = `Expected JSON of at most ${DEPTH_MAX} levels, got more`;
+    const reason = `The JSON is nested more than ${DEPTH_MAX} levels deep`;
     return { ok: false, refusal: refusal("INVALID_MESSAGE", reason) };
   }
   const message = decode(json.value, messageSchema());
@@ -50,7 +50,7 @@ export function readFrame(text: string): DecodedFrame {
     return { ok: false, refusal: refusal("PROTOCOL_VERSION", reason, about) };
   }
   if (!KNOWN_TYPES.has(type)) {
-    const reason = `Expected a known message type, got ${JSON.stringify(type.slice(0, 40))}`;
+    const reason = `Unknown message type ${JSON.stringify(type.slice(0, 40))}`;
     return { ok: false, refusal: refusal("UNKNOWN_MESSAGE_TYPE", reason, about) };
   }
   return {

@@ -125,7 +125,7 @@ export class Socket {
   giveUp(): void {
     if (this.#stage === "over") return;
     this.#host.meter.count({ kind: "refused", by: "socket", code: "SLOW_READER" });
-    this.end(CLOSE_CODE.policy, "Reads too slowly");
+    this.end(CLOSE_CODE.policy, "The peer is receiving data too slowly");
   }
 
   /** Bytes that were sent and have not left yet. */
@@ -151,7 +151,7 @@ export class Socket {
   /** Ends the socket where it has not registered in time. */
   tick(now: Instant): void {
     if (this.#stage === "registered" || now < this.#registerBy) return;
-    this.#refuse(refusal("NOT_REGISTERED", "Expected a registration in time, got none"));
+    this.#refuse(refusal("NOT_REGISTERED", "Timed out waiting for registration"));
   }
 
   /** The other end sent a control frame, which costs it as much as any other. Never throws. */
@@ -171,12 +171,12 @@ export class Socket {
 
   #receive(data: unknown): void {
     if (typeof data !== "string") {
-      this.end(CLOSE_CODE.notText, "Expected text frames");
+      this.end(CLOSE_CODE.notText, "Only text frames are allowed");
       return;
     }
     const bytes = Buffer.byteLength(data);
     if (bytes > SIGNAL_FRAME_BYTES_MAX) {
-      this.end(CLOSE_CODE.tooBig, `Expected at most ${SIGNAL_FRAME_BYTES_MAX} bytes a frame`);
+      this.end(CLOSE_CODE.tooBig, `The frame is larger than ${SIGNAL_FRAME_BYTES_MAX} bytes`);
       return;
     }
     if (!this.#afford({ frames: 1, bytes })) return;
@@ -193,12 +193,12 @@ export class Socket {
       else if (frame.message.type === "register" && this.#stage === "challenged") {
         this.#register(frame.message);
       } else {
-        const text = `Expected a registration first, got ${frame.message.type}`;
+        const text = `Register before sending ${frame.message.type}`;
         this.#refuse(refusal("NOT_REGISTERED", text, requestOf(frame.message)));
       }
     } else if (!frame.ok) this.send(frame.refusal);
     else if (frame.message.type === "register") {
-      const text = "Expected one registration a socket, got another; open a new socket";
+      const text = "This socket is already registered; open a new socket";
       this.send(refusal("ALREADY_REGISTERED", text, requestOf(frame.message)));
     } else {
       const sent = this.#host.requested(this.id, frame.message);
@@ -213,7 +213,7 @@ export class Socket {
     const { clock, limits } = this.#host;
     const now = clock.now();
     if (this.#frames.take(frames, now) && this.#bytes.take(bytes, now)) return true;
-    const text = `Expected at most ${limits.frames.perSecond} frames a second in the long run`;
+    const text = `Too many frames (maximum ${limits.frames.perSecond} per second on average)`;
     this.#refuse(refusal("RATE_LIMITED", text));
     return false;
   }

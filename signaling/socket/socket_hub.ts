@@ -179,7 +179,7 @@ export class SocketHub implements LiveRooms {
     const retry_after_ms = this.#ports.limits.retryAfterMs;
     const sockets = [...this.#sockets.values()];
     for (const socket of sockets) socket.send({ type: "server_draining", retry_after_ms });
-    for (const socket of sockets) socket.end(CLOSE_CODE.goingAway, "The server stops");
+    for (const socket of sockets) socket.end(CLOSE_CODE.goingAway, "The server is stopping");
   }
 
   /** Ends the sockets that have read the least until what waits for the rest is bearable. */

@@ -82,8 +82,8 @@ export function isRefusedCondition(error: unknown): boolean {
 
 /** What whoever asked the table is told where it does not answer. */
 export function unavailable(cause: unknown): StoreUnavailable {
-  const message = "Expected DynamoDB to answer, got an error; check the network, the region, " +
-    "the credentials and the table";
+  const message =
+    "The DynamoDB request failed. Check the network, the region, the credentials and the table.";
   return new StoreUnavailable(message, { cause, retryAfterMs: RETRY_AFTER_MS });
 }
 
@@ -95,7 +95,8 @@ async function untilActive(client: DynamoDBClient, options: DynamoOptions): Prom
     if (found === undefined) {
       if (!createsTable) {
         throw new SetupError(
-          `Expected a DynamoDB table ${table} in ${options.region}, got none; make one with the string key ${KEY}, or let the server do it`,
+          `DynamoDB table ${table} not found in ${options.region}. ` +
+            `Create it with the string key ${KEY}, or let the server create it.`,
         );
       }
       if (!isMade) await createTable(client, table);
@@ -104,9 +105,8 @@ async function untilActive(client: DynamoDBClient, options: DynamoOptions): Prom
       const keys = (found.KeySchema ?? []).map(({ AttributeName }) => AttributeName);
       if (keys.length !== 1 || keys[0] !== KEY) {
         throw new SetupError(
-          `Expected table ${table} to have the one key ${KEY}, got ${
-            keys.join(" and ")
-          }; give the server a table of its own`,
+          `Table ${table} must have the single key ${KEY}, but it has ${keys.join(" and ")}. ` +
+            "Use a separate table for this server.",
         );
       }
       if (found.TableStatus === "ACTIVE" || found.TableStatus === "UPDATING") return;
@@ -114,7 +114,7 @@ async function untilActive(client: DynamoDBClient, options: DynamoOptions): Prom
     await new Promise((resolve) => setTimeout(resolve, TABLE_POLL_MS));
   }
   throw new StoreUnavailable(
-    `Expected table ${table} to be active within ${TABLE_MS_MAX / SECOND_MS} s, got no such state`,
+    `Table ${table} did not become active within ${TABLE_MS_MAX / SECOND_MS} s`,
     { retryAfterMs: RETRY_AFTER_MS },
   );
 }
@@ -162,7 +162,7 @@ async function switchTimeToLiveOn(client: DynamoDBClient, table: string, log: Lo
         }),
       );
     } else if (TimeToLiveDescription?.AttributeName !== EXPIRY) {
-      log.write("warning", "The table's time to live is not that of the rooms", {
+      log.write("warning", "The table's time to live does not use the rooms' expiry attribute", {
         table,
         wanted: EXPIRY,
         got: TimeToLiveDescription?.AttributeName,

@@ -212,9 +212,8 @@ export class DynamoStore implements Store {
     });
     if (room.success) return room.data;
     throw new Error(
-      `Expected only rooms of sleap-rtc in table ${this.#table}, got something else under ${
-        JSON.stringify(item[KEY])
-      }; give the server a table of its own`,
+      `Item ${JSON.stringify(item[KEY])} in table ${this.#table} is not a sleap-rtc room. ` +
+        "Use a separate table for this server.",
       { cause: room.error },
     );
   }

@@ -102,7 +102,7 @@ export class GuardedStore implements Store {
     try {
       const answer = await inTime(question, answerMs, () => {
         return new StoreUnavailable(
-          `Expected the store to answer within ${answerMs} ms, got nothing`,
+          `The store did not respond within ${answerMs} ms`,
           { retryAfterMs: this.#limits.pauseMs },
         );
       });
@@ -124,13 +124,13 @@ export class GuardedStore implements Store {
     const waitMs = this.#state.kind === "pausing" ? this.#state.until - this.#clock.now() : 0;
     if (this.#state.kind === "probing" || waitMs > 0) {
       const retryAfterMs = waitMs > 0 ? waitMs : pauseMs;
-      throw new StoreUnavailable("Expected the store to answer, got failures before; it rests", {
+      throw new StoreUnavailable("Requests to the store are paused after repeated failures", {
         retryAfterMs,
       });
     }
     if (this.#open >= openMax) {
       throw new StoreUnavailable(
-        `Expected at most ${openMax} open questions to the store, got more; try again`,
+        `The store has more than ${openMax} pending requests; try again`,
         { retryAfterMs: pauseMs },
       );
     }

@@ -80,7 +80,10 @@ export class RedisStore implements Store {
     const redis = new RedisClient(url);
     const info = await redis.ask(["INFO"], z.string());
     if (info.includes("aof_enabled:0")) {
-      log.write("warning", "Redis may forget rooms when it restarts; set `appendonly yes` there");
+      log.write(
+        "warning",
+        "Redis may lose rooms when it restarts; set `appendonly yes` in its configuration",
+      );
     }
     if (info.includes("maxmemory_policy:allkeys")) {
       const text = "Redis may evict rooms and leases; set `maxmemory-policy noeviction` there";

@@ -73,7 +73,7 @@ export class RedisConnection {
   async #inTime(use: () => Promise<unknown>): Promise<unknown> {
     const late = () => {
       this.close();
-      return new Error(`no answer within ${ANSWER_MS} ms`);
+      return new Error(`no response within ${ANSWER_MS} ms`);
     };
     try {
       this.#closing.signal.throwIfAborted();
@@ -87,7 +87,8 @@ export class RedisConnection {
   #unavailable(cause: unknown): StoreUnavailable {
     const got = cause instanceof Error ? cause.message || cause.name : String(cause);
     return new StoreUnavailable(
-      `Expected Redis at ${this.#host}, got: ${got}; check its address and password, and that it runs`,
+      `Cannot use Redis at ${this.#host}: ${got}. ` +
+        "Check that it is running, and check its address and password.",
       { cause, retryAfterMs: SECOND_MS },
     );
   }
@@ -105,7 +106,7 @@ export class RedisClient {
 
   /** As {@linkcode RedisConnection.ask}. */
   async ask<T>(words: readonly string[], schema: z.ZodType<T>): Promise<T> {
-    if (this.#isClosed) throw new Error("Expected an open Redis client, got a closed one");
+    if (this.#isClosed) throw new Error("The Redis client is closed");
     // Whoever waits for an answer hears of a broken connection by its rejection.
     if (this.#connection?.isClosed !== false) {
       this.#connection = new RedisConnection(this.#url, () => {});

@@ -40,7 +40,11 @@ export class StunPort {
       });
     } catch (error) {
       const fields = { port, error: String(error) };
-      log.write("warning", "No UDP port for STUN: more links go through the server", fields);
+      log.write(
+        "warning",
+        "Cannot open a UDP port for STUN, so more connections will be relayed through the server",
+        fields,
+      );
       socket.close();
       return undefined;
     }

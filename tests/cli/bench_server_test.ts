@@ -13,7 +13,7 @@ Deno.test("a server elsewhere wants its owner's word, and no address is none", a
   equal(await enter(["bench-server", "https://lab.example.org"], elsewhere), 2);
   match(
     elsewhere.errLines.join("\n"),
-    /Expected a server on this machine.*--yes-i-own-this-server/,
+    /is not on this computer.*--yes-i-own-this-server/,
   );
   const nowhere = fakeIo();
   equal(await enter(["bench-server", "lab"], nowhere), 2);

@@ -68,10 +68,10 @@ Deno.test("cleanup-cognito --dry-run names them and deletes none", async () => {
   equal(code, 0);
   deepEqual(deleted, []);
   const text = io.outLines.join("\n");
-  match(text, /^Would delete anonymous-0, made 20\d\d-.*Z$/m);
+  match(text, /^Would delete anonymous-0, created 20\d\d-.*Z$/m);
   match(text, /^Would delete anonymous-1, /m);
-  match(text, /^Would delete 3 anonymous users not used for 1h, of 4 /m);
-  match(text, /^Kept 1 in use and 0 younger$/m);
+  match(text, /^Would delete 3 anonymous users inactive for 1h, out of 4 /m);
+  match(text, /^Kept 1 in use and 0 recently created$/m);
 });
 
 Deno.test("cleanup-cognito takes users that are named by a UUID only when told, and never a person", async () => {
@@ -131,7 +131,7 @@ Deno.test("cleanup-cognito that is stopped says what it did, and the next run do
   try {
     const args = ["--endpoint", endpoint];
     equal(await cleanupCognitoCommand.execute(args, first), 143);
-    match(first.outLines.join("\n"), /^Deleted 3 .*\n.*\nStopped before the end: run it again/m);
+    match(first.outLines.join("\n"), /^Deleted 3 .*\n.*\nStopped early\. Run the command again/m);
     const second = fakeIo({ env });
     equal(await cleanupCognitoCommand.execute([...args, "--json"], second), 0);
     equal(JSON.parse(second.outLines[0] ?? "").deleted, 2);
@@ -160,14 +160,14 @@ Deno.test("cleanup-cognito that is refused, or given nonsense, says what to do",
         () => ({ status: 400, type: "AccessDeniedException" }),
         { COGNITO_USER_POOL_ID: POOL },
         5,
-        /check the pool's id, the region and the AWS credentials/,
+        /Check the pool ID, the region and the AWS credentials/,
       ],
       [
         ["--json"],
         () => ({ status: 400, type: "ResourceNotFoundException" }),
         { COGNITO_USER_POOL_ID: POOL },
         5,
-        /got refused/,
+        /was denied/,
       ],
     ];
   for (const [args, trouble, env, wanted, message] of cases) {

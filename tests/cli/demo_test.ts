@@ -36,10 +36,13 @@ Deno.test("demo --sample overwrites nothing, and says what it wants", () =>
     await Deno.writeTextFile(labels, "a year of work");
     for (
       const [args, complaint] of [
-        [["--sample", labels], /a new file for the sample, got .*labels\.pkg\.slp; give another/],
+        [["--sample", labels], /labels\.pkg\.slp already exists\. Choose another/],
         [["--sample", join(folder, "labels.slp")], /a name that ends in \.pkg\.slp/],
-        [["--sample", join(folder, "no", "a.pkg.slp")], /a folder that can be written to/],
-        [["--sample", "a.pkg.slp", labels], /FILE or --sample, got both/],
+        [
+          ["--sample", join(folder, "no", "a.pkg.slp")],
+          /Check that the folder exists and is writable/,
+        ],
+        [["--sample", "a.pkg.slp", labels], /FILE and --sample cannot be used together/],
       ] as const
     ) {
       const io = fakeIo();
@@ -59,7 +62,7 @@ Deno.test(
         equal(await enter(["demo", "--sample", join(folder, "animal.pkg.slp")], io), EXIT.usage);
         match(
           io.errLines.join("\n"),
-          /Expected room for the sample in .*, got a full disk; make room/,
+          /Cannot write the sample to .*: the disk is full\. Free some space/,
         );
         deepEqual([...Deno.readDirSync(folder)], []);
       } finally {

@@ -25,7 +25,7 @@ Deno.test("drain takes a worker's name or its whole id, and answers in JSON wher
     }
     const other = await drain("--name", "large", "--json");
     equal(other.code, 2);
-    match(JSON.parse(other.text).message, /Expected a worker's folder at .*large-.*, got none/);
+    match(JSON.parse(other.text).message, /No worker folder found at .*large-/);
   } finally {
     await Deno.remove(home, { recursive: true });
   }

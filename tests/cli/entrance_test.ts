@@ -55,7 +55,7 @@ Deno.test("help COMMAND is COMMAND --help", async () => {
   }
   const io = fakeIo();
   equal(await enter(["help", "trian"], io), 2);
-  match(io.errLines.join("\n"), /Expected a command, got `trian`; did you mean `train`\?/);
+  match(io.errLines.join("\n"), /Unknown command `trian`\. Did you mean `train`\?/);
 });
 
 Deno.test("a wrong command line with --json is answered in JSON, whatever the command", async () => {
@@ -79,9 +79,9 @@ Deno.test("a wrong command line with --json is answered in JSON, whatever the co
 
 Deno.test("a misspelt command or option is refused with the right one", async () => {
   const cases: [string[], RegExp][] = [
-    [["trian"], /got `trian`; did you mean `train`\?/],
-    [["--verison"], /got `--verison`; did you mean `--version`\?/],
-    [["discvoer"], /did you mean `discover`\?/],
+    [["trian"], /Unknown command `trian`\. Did you mean `train`\?/],
+    [["--verison"], /Unknown command `--verison`\. Did you mean `--version`\?/],
+    [["discvoer"], /Did you mean `discover`\?/],
     [["discover", "--stauts", "busy"], /"--stauts"[^]*`--status`/],
     [["train", "x.slp", "--epoch", "3"], /"--epoch"[^]*`--epochs`/],
     [["worker", "--gpu-memroy", "3"], /"--gpu-memroy"[^]*`--gpu-memory`/],
@@ -98,7 +98,7 @@ Deno.test("a misspelt command or option is refused with the right one", async ()
 Deno.test("a wrong value names the option, what was wanted and what was got", async () => {
   const cases: [string[], RegExp][] = [
     [["train", "x.slp", "--epochs", "0"], /--epochs.*greater than or equal to 1.*"0"/],
-    [["train", "x.slp", "--learning-rate", "0"], /--learning-rate.*above 0.*got "0"/],
+    [["train", "x.slp", "--learning-rate", "0"], /--learning-rate.*greater than 0.*not "0"/],
     [["train", "x.slp", "--rtc", "fast"], /--rtc.*"auto", "native", and "werift".*"fast"/],
     [["signal", "--port", "http"], /--port.*integer.*"http"/],
     [

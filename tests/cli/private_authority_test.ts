@@ -76,7 +76,7 @@ Deno.test("a private authority is trusted by option, variable and file, over HTT
     }
     const stranger = await run(["discover"], { SLEAP_RTC_HOME, SLEAP_RTC_INVITE });
     equal(stranger.code, 4);
-    match(stranger.err, /got: a certificate of an authority that is not trusted .*--ca FILE/);
+    match(stranger.err, /: a certificate of an authority that is not trusted .*--ca FILE/);
     ok(!/hang up|check the address/.test(stranger.err), stranger.err);
 
     await Deno.writeTextFile(`${ca}.invite`, SLEAP_RTC_INVITE);
@@ -132,8 +132,8 @@ for (const [what, tls, authority, message] of distrusted) {
 Deno.test("an address with the wrong scheme is named as that, both ways", async () => {
   const parts = { SLEAP_RTC_ROOM_TOKEN: "a", SLEAP_RTC_ROOM_SECRET: "a".repeat(26) };
   const schemes: [Parameters<typeof withServer>[0], string, string, RegExp][] = [
-    [GOOD, "https:", "http:", /got:? an answer that is not HTTP.*begin its address with https:/],
-    [undefined, "http:", "https:", /got:? an answer without TLS; begin its address with http:/],
+    [GOOD, "https:", "http:", /an answer that is not HTTP.*begin its address with https:/],
+    [undefined, "http:", "https:", /an answer without TLS; begin its address with http:/],
   ];
   for (const [tls, right, wrong, message] of schemes) {
     await withServer(tls, undefined, async (url, run) => {

@@ -16,16 +16,19 @@ Deno.test("only a worker that is silent can be gone", () => {
   equal(goneWorker("gpu-2", workers), peer("gpu-2"));
   throws(
     () => goneWorker("gpu-1", workers),
-    /Expected a worker that is gone, got gpu-1, which was/,
+    /gpu-1 is still online \(last seen/,
   );
-  throws(() => goneWorker("gpu-3", workers), /called `gpu-3`, got none: the room has gpu-1, gpu-2/);
+  throws(
+    () => goneWorker("gpu-3", workers),
+    /Worker `gpu-3` not found\. Workers in this room: gpu-1, gpu-2/,
+  );
 });
 
 Deno.test("who sees a room that waits for silent workers is told how to end that", () => {
   const room = list([view("gpu-1"), view("gpu-2", silent), view("gpu-3", silent)], [], true);
   equal(
     missingHint(room, "worker"),
-    "If the silent workers are gone for good: `sleap-rtc room forget gpu-2 gpu-3`",
+    "If the missing workers are permanently offline, run `sleap-rtc room forget gpu-2 gpu-3`",
   );
   equal(missingHint({ ...room, stale: false }, "worker"), undefined);
   equal(missingHint(list([view("gpu-1")], [], true), "worker"), undefined, "nobody is silent");
@@ -42,7 +45,7 @@ Deno.test("afterwards the room has an admin, or it is said that it has none", ()
   const others = list([view("gpu-1"), view("gpu-3", silent)], [], true);
   deepEqual(forgottenLines({ workers, list: others }).slice(1), [
     "The remaining workers still wait for others",
-    "If the silent workers are gone for good: `sleap-rtc room forget gpu-3`",
+    "If the missing workers are permanently offline, run `sleap-rtc room forget gpu-3`",
   ]);
 });
 

@@ -68,7 +68,7 @@ Deno.test("data that are none are refused with what to do about them, and stay a
       const io = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
       const at = ["--host", "127.0.0.1", "--port", "0", "--data", folder];
       equal(await enter(["signal", ...at], io), 2, name);
-      match(io.errLines.join("\n"), new RegExp(`Expected .* ${path}, got .*(move|delete)`));
+      match(io.errLines.join("\n"), new RegExp(`${path}.*(move|delete)`));
       match(await Deno.readTextFile(path), /^(spoilt )+$/);
     } finally {
       await Deno.remove(folder, { recursive: true });
@@ -93,7 +93,7 @@ Deno.test("a store that does not answer at the start is told as that", WITH_AWS,
     const io = fakeIo({ env });
     const at = ["--port", "0", "--dynamodb-endpoint", `http://127.0.0.1:${port}`];
     equal(await enter(["signal", "--store", "dynamodb", ...at], io), 4);
-    match(io.errLines.join("\n"), /Expected DynamoDB to answer, got an error; check/);
+    match(io.errLines.join("\n"), /The DynamoDB request failed\. Check/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -106,12 +106,12 @@ Deno.test("a taken port and a folder that is none are refused with the next step
     const taken = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
     const at = ["--host", "127.0.0.1", "--port", String(listener.addr.port)];
     equal(await enter(["signal", ...at, "--store", "memory"], taken), 2);
-    match(taken.errLines.join("\n"), /got one that is taken; .* another --port/);
+    match(taken.errLines.join("\n"), /is already in use\. .* another --port/);
     const file = join(folder, "file");
     await Deno.writeTextFile(file, "");
     const elsewhere = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
     equal(await enter(["signal", "--port", "0", "--data", join(file, "data")], elsewhere), 2);
-    match(elsewhere.errLines.join("\n"), /give another --port .* or --data/);
+    match(elsewhere.errLines.join("\n"), /Choose another --port .* or --data/);
   } finally {
     listener.close();
     await Deno.remove(folder, { recursive: true });

@@ -30,7 +30,7 @@ Deno.test("version names the program, what it runs on, and that no trainer is he
     "WebRTC",
     "Trainer",
   ]);
-  match(lines.at(-1) ?? "", /none \(workers need sleap-nn, clients do not\)$/);
+  match(lines.at(-1) ?? "", /not installed \(only workers need sleap-nn\)$/);
   const { version, deno, v8, sleap_nn, sleap_nn_reason } = facts;
   deepEqual([version, deno, v8], [SOFTWARE_VERSION, Deno.version.deno, Deno.version.v8]);
   equal(sleap_nn, null);

@@ -12,10 +12,10 @@ import { ANY, jobOf, serving } from "../mesh/queued.ts";
 
 Deno.test("a turn and a client that is away are said, and no cut hinders a turn", () => {
   const turn = list([view("w1", serving("reserved", "a", "client-of-a"))], [waiting("a")]);
-  assert.equal(waitingText(queueStatusOf(turn, jobOf("a"), ANY)), "it is this job's turn on w1");
+  assert.equal(waitingText(queueStatusOf(turn, jobOf("a"), ANY)), "about to start on w1");
   assert.match(
     whyLines(jobOf("a"), whyAnswer(turn, jobOf("a"), undefined))[0] ?? "",
-    /turn of .* at w1/,
+    /can start on w1/,
   );
   const cut = list([view("w1")], [waiting("a", false)], true);
   const queueStatus = queueStatusOf(cut, jobOf("a"), ANY);
@@ -27,9 +27,9 @@ Deno.test("a turn and a client that is away are said, and no cut hinders a turn"
 Deno.test("why finds a job that runs, is over, or is nobody's", () => {
   const room = list([view("w1", serving("busy", "a")), view("w2", serving("reserved", "b"))], []);
   const told = (job: string) => whyLines(jobOf(job), whyAnswer(room, jobOf(job), undefined))[0];
-  assert.equal(told("a"), "job-0000000a runs on w1");
-  assert.match(told("b") ?? "", /has the slot of w2/);
-  assert.throws(() => told("c"), /Expected a job that waits or runs in the room, got job-0000000c/);
+  assert.equal(told("a"), "job-0000000a is running on w1");
+  assert.match(told("b") ?? "", /is uploading its inputs to w2/);
+  assert.throws(() => told("c"), /job-0000000c is not queued or running/);
 });
 
 Deno.test("the list of jobs has those that wait, at their places", () => {
@@ -50,6 +50,6 @@ Deno.test("the list of jobs has those that wait, at their places", () => {
   );
   const lines = jobLines(jobs, 0, { columns: 120, isColored: false });
   assert.deepEqual(lines.filter((line) => / waits: /.test(line)), [
-    `${jobOf("b")} waits: 2nd of 2 in line; w1 is reserved for ${jobOf("a")} of laptop`,
+    `${jobOf("b")} is queued: 2nd of 2 in line; w1 is reserved for ${jobOf("a")} from laptop`,
   ]);
 });

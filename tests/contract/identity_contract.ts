@@ -68,7 +68,7 @@ export function testIdentity(
         for (const token of spoilt) {
           const verdict = await identity.verify(token);
           assert(!verdict.ok, token.slice(0, 80));
-          assert.match(verdict.reason, /^Expected a valid id token: .*; sign in again$/);
+          assert.match(verdict.reason, /^Invalid ID token: .*; sign in again$/);
         }
       });
 

@@ -128,7 +128,10 @@ export function linkContract(
 
   promise("refuses empty and oversized frames and goes on", async (backends) => {
     const [a, b] = await openEnds(backends);
-    throws(() => a.link.send(new Uint8Array(0)), /Expected a frame of 1 to \d+ bytes, got 0/);
+    throws(
+      () => a.link.send(new Uint8Array(0)),
+      /Invalid frame size: 0 bytes \(allowed: 1 to \d+\)/,
+    );
     throws(() => a.link.send(new Uint8Array(a.link.frameBytesMax + 1)), RangeError);
     a.link.send(new Uint8Array([42]));
     await b.until("the good frame", () => b.frames.length === 1);
@@ -162,11 +165,11 @@ export function linkContract(
       await active.until("the active end to close", () => active.closed);
       await passive.until("the passive end to close", () => passive.closed);
       deepEqual(active.events, ["opened", "closed: Enough"]);
-      deepEqual(passive.events, ["opened", "closed: The other end closed the link"]);
+      deepEqual(passive.events, ["opened", "closed: The peer closed the connection"]);
       // What was sent before the end arrived before the end.
       deepEqual(passive.frames.map((frame) => [...frame]), [[1, 2, 3]]);
-      throws(() => active.link.send(new Uint8Array([1])), /Expected an open link/);
-      throws(() => passive.link.send(new Uint8Array([1])), /Expected an open link/);
+      throws(() => active.link.send(new Uint8Array([1])), /Cannot send: the connection is/);
+      throws(() => passive.link.send(new Uint8Array([1])), /Cannot send: the connection is/);
       passive.link.close("Late");
       equal(passive.events.length, 2);
     });
@@ -182,7 +185,7 @@ export function linkContract(
     b.link.send(new Uint8Array([4]));
     await b.until("the end", () => b.closed);
     deepEqual(b.frames.map((frame) => [...frame]), [[1, 2, 3]]);
-    deepEqual(b.events, ["opened", "closed: The other end closed the link"]);
+    deepEqual(b.events, ["opened", "closed: The peer closed the connection"]);
     await a.until("the end", () => a.closed);
   });
 
@@ -218,7 +221,7 @@ export function linkContract(
     b.link.accept({ kind: "offer", sdp: "this is no description" });
     await a.until("the end", () => a.closed);
     await b.until("the end", () => b.closed);
-    ok(/Expected an answer from the other end, got an offer/.test(a.events.join()));
+    ok(/The peer sent an offer instead of an answer/.test(a.events.join()));
     ok(/Signal from the other end cannot be used/.test(b.events.join()), b.events.join());
   }, "signals");
 
@@ -230,7 +233,7 @@ export function linkContract(
     a.link.send(new Uint8Array([1]));
     await b.until("the end", () => b.closed);
     await a.until("the end", () => a.closed);
-    deepEqual(b.events, ["opened", "closed: Link handler failed: Bug in the owner"]);
+    deepEqual(b.events, ["opened", "closed: Connection handler failed: Bug in the owner"]);
   });
 
   promise("carries some 8 MiB intact under back-pressure", async (backends) => {

@@ -133,7 +133,7 @@ async function startWorkers(
 
 /** Whether that process may still run programs and load native code, as its runtime says. */
 async function rightsOf(program: Program): Promise<readonly unknown[]> {
-  const isSaid = ({ message }: Line) => message === "What this process may do";
+  const isSaid = ({ message }: Line) => message === "Permissions of this process";
   const { run_programs, load_native_code } = await program.line(isSaid, "its rights", START_MS);
   return [run_programs, load_native_code];
 }

@@ -93,7 +93,7 @@ Deno.test("e2e: the demo on werift: its report holds, and only the named folder 
     assert.equal(code, 0, stderr);
     const report = reportSchema.parse(JSON.parse(stdout));
     assert.ok(report.job.last_loss < report.job.first_loss);
-    const way = `Come back to it: sleap-rtc follow ${report.job.id}`;
+    const way = `To reattach: sleap-rtc follow ${report.job.id}`;
     assert.ok(stderr.includes(way), `The client was not interrupted: ${stderr}`);
     const [before = "", after = ""] = stderr.split(way);
     assert.match(before, /Epoch 30\/100:/);
@@ -112,7 +112,7 @@ Deno.test("e2e: the demo refuses a file that is no package, before it starts any
     const { code, stdout, stderr } = await endOf(showing);
     assert.equal(code, 3);
     assert.equal(JSON.parse(stdout).ok, false);
-    assert.match(stderr, /^Error: Expected a SLEAP training package/);
+    assert.match(stderr, /^Error: Cannot use .* as SLEAP labels/);
     assert.deepEqual(await leftOver(showing), []);
   }));
 

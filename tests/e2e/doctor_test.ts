@@ -8,7 +8,7 @@ Deno.test("e2e: doctor measures each path, and neither server nor worker suffers
     await stage.worker("gpu");
     for (let times = 0; times < 3; times++) {
       const { stdout } = await endsWith(stage.lab.start(["doctor"]), 0);
-      match(stdout, /gpu is reached through the server, .* MB\/s/);
+      match(stdout, /Connected to gpu through the server, .* MB\/s/);
     }
     // A server that has ended answers nobody.
     await endsWith(stage.lab.start(["discover"]), 0);

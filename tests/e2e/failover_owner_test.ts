@@ -153,7 +153,7 @@ Deno.test("`stop` between two runs stops the next one, and the model comes home"
     await copied(copyFolder(stage, jobId, second), 10);
     killMachine(stage, first);
     const { stdout, stderr } = await endsWith(onLaptop(stage, "stop", jobId), 0, STEP_MS);
-    match(stderr, /between two runs/);
+    match(stderr, /is moving to another worker/);
     match(stdout, /"stopped_early":true/);
     ok((await cameHome(train)).files.some(({ path }) => path.endsWith("best.ckpt")));
   }));
@@ -164,5 +164,5 @@ Deno.test("`stop` says what to do when nobody restarts the job", () =>
     await train.end();
     for (const worker of [second, first]) killMachine(stage, worker);
     const { stderr } = await endsWith(onLaptop(stage, "stop", jobId), 7, STEP_MS);
-    match(stderr, /sleap-rtc follow \S+ restarts it/);
+    match(stderr, /To restart it, run `sleap-rtc follow \S+`/);
   }));

@@ -151,9 +151,9 @@ Deno.test({
       }
       await Deno.writeTextFile(join(stage.folder, "nvidia-smi"), "#!/bin/sh\necho mad\n");
       const { stderr } = await endsWith(worker({}, []), 2);
-      assert.match(stderr, /got "mad"; update the driver; repair the driver, or state the GPU/);
+      assert.match(stderr, /output "mad"; update the driver; repair the driver, or state the GPU/);
 
       const looked = await endsWith(stage.lab.start(["version", "--verbose"], env), 0);
-      assert.match(looked.stdout, /^GPUs {6}not known\n {10}NVML cannot be loaded: /m);
+      assert.match(looked.stdout, /^GPUs {6}unknown\n {10}NVML cannot be loaded: /m);
     }),
 });

@@ -107,10 +107,10 @@ Deno.test({
         bin: BIN,
       });
       const { stderr } = await endsWith(training, 2, LIMIT_MS);
-      assert.match(stderr, /Only \d+ kB are free on the disk/);
-      const [, job = ""] = /make room on it and run `sleap-rtc results (job-\w+)`/.exec(stderr) ??
+      assert.match(stderr, /Only \d+ kB of disk space is free/);
+      const [, job = ""] = /free some space and run `sleap-rtc results (job-\w+)`/.exec(stderr) ??
         [];
-      assert.doesNotMatch(stderr, /send again|train again/);
+      assert.doesNotMatch(stderr, /try again|submit the job again|train again/i);
       // Without that small disk there is room.
       await endsWith(stage.lab.start(["results", job]), 0, LIMIT_MS);
       assert.ok((await names(output)).includes(MODEL_NAME));

@@ -13,7 +13,7 @@ import { discover, failed, trained } from "./stage/training_outcome.ts";
 import { WithholdingServer } from "./stage/withholding_server.ts";
 
 const SOON_MS = 30_000;
-const TAKEN_BACK = /owner has taken back/;
+const TAKEN_BACK = /was revoked|owner has revoked/;
 
 const invitedSchema = z.object({ invite: z.string() });
 const kickedSchema = z.object({ removed: z.array(z.string()), told: z.string().nullable() });
@@ -139,7 +139,7 @@ Deno.test("e2e: the workers hear of a removal that the server keeps to itself", 
     assert.deepEqual([removed, withholding.asked], [[], 1]);
     assert.ok(told === first?.peerId || told === second?.peerId);
     // The server still lets her in, and no worker does.
-    assert.match(failed(await endsWith(running, 7)).message, /owner has taken this invite back/);
+    assert.match(failed(await endsWith(running, 7)).message, /owner has revoked this invite/);
     const seen = ["discover", "--from", "gpu-b", "--json"];
     await eventually("a room without her job and her worker", async () => {
       const { stdout } = await endsWith(stage.lab.start(seen), 0);

@@ -123,7 +123,7 @@ Deno.test("e2e: Ctrl-C while it waits leaves the queue, and says so; the next mo
     await waitsAt(third, 2);
     second.signal("SIGINT");
     const { stderr } = await endsWith(second, 130, SOON_MS);
-    assert.match(stderr, /left the queue, and nothing was sent/);
+    assert.match(stderr, /removed from the queue, and nothing was uploaded/);
     await waitsAt(third, 1);
     await assert.rejects(Deno.stat(join(stage.folder, "second")), Deno.errors.NotFound);
     third.signal("SIGKILL");
@@ -143,9 +143,9 @@ Deno.test("e2e: a job that waits is cancelled from another terminal, and its tra
   onStage("auto", async (stage) => {
     const { first, second, jobId } = await oneBehindAnother(stage);
     const { stdout } = await endsWith(stage.lab.start(["cancel", jobId]), 0, SOON_MS);
-    assert.match(stdout, new RegExp(`^Cancelled: ${jobId} was taken out of the queue by gpu\n`));
+    assert.match(stdout, new RegExp(`^Cancelled: ${jobId} was removed from the queue by gpu\n`));
     const { stderr } = await endsWith(second, 1, SOON_MS);
-    assert.match(stderr, /was cancelled while it waited/);
+    assert.match(stderr, /The queued job was cancelled/);
     const { jobs } = await ask(stage, ["jobs"], jobsSchema);
     assert.deepEqual(jobs.map(({ standing }) => standing), ["running"]);
     first.signal("SIGINT");

@@ -71,9 +71,9 @@ Deno.test("e2e: a file that cannot be trained on is refused before anything is s
     await saveSlp(new Labels({ skeletons, labeledFrames: [] }), unlabelled, { embed: false });
     const cases: [file: string, words: RegExp][] = [
       [join(stage.folder, "missing.pkg.slp"), /missing\.pkg\.slp/],
-      [text, /got a? ?plain text/],
+      [text, /it is a text file/],
       [unlabelled, /labelled/],
-      [fixture("windows_path.slp"), /frames are elsewhere/],
+      [fixture("windows_path.slp"), /does not include the images from/],
     ];
     const server = silentServer();
     try {
@@ -154,7 +154,7 @@ Deno.test({
         stage,
         client,
         6,
-        /gpu has a sleap-nn that cannot train there: .*has nothing for this GPU/,
+        /gpu failed its sleap-nn self-test: .*has nothing for this GPU/,
       );
       const { stdout } = await endsWith(stage.lab.start(["discover"]), 0);
       assert.match(stdout, /no kernel image|has nothing for this GPU/);

@@ -62,7 +62,7 @@ Deno.test("e2e: two of three workers are killed for good, and others come under 
     assert.ok((await seenBy("gpu-c")).stale, "still nobody leads");
 
     const alive = stage.lab.start(["room", "forget", "gpu-a", "gpu-c", "--json"]);
-    assert.match(failed(await endsWith(alive, 6)).message, /is gone, got gpu-c, which was heard/);
+    assert.match(failed(await endsWith(alive, 6)).message, /gpu-c is still online \(last seen/);
     const gone = stage.lab.start(["room", "forget", "gpu-a", "gpu-b", "--json"]);
     const told = decodeJson((await endsWith(gone, 0)).stdout, forgottenSchema);
     assert.ok(told.ok);

@@ -129,9 +129,9 @@ Deno.test("e2e: people share a GPU by the rules, and the record outlives the wor
     );
     match(
       await cat.run("timeline --merge first.json ann.json"),
-      /of ann ended[^]*gpu-2 +gpu-1 gives no sign/,
+      /from ann ended[^]*gpu-2 +gpu-1 is not responding/,
     );
 
     await stage.lab.killServer();
-    match(await ben.run("usage"), /^ann .* <0\.1 +2 +0$[^]*this machine's copy/m);
+    match(await ben.run("usage"), /^ann .* <0\.1 +2 +0$[^]*this computer's copy/m);
   }));

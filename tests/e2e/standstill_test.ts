@@ -14,7 +14,7 @@ Deno.test("e2e: a frozen server and a frozen worker are named, and the command g
     const client = stage.train(labels, ["--runner", "demo", "--epochs", "500"]);
     const told = (name: string) => client.line(({ event }) => event === name, name, PATIENCE_MS);
     const slow = await told("server_slow").finally(() => server.signal("SIGCONT"));
-    assert.match(String(slow["message"]), /^No answer from http.*sleap-rtc doctor/);
+    assert.match(String(slow["message"]), /^No response from http.*sleap-rtc doctor/);
 
     await told("started");
     worker.signal("SIGSTOP");

@@ -67,5 +67,5 @@ Deno.test("e2e: top tells changes, goes on without the worker that it watched, a
 Deno.test("e2e: top --once in a room without workers says so", () =>
   onStage("auto", async (stage) => {
     const { stderr } = await endsWith(stage.lab.start(["top", "--once"]), 6);
-    assert.match(stderr, /Expected a worker to watch, got none/);
+    assert.match(stderr, /Cannot connect to any worker/);
   }));

@@ -104,8 +104,8 @@ Deno.test({
 
       await test.step("a worker that is left alone is shown as cut off", async () => {
         third.signal("SIGKILL");
-        await browser.sees("Timeline", "Partition: gpu-b is cut off");
-        await page.getByRole("alert").getByText("cut off").waitFor();
+        await browser.sees("Timeline", "Network split: gpu-b cannot reach");
+        await page.getByRole("alert").getByText("disconnected from most").waitFor();
         await browser.shoot("partition");
       });
 

@@ -92,7 +92,10 @@ Deno.test("e2e: two workers of one name on one machine: the second is refused", 
     const twin = stage.lab.start(["worker", "--runner", "demo", "--name", "gpu", "--json"]);
     const status = await twin.exited(30_000);
     assert.equal(status.code, 2);
-    assert.match(twin.text.stderr, /name runs on this machine already .* --name OTHER/);
+    assert.match(
+      twin.text.stderr,
+      /name is already running on this computer .* a different --name/,
+    );
     const { workers } = await discover(stage);
     assert.deepEqual(workers.map(({ peer_id, alive }) => [peer_id, alive]), [[peerId, true]]);
   }));

@@ -65,7 +65,7 @@ Deno.test("e2e: a worker that is killed with its trainer loses the job, once", (
     const again = await stage.worker("gpu", options);
     const { error, message } = failed(await endsWith(client, 1, RESULT_MS));
     assert.equal(error, "job_failed");
-    assert.match(message, /^job-\S+ is lost: .*killed.*train again$/);
+    assert.match(message, /^job-\S+ was lost: .*killed.*Submit the job again\.$/);
     again.program.signal("SIGTERM");
     await endsWith(again.program, 0);
     await stage.worker("gpu", options);

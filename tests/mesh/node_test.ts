@@ -38,7 +38,7 @@ Deno.test("a node whose entry a later life has replaced falls silent and stands 
   const [, last] = effects;
   assert.match(
     last?.type === "stand_down" ? last.message : "",
-    /^Expected life 5 to be the only process that is w1, got another: life 9 .*; stop one of them/,
+    /^Another process is also running as w1 \(this is instance 5\): instance 9 .*\. Stop one of them/,
   );
   assert.ok(subject.view.superseded);
   assert.deepEqual(subject.take({ type: "stopping" }), []);
@@ -231,5 +231,8 @@ Deno.test("what a heartbeat leaves out is as it was said before on that link, an
   subject.loses("w2");
   subject.meets("w2");
   const [reason] = dropped();
-  assert.equal(reason, "We hear the worker, but it does not hear us");
+  assert.equal(
+    reason,
+    "The connection works in one direction only: the worker is not receiving messages",
+  );
 });

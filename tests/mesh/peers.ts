@@ -31,7 +31,7 @@ export function link(name: string): LinkId {
 /** The room of the tests. */
 export function room(): RoomId {
   const id = "lab2room0001";
-  if (!isRoomId(id)) throw new Error(`Expected a room id, got ${id}`);
+  if (!isRoomId(id)) throw new Error(`Invalid room ID: ${id}`);
   return id;
 }
 

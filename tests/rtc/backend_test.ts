@@ -37,11 +37,11 @@ async function choose(choice: "auto" | WebRtcName, loaders: BackendLoaders) {
 Deno.test("auto takes native where it loads and werift where it does not, and says why", async () => {
   deepEqual(await choose("auto", both), {
     name: "native",
-    why: "it is the fastest and it loads",
+    why: "it is the fastest available",
   });
   deepEqual(await choose("auto", broken), {
     name: "werift",
-    why: "the native addon does not load: GLIBC_2.30 not found",
+    why: "the native library cannot be loaded: GLIBC_2.30 not found",
   });
 });
 
@@ -54,8 +54,8 @@ Deno.test("native that does not load is an error with its cause and the next ste
   await rejects(choose("native", broken), (error: Error) => {
     equal(
       error.message,
-      "Expected the native WebRTC addon to load, got: GLIBC_2.30 not found; " +
-        "use --rtc auto or --rtc werift, which run everywhere",
+      "Cannot load the native WebRTC library: GLIBC_2.30 not found. " +
+        "Use --rtc auto or --rtc werift.",
     );
     return error.cause instanceof Error;
   });

@@ -155,7 +155,7 @@ for (const { bytes, partsMax } of ENDLESS) {
     for (let sent = 0; sent < partsMax && sender.refusal === undefined; sent++) {
       await sender.sendPart(bytes);
     }
-    match(sender.refusal ?? "", /got parts without end/);
+    match(sender.refusal ?? "", /too many incomplete messages/);
     await sender.close();
     await backend.dispose();
   });

@@ -129,7 +129,7 @@ Deno.test("a message at the limit passes, one beyond is refused at both ends", (
   throws(() => encodeMessage(`${longest}x`, 16_384), RangeError);
   const small = new FrameReader(4);
   equal(small.read(new Uint8Array([1, 0, 65, 65, 65])), undefined);
-  throws(() => small.read(new Uint8Array([1, 0, 65, 65])), /at most 4 bytes/);
+  throws(() => small.read(new Uint8Array([1, 0, 65, 65])), /larger than 4 bytes/);
 });
 
 Deno.test("refuses to encode what is out of range", () => {

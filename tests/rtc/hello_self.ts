@@ -9,7 +9,7 @@ import type { HelloSelf } from "../../lib/rtc/hello.ts";
 
 /** A room id, checked. */
 export function roomOf(text: string): RoomId {
-  if (!isRoomId(text)) throw new Error(`Expected a room id, got ${text}`);
+  if (!isRoomId(text)) throw new Error(`Invalid room ID: ${text}`);
   return text;
 }
 

@@ -38,16 +38,16 @@ const WIDE = Object.fromEntries(
   Array.from({ length: 6 }, (_, index) => [`p${index}`, "語".repeat(500)]),
 );
 const changes: readonly [name: string, change: Record<string, unknown>, reason: RegExp][] = [
-  ["another peer", { peer_id: bob.peerId }, /Expected peer ada-.*, got bob-/],
-  ["another key", { public_key: bob.publicKey }, /Expected the key that ada-.* is bound to/],
-  ["no key", { public_key: "short" }, /wrong public_key/],
-  ["no signature", { signature: undefined }, /wrong signature/],
-  ["an empty signature", { signature: "A".repeat(86) }, /Expected a signature of ada-/],
-  ["an unknown role", { role: "admin" }, /wrong role/],
-  ["a broken incarnation", { incarnation: 1.5 }, /wrong incarnation/],
-  ["much metadata", { metadata: { tags: [], properties: MANY } }, /wrong metadata/],
-  ["few letters of many bytes", { metadata: { tags: [], properties: WIDE } }, /wrong metadata/],
-  ["another type", { type: "heartbeat" }, /wrong type/],
+  ["another peer", { peer_id: bob.peerId }, /Connected to bob-.* instead of ada-/],
+  ["another key", { public_key: bob.publicKey }, /key does not match its ID ada-/],
+  ["no key", { public_key: "short" }, /invalid public_key/],
+  ["no signature", { signature: undefined }, /invalid signature/],
+  ["an empty signature", { signature: "A".repeat(86) }, /Invalid signature from ada-/],
+  ["an unknown role", { role: "admin" }, /invalid role/],
+  ["a broken incarnation", { incarnation: 1.5 }, /invalid incarnation/],
+  ["much metadata", { metadata: { tags: [], properties: MANY } }, /invalid metadata/],
+  ["few letters of many bytes", { metadata: { tags: [], properties: WIDE } }, /invalid metadata/],
+  ["another type", { type: "heartbeat" }, /invalid type/],
 ];
 for (const [name, change, reason] of changes) {
   Deno.test(`refuses a hello with ${name}`, () => {
@@ -60,10 +60,18 @@ for (const [name, change, reason] of changes) {
 }
 
 const places: readonly [what: string, place: HelloPlace, reason: RegExp][] = [
-  ["in another conversation", { ...said, hash: hash.with(0, 8) }, /Expected a signature of ada-/],
-  ["in the other role", { ...said, role: "answerer" }, /Expected a signature of ada-/],
-  ["to who is in between", { ...said, certificates: { own, shown: other } }, /somebody in between/],
-  ["by who is in between", { ...said, certificates: { own: other, shown } }, /somebody in between/],
+  ["in another conversation", { ...said, hash: hash.with(0, 8) }, /Invalid signature from ada-/],
+  ["in the other role", { ...said, role: "answerer" }, /Invalid signature from ada-/],
+  [
+    "to who is in between",
+    { ...said, certificates: { own, shown: other } },
+    /The connection to \S+ was intercepted/,
+  ],
+  [
+    "by who is in between",
+    { ...said, certificates: { own: other, shown } },
+    /The connection to \S+ was intercepted/,
+  ],
 ];
 for (const [what, place, reason] of places) {
   Deno.test(`refuses a hello that was said ${what}`, () => {
@@ -73,12 +81,12 @@ for (const [what, place, reason] of places) {
 
 Deno.test("refuses a hello in another's name, whoever signs it", () => {
   const stolen = { ...eve, peerId: ada.peerId, publicKey: ada.publicKey };
-  throws(() => readHello(writeHello(stolen, said), expected), /Expected a signature of ada-/);
+  throws(() => readHello(writeHello(stolen, said), expected), /Invalid signature from ada-/);
 });
 
 Deno.test("refuses our own hello, sent back", () => {
   const text = writeHello(bob, said);
-  throws(() => readHello(text, { ...expected, peerId: undefined }), /got our own peer id/);
+  throws(() => readHello(text, { ...expected, peerId: undefined }), /this process's own peer ID/);
 });
 
 Deno.test("refuses any other text with a HelloError", () => {

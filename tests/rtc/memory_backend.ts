@@ -34,7 +34,7 @@ class MemoryLink implements Link {
     this.life = new LinkLife(handlers, {
       frameBytesMax: this.frameBytesMax,
       bufferedBytes: () => 0,
-      free: () => queueMicrotask(() => this.other?.life.end("The other end closed the link")),
+      free: () => queueMicrotask(() => this.other?.life.end("The peer closed the connection")),
     });
   }
 

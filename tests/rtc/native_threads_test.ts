@@ -31,7 +31,7 @@ Deno.test("native threads: a library that does not stop is a warning", () => {
     throw new Error("cleanup timeout");
   };
   new NativeThreads({ cleanup }, { write: (_level, text) => said.push(text) }).stopIfUnused();
-  deepEqual(said, ["The threads of WebRTC did not stop: cleanup timeout"]);
+  deepEqual(said, ["The WebRTC threads did not stop: cleanup timeout"]);
 });
 
 Deno.test("native threads: only a server with a name makes a link linger", () => {

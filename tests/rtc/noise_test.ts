@@ -77,7 +77,7 @@ Deno.test("a message of the handshake with any byte changed is refused", () => {
     throws(() => callNoise(OPTIONS).finish(changed(answer)), isRefusal);
   }
   for (const length of [0, 47, 49]) {
-    throws(() => answerNoise(OPTIONS, new Uint8Array(length)), /Expected 48 bytes, got/);
+    throws(() => answerNoise(OPTIONS, new Uint8Array(length)), /bytes instead of 48/);
   }
 });
 
@@ -85,7 +85,7 @@ Deno.test("a key that makes the same with every other is refused", () => {
   const call = callNoise(OPTIONS);
   for (const first of [0, 1]) {
     const weak = new Uint8Array(48).with(0, first);
-    throws(() => call.finish(weak), /Expected an X25519 key/);
+    throws(() => call.finish(weak), /Invalid X25519 key/);
   }
 });
 

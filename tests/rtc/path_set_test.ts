@@ -199,7 +199,7 @@ Deno.test("the end of a link is told on the path in use, and both ends free the 
   const { a, b } = stage;
   b.link.close("Bob stops");
   await settled();
-  deepEqual([b.closed, a.closed], ["Bob stops", 'Peer closed the link: "Bob stops"']);
+  deepEqual([b.closed, a.closed], ["Bob stops", 'The peer closed the connection: "Bob stops"']);
   equal(a.timers.pending.size + b.timers.pending.size, 0);
 });
 
@@ -207,14 +207,14 @@ Deno.test("a link whose only paths fail says why, once no other is to be had", a
   const { a } = new Stage({ isRelayed: false });
   a.timers.elapse(2_000);
   await settled();
-  match(a.closed, /^Expected the other end to open within 2000 ms/);
+  match(a.closed, /^The peer did not open within 2000 ms/);
   equal(a.pathless, 2);
   const hopeful = new Stage().a;
   hopeful.timers.elapse(2_000);
   await settled();
   equal(hopeful.closed, "");
   hopeful.timers.elapse(4_000);
-  match(hopeful.closed, /^Expected the other end to open within 2000 ms/);
+  match(hopeful.closed, /^The peer did not open within 2000 ms/);
   equal(hopeful.timers.pending.size, 0);
 });
 

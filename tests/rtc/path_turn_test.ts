@@ -85,7 +85,7 @@ Deno.test("whoever proves who it is and then chooses no path is given up", async
   await scene.theirs(scene.first);
   scene.timers.elapse(5_000);
   await settled();
-  match(scene.closed, /^Expected the other end to choose this path within 5000 ms/);
+  match(scene.closed, /^The peer did not choose this path within 5000 ms/);
   equal(scene.timers.pending.size, 0);
 });
 
@@ -96,7 +96,7 @@ Deno.test("whoever is put out between its hello and the opening of the link stay
   scene.membership.learn([signRemoval(facts, roomKeyOf(ROOM.token))]);
   say("here");
   await settled();
-  equal(scene.closed, "The room's owner has taken this invite back");
+  equal(scene.closed, "The room's owner has revoked this invite");
   equal(scene.isOpened, false);
 });
 
@@ -116,7 +116,7 @@ Deno.test("nobody is answered again and again for the same word", async () => {
     say("here");
     for (let count = 0; count < 100; count++) say(turn);
     await settled();
-    match(scene.closed, /^Expected (no frame after a path's last one|each path to be chosen once)/);
+    match(scene.closed, /^(Received a frame after the path ended|The same path was chosen twice)/);
     deepEqual(heard, turn === "last" ? ["on", "on", "closed"] : ["on", "closed"]);
   }
 });

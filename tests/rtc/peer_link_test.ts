@@ -95,10 +95,10 @@ Deno.test("a goodbye tells the other side why, and nothing follows it", async ()
   deepEqual(a.events.slice(1), ["closed Leaving the room"]);
   deepEqual(b.events.slice(1), [
     "message one",
-    'closed Peer closed the link: "Leaving the room"',
+    'closed The peer closed the connection: "Leaving the room"',
   ]);
-  throws(() => a.link.sendMessage("two"), /Expected an open link to send on, got .* closed/);
-  throws(() => b.link.sendData(1, 0, new Uint8Array(1)), /got one that is closed/);
+  throws(() => a.link.sendMessage("two"), /Cannot send: the connection is closed/);
+  throws(() => b.link.sendData(1, 0, new Uint8Array(1)), /Cannot send: the connection is closed/);
   equal(a.link.hello, undefined);
 });
 
@@ -109,15 +109,23 @@ Deno.test("a message handler that closes the link is called no more", async () =
   a.link.sendMessage("two");
   await settled();
   deepEqual(b.events.slice(1), ["message one", "closed Heard enough"]);
-  deepEqual(a.events.slice(1), ['closed Peer closed the link: "Heard enough"']);
+  deepEqual(a.events.slice(1), ['closed The peer closed the connection: "Heard enough"']);
 });
 
 const named = ({ peerId, publicKey }: HelloSelf) => ({ peerId, publicKey });
 const strangers: readonly [name: string, self: HelloSelf, reason: RegExp][] = [
-  ["of another room", { ...ada, roomId: roomOf("room99999") }, /secret of room room12345/],
-  ["that is not expected", selfOf("eve", "e"), /Expected peer ada-/],
-  ["with a key that is not its own", { ...ada, publicKey: bob.publicKey }, /Expected the key/],
-  ["that has only seen the key", { ...selfOf("eve", "e"), ...named(ada) }, /Expected a signature/],
+  [
+    "of another room",
+    { ...ada, roomId: roomOf("room99999") },
+    /different secret for room room12345/,
+  ],
+  ["that is not expected", selfOf("eve", "e"), /Connected to .* instead of ada-/],
+  [
+    "with a key that is not its own",
+    { ...ada, publicKey: bob.publicKey },
+    /key does not match its ID/,
+  ],
+  ["that has only seen the key", { ...selfOf("eve", "e"), ...named(ada) }, /Invalid signature/],
 ];
 for (const [name, self, reason] of strangers) {
   Deno.test(`a peer ${name} is refused, and both sides know why`, async () => {
@@ -138,10 +146,13 @@ Deno.test("whoever lacks the room's secret is refused, and both sides know why",
   const stranger = new Side(backend, { ...ada, secret: "t".repeat(26) });
   const b = new Side(backend, bob, { role: "answerer", expectedPeerId: ada.peerId });
   await settled();
-  match(b.events.join(), /^closed Expected ada-.* to have the secret of room room12345/);
+  match(
+    b.events.join(),
+    /^closed Cannot verify ada-.*: it has a different secret for room room12345/,
+  );
   match(
     stranger.events.join(),
-    /^closed Peer closed the link: "Expected ada-.* to have the secret/,
+    /^closed The peer closed the connection: "Cannot verify ada-.*: it has a different secret/,
   );
 });
 
@@ -166,7 +177,7 @@ Deno.test("where the encryption proves nothing, nobody in between reads or chang
   backend.change = (frame) => frame.with(-1, (frame.at(-1) ?? 0) ^ 1);
   a.link.sendMessage("more");
   await settled();
-  equal(b.events.at(-1), "closed Expected a message that was sealed for us, got another");
+  equal(b.events.at(-1), "closed Cannot decrypt the message");
 });
 
 Deno.test("an end that sees more of the encryption later still does as both have agreed", async () => {
@@ -195,13 +206,19 @@ Deno.test("nothing but the handshake is parsed before it has passed", async () =
   const frames: [Uint8Array, RegExp][] = [
     ...encodeMessage('{"type":"job_start"}', 100).map((frame): [Uint8Array, RegExp] => [
       frame,
-      /^closed Expected protocol 2, got 1; update sleap-rtc on the other end$/,
+      /^closed The peer uses protocol 1, but this computer uses 2; update sleap-rtc on the peer$/,
     ]),
-    [new Uint8Array([5, 3]), /Expected protocol 2, got 3; update sleap-rtc on bob-/],
-    [new Uint8Array([2, ...new Uint8Array(20)]), /Expected a handshake, got a frame of kind 2/],
-    [new Uint8Array([5, 2, ...new Uint8Array(48)]), /to have the secret of room/],
-    [new Uint8Array([5, 2]), /to have the secret of room/],
-    [encodeBye("x"), /^closed Peer closed the link: "x"$/],
+    [
+      new Uint8Array([5, 3]),
+      /The peer uses protocol 3, but this computer uses 2; update sleap-rtc on bob-/,
+    ],
+    [
+      new Uint8Array([2, ...new Uint8Array(20)]),
+      /Received a frame of kind 2 instead of a handshake/,
+    ],
+    [new Uint8Array([5, 2, ...new Uint8Array(48)]), /has a different secret for room/],
+    [new Uint8Array([5, 2]), /has a different secret for room/],
+    [encodeBye("x"), /^closed The peer closed the connection: "x"$/],
   ];
   for (const [frame, reason] of frames) {
     const backend = new MemoryBackend();
@@ -233,7 +250,7 @@ Deno.test("garbage after the handshake closes the link", async () => {
   await settled();
   deepEqual(b.events, [
     `opened ${ada.peerId}`,
-    "closed Expected a frame of kind 1 or 2, got kind 9",
+    "closed Unknown frame kind 9",
   ]);
 });
 
@@ -244,7 +261,7 @@ Deno.test("a side that never opens, or never says hello, is given up in time", a
   deepEqual(alone.events, []);
   alone.timers.elapse(3_000);
   await settled();
-  deepEqual(alone.events, ["closed Expected the other end to open within 3000 ms, got nothing"]);
+  deepEqual(alone.events, ["closed The peer did not open within 3000 ms"]);
 
   const backend = new MemoryBackend();
   const mute = { signal: () => {}, opened: () => {}, received: () => {}, closed: () => {} };
@@ -253,7 +270,7 @@ Deno.test("a side that never opens, or never says hello, is given up in time", a
   await settled();
   b.timers.elapse(5_000);
   await settled();
-  deepEqual(b.events, ["closed Expected the other end to say hello within 5000 ms, got nothing"]);
+  deepEqual(b.events, ["closed The peer did not complete the handshake within 5000 ms"]);
   equal(b.timers.pending.size, 0);
 });
 
@@ -264,7 +281,7 @@ Deno.test("whoever tells of one port after the other has us connect to the first
   for (let count = 0; count < 3; count++) await a.link.invited(dial);
   await settled();
   equal(dials, 1);
-  match(b.events.at(-1) ?? "", /Expected to be told of one port, got another/);
+  match(b.events.at(-1) ?? "", /The peer announced more than one port/);
 });
 
 Deno.test("closing before it opens leaves nothing behind", async () => {

@@ -50,10 +50,10 @@ Deno.test("a repeated description and the end of candidates are nothing new", ()
 });
 
 Deno.test("refuses the wrong description, one without a channel, and a flood", () => {
-  throws(() => new RemoteSignals("offerer").take(offer), /Expected an answer .* got an offer/);
-  throws(() => new RemoteSignals("answerer").take(answer), /Expected an offer .* got an answer/);
+  throws(() => new RemoteSignals("offerer").take(offer), /an offer instead of an answer/);
+  throws(() => new RemoteSignals("answerer").take(answer), /an answer instead of an offer/);
   throws(() => new RemoteSignals("answerer").take({ kind: "offer", sdp: "hi" }), /data channel/);
   const signals = new RemoteSignals("answerer");
   for (let count = 0; count < CANDIDATES_MAX; count++) signals.take(candidate("a"));
-  throws(() => signals.take(candidate("a")), /at most 128 candidates/);
+  throws(() => signals.take(candidate("a")), /more than 128 ICE candidates/);
 });

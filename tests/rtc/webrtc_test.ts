@@ -54,7 +54,7 @@ Deno.test("native: of two hundred ends that close, each tells the other why", as
     for (const seen of await Promise.all(talks)) goodbyes.push(seen.at(-1));
   }
   await backend.dispose();
-  deepEqual([...new Set(goodbyes)], ['1 closed: Peer closed the link: "All said"']);
+  deepEqual([...new Set(goodbyes)], ['1 closed: The peer closed the connection: "All said"']);
 });
 
 Deno.test("native: without links its timer thread ends, and the next link starts it again", {
@@ -73,7 +73,9 @@ Deno.test("native: without links its timer thread ends, and the next link starts
 
 Deno.test("native: who sits in between and passes on what both say is found out", async () => {
   const backend = await LOADERS.native();
-  for (const reason of await overheard(backend, ada, bob)) match(reason, /got somebody in between/);
+  for (const reason of await overheard(backend, ada, bob)) {
+    match(reason, /The connection to \S+ was intercepted/);
+  }
   await backend.dispose();
 });
 
@@ -132,7 +134,7 @@ for (const offering of ["native", "werift"] as const) {
         "1 got ping",
         "0 got pong",
         "0 closed: All said",
-        '1 closed: Peer closed the link: "All said"',
+        '1 closed: The peer closed the connection: "All said"',
       ]);
       for (const backend of backends) await backend.dispose();
     });
@@ -260,6 +262,6 @@ Deno.test("packets: an end that proves to be elsewhere is left before a word", {
   const [misled, next] = [await attempt(true), await attempt(false)];
   await backend.dispose();
   // Either end may be the first to see it.
-  match(misled, /got it at 127\.0\.0\.2|other end closed/);
+  match(misled, /peer is at 127\.0\.0\.2|peer closed/);
   equal(next, "All came back");
 });

@@ -24,5 +24,5 @@ Deno.test("maintenance note: the command writes and removes it, and its worker h
     ended.abort();
     await watching;
     deepEqual(heard.slice(0, 2), ["A new driver", undefined]);
-    match(heard[2] ?? "", /as `sleap-rtc drain` writes it/);
+    match(heard[2] ?? "", /Cannot read the `sleap-rtc drain` file/);
   }));

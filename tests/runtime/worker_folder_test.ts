@@ -9,7 +9,7 @@ Deno.test("worker folder: one process holds it at a time", () =>
     const held = await holdWorkerFolder(path, 1_000);
     const taken = {
       kind: "no_place",
-      message: /runs on this machine already .* --name OTHER, or stop/,
+      message: /name is already running on this computer .* a different --name/,
     };
     await rejects(holdWorkerFolder(path, 2_000), taken);
     held[Symbol.dispose]();

@@ -129,7 +129,7 @@ Deno.test("defect l: errors have one shape on every route, and our client reads 
       errorSchema.parse(await response.json());
     }
     const ticket = { server: url, roomId: room.room_id, token: "wrong" };
-    await assert.rejects(fetchWorkers(ticket, {}), /Expected credentials of a room.*ROOM_REFUSED/);
+    await assert.rejects(fetchWorkers(ticket, {}), /The room does not exist.*ROOM_REFUSED/);
   }));
 
 Deno.test("defects a to n: each has a test by its letter", async () => {

@@ -45,9 +45,14 @@ Deno.test("chunk search: a chunk of another length is another one", () => {
 });
 
 const wrong: [string, number, Chunk[], RegExp][] = [
-  ["of a file that was not asked for", 1, chunks(1), /Expected no chunks of file 1/],
-  ["beyond the end of the file", 0, chunks(1, 2, 3), /100000 in all, got one .* ends at 120000/],
-  ["so small that there would be too many", 0, [[1, 7]], /32768 bytes or more.* got one of 7/],
+  ["of a file that was not requested", 1, chunks(1), /chunks of file 1 that were not requested/],
+  ["beyond the end of the file", 0, chunks(1, 2, 3), /ending at byte 120000 .*file size 100000/],
+  [
+    "so small that there would be too many",
+    0,
+    [[1, 7]],
+    /chunk of 7 bytes .*minimum chunk size 32768/,
+  ],
 ];
 for (const [what, index, told, message] of wrong) {
   Deno.test(`chunk search: refuses chunks ${what}`, () => {

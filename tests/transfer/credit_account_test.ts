@@ -22,7 +22,7 @@ Deno.test("credit account: never takes back what it has told", () => {
 Deno.test("credit account: a sender has a window, and no more", () => {
   const account = new CreditAccount();
   account.arrive(WINDOW_BYTES);
-  throws(() => account.arrive(1), /Expected the sender to wait for credit, got 8388609 bytes/);
+  throws(() => account.arrive(1), /exceeded its flow-control credit: 8388609 bytes/);
 });
 
 Deno.test("credit account: a fast path is told less often, and long before its window is spent", () => {

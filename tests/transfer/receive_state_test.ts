@@ -106,7 +106,7 @@ Deno.test("receive state: a wrong block is asked for again, and not for ever", (
   }
   throws(() => state.refuse(0, 0, WRONG), {
     kind: "corrupt",
-    message: /Expected block 0 of file 0 with digest 0{64}, got 1{64}/,
+    message: /block 0 of file 0 changed .*checksum 1{64} instead of 0{64}/,
   });
 });
 
@@ -128,13 +128,13 @@ Deno.test("receive state: of what can be copied only the rest is asked for, and 
     { index: 0, first: 0, count: 1, pieces: [[5, 10]] },
     { index: 0, first: 1, count: 1, pieces: [] },
   ]);
-  throws(() => state.skip(0, 0), /Expected the digest of the block before it/);
-  throws(() => state.take(0, 0, 1), /Expected byte 5 of file 0.*got byte 0/);
-  throws(() => state.take(0, 5, 11), /Expected 15 bytes of block 0 of file 0, got 16/);
+  throws(() => state.skip(0, 0), /out-of-order digest/);
+  throws(() => state.take(0, 0, 1), /Received byte 0 .* instead of byte 5 of file 0/);
+  throws(() => state.take(0, 5, 11), /Block 0 of file 0 has 16 bytes instead of 15/);
   equal(state.take(0, 5, 4).isLast, false);
   const { at, sentBytes, isLast, pieces } = state.take(0, 9, 6);
   deepEqual([at, sentBytes, isLast, pieces], [4, 10, true, [[5, 10]]]);
-  throws(() => state.take(0, BLOCK_BYTES, 1), /Expected 0 bytes of block 1/);
+  throws(() => state.take(0, BLOCK_BYTES, 1), /Block 1 .* bytes instead of 0/);
   equal(state.skip(0, 1).path, "file 0");
   equal(state.isIdle, true);
 });
@@ -166,16 +166,24 @@ Deno.test("receive state: pieces count for what fits into a message", () => {
 });
 
 const wrong: [string, (state: ReceiveState) => void, RegExp][] = [
-  ["a file that was not asked for", (it) => it.take(2, 0, 1), /of file 0.*got byte 0 of file 2/],
-  ["a gap", (it) => it.take(0, 1, 1), /byte 0 of file 0.*got byte 1/],
-  ["bytes again", (it) => (it.take(0, 0, 4), it.take(0, 0, 4)), /byte 4 of file 0.*got byte 0/],
-  ["too many bytes", (it) => it.take(0, 0, 11), /10 bytes of block 0 of file 0, got 11/],
+  [
+    "a file that was not requested",
+    (it) => it.take(2, 0, 1),
+    /Received byte 0 of file 2 instead of .* of file 0/,
+  ],
+  ["a gap", (it) => it.take(0, 1, 1), /Received byte 1 .* instead of byte 0 of file 0/],
+  [
+    "bytes again",
+    (it) => (it.take(0, 0, 4), it.take(0, 0, 4)),
+    /Received byte 0 .* instead of byte 4 of file 0/,
+  ],
+  ["too many bytes", (it) => it.take(0, 0, 11), /Block 0 of file 0 has 11 bytes instead of 10/],
   ["a second file before the first is whole", (it) => it.take(1, 0, 1), /byte 0 of file 0/],
   ["more than was asked for", (it) => {
     it.take(0, 0, 10);
     it.take(1, 0, 20);
     it.take(1, 0, 20);
-  }, /Expected no data/],
+  }, /Received data .* not requested/],
 ];
 for (const [what, act, message] of wrong) {
   Deno.test(`receive state: refuses ${what}`, () => {
@@ -184,7 +192,7 @@ for (const [what, act, message] of wrong) {
 }
 
 Deno.test("receive state: data before anything was asked for is refused", () => {
-  throws(() => new ReceiveState(manifestOf([10])).take(0, 0, 10), /Expected no data/);
+  throws(() => new ReceiveState(manifestOf([10])).take(0, 0, 10), /Received data .* not requested/);
 });
 
 const sizes = fc.array(fc.nat(4 * BLOCK_BYTES), { maxLength: 6 });

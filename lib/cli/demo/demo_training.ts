@@ -72,7 +72,7 @@ export class DemoTraining {
   async show(): Promise<{ result: JobResult; rtc: BackendName }> {
     const outputFolder = resolve(`sleap-rtc-demo-${timestamp()}`);
     const jobId = await this.#begin(outputFolder);
-    this.#parts.narrator.step("Another client comes back to it");
+    this.#parts.narrator.step("Reattach to the job from another client");
     this.#parts.narrator.command(`sleap-rtc follow ${jobId}`);
     const result = await this.#onScreen((watch) =>
       followJob(
@@ -80,8 +80,8 @@ export class DemoTraining {
         { ...this.#options, watch },
       )
     );
-    this.#parts.narrator.held(`The job went on without its client, which missed nothing`);
-    if (this.#rtc === undefined) throw new Error("Expected a link to the worker, got none");
+    this.#parts.narrator.held("The job kept running without its client, and no output was lost");
+    if (this.#rtc === undefined) throw new Error("The demo client did not connect to the worker");
     return { result, rtc: this.#rtc };
   }
 
@@ -124,7 +124,7 @@ export class DemoTraining {
       detachment.tell(error, false, { ...io, err: (line) => narrator.say(line) });
       if (jobId !== undefined && isJobId(jobId)) return jobId;
     }
-    throw new Error(`Expected the client to be interrupted in its training, got ${epochs} epochs`);
+    throw new Error(`The demo could not interrupt the training, which ran for ${epochs} epochs`);
   }
 
   /** The package to train on, made where none was given; its step begins. */
@@ -134,7 +134,7 @@ export class DemoTraining {
     if (request.file === undefined) await writeSample(path);
     const { labelledFrames, nodes, bytes } = await inspectPackage(path);
     const name = basename(path);
-    narrator.step("A training, and Ctrl-C in the middle of it");
+    narrator.step("Start training, then press Ctrl-C");
     if (request.file === undefined) narrator.command(`sleap-rtc demo --sample ${name}`);
     narrator.command(`sleap-rtc train ${request.file ?? name} --runner demo --epochs ${EPOCHS}`);
     const facts = `${count(labelledFrames, "labelled frame")}, ${count(nodes.length, "keypoint")}`;
@@ -170,7 +170,7 @@ function specOf(name: string): JobSpec {
     max_epochs: EPOCHS,
   }, jobSpecSchema);
   if (spec.ok) return spec.value;
-  throw new Error(`Expected a training that workers take, got one they refuse: ${spec.reason}`);
+  throw new Error(`The demo's training job is invalid: ${spec.reason}`);
 }
 
 function timestamp(): string {

@@ -44,7 +44,9 @@ export async function showDemo(request: DemoRequest, io: Io): Promise<DemoReport
     return await new Demonstration(request, folder, io).run();
   } finally {
     await Deno.remove(folder, { recursive: true });
-    if (interruption.aborted) io.err("\nEvery process is ended, every temporary file removed");
+    if (interruption.aborted) {
+      io.err("\nStopped all demo processes and removed their temporary files");
+    }
   }
 }
 
@@ -71,22 +73,25 @@ class Demonstration {
   /** Goes through all steps. */
   async run(): Promise<DemoReport> {
     this.#narrator.say(
-      "A lab on this computer, for some ten seconds. After each $, a command to type.",
+      "This demo runs a lab on your computer for about ten seconds. " +
+        "Lines with $ are commands you can type.",
     );
-    this.#narrator.step("A signaling server and a room");
+    this.#narrator.step("Start a signaling server and create a room");
     const lab = await Lab.open(this.#folder, this.#request.rtc);
     try {
       const { server, roomId } = lab.room;
       const { hostname, port } = new URL(server);
       this.#narrator.command(`sleap-rtc signal --host ${hostname} --port ${port}`);
       this.#narrator.command(`sleap-rtc create-room --server ${server}`);
-      this.#narrator.command("export SLEAP_RTC_INVITE=…  # the invite that this prints");
+      this.#narrator.command("export SLEAP_RTC_INVITE=…  # the invite from create-room");
       this.#narrator.held(`Room ${roomId}; its secret never reaches the server`);
       const { report, folder } = await this.#play(lab);
       this.#narrator.say("");
       this.#narrator.held(`Everything worked, in ${this.#narrator.elapsed}: ${summaryOf(report)}`);
-      this.#narrator.say(`The model stays here in ${basename(folder)}; delete it when you like`);
-      this.#narrator.say("Next, a lab of your own: sleap-rtc signal");
+      this.#narrator.say(
+        `The model is saved in ${basename(folder)}. You can delete it at any time.`,
+      );
+      this.#narrator.say("To set up your own lab: sleap-rtc signal");
       return report;
     } finally {
       await lab.close();
@@ -113,7 +118,7 @@ class Demonstration {
   }
 
   async #formMesh(lab: Lab): Promise<{ workers: readonly LabWorker[]; mesh_ms: number }> {
-    this.#narrator.step("Three workers, each a process of its own");
+    this.#narrator.step("Start three workers");
     for (const { name, gpuMemoryMb } of WORKERS) {
       this.#narrator.command(
         `sleap-rtc worker --runner demo --name ${name} --gpu-memory ${gpuMemoryMb}`,
@@ -123,16 +128,16 @@ class Demonstration {
     const startedAt = systemClock.now();
     await this.#unlessAborted(lab.meshed(workers, MESH_MS_MAX));
     const mesh_ms = rounded(systemClock.now() - startedAt);
-    const after = `${mesh_ms} ms after the last was in the room`;
+    const after = `${mesh_ms} ms after the last one joined`;
     await lab.listed(workers, LISTED_MS_MAX, this.#signal, { mayServerAnswer: false });
     this.#narrator.held(
-      `Full mesh: each worker is linked to the ${workers.length - 1} others, ${after}`,
+      `Full mesh: each worker is connected to the other ${workers.length - 1}, ${after}`,
     );
     return { workers, mesh_ms };
   }
 
   async #showDiscovery(lab: Lab, expected: readonly LabWorker[]): Promise<number> {
-    this.#narrator.step("Who is there?");
+    this.#narrator.step("List the workers");
     return await this.#discoverAll(lab, expected);
   }
 
@@ -141,11 +146,16 @@ class Demonstration {
     this.#narrator.command("sleap-rtc discover");
     const discovery = await this.#discover(lab);
     for (const line of workerLines(discovery.list, discovery, this.#io)) this.#io.out(line);
-    if (discovery.via !== "admin") throw new Error("Expected the admin to answer, got the server");
+    if (discovery.via !== "admin") {
+      throw new Error("The server answered instead of the admin worker");
+    }
     const living = discovery.list.workers.filter((worker) => worker.alive);
     const missing = expected.filter(({ peerId }) => !living.some((w) => w.peer_id === peerId));
     if (missing.length > 0 || living.length !== expected.length) {
-      throw new Error(`Expected ${count(expected.length, "living worker")}, got ${living.length}`);
+      throw new Error(
+        `The room should have ${count(expected.length, "active worker")}, but it has ` +
+          `${living.length}`,
+      );
     }
     return rounded(discovery.tookMs);
   }
@@ -156,24 +166,24 @@ class Demonstration {
 
   /** Reads the results again from the disk: what counts is what is there. */
   async #checkResults({ folder, files }: JobResult): Promise<void> {
-    this.#narrator.step("The results are here, byte for byte");
+    this.#narrator.step("Verify the downloaded results");
     for (const { path, bytes, sha256 } of files) {
       const found = await digestFile(join(folder, path));
       if (found.sha256 !== sha256) {
-        throw new Error(`Expected ${path} with SHA-256 ${sha256}, got ${found.sha256}`);
+        throw new Error(`${path} has SHA-256 ${found.sha256} instead of ${sha256}`);
       }
       this.#narrator.say(`  ${path}  ${formatBytes(bytes)}  SHA-256 ${sha256.slice(0, 16)}…`);
     }
-    this.#narrator.held("Each file has the SHA-256 that the worker stated");
+    this.#narrator.held("Every file matches the worker's SHA-256 checksum");
   }
 
   async #killAdmin(lab: Lab, workers: readonly LabWorker[]): Promise<number> {
     const { admin_peer_id } = (await this.#discover(lab)).list;
     const admin = workers.find(({ peerId }) => peerId === admin_peer_id);
     if (admin === undefined) {
-      throw new Error(`Expected an admin among the workers, got ${admin_peer_id ?? "none"}`);
+      throw new Error(`The admin (${admin_peer_id ?? "none"}) is not one of the demo's workers`);
     }
-    this.#narrator.step("The admin dies, the others go on");
+    this.#narrator.step("Kill the admin worker");
     this.#narrator.command(`kill -9 ${admin.program.pid}  # ${admin.name}, the admin`);
     const others = workers.filter((worker) => worker !== admin);
     const killedAt = systemClock.now();
@@ -183,11 +193,11 @@ class Demonstration {
     const reelection_ms = rounded(systemClock.now() - killedAt);
     const [first, ...rest] = elected;
     if (first === undefined || rest.some((other) => other !== first)) {
-      throw new Error(`Expected one new admin, got ${elected.join(" and ")}`);
+      throw new Error(`The workers elected more than one admin: ${elected.join(" and ")}`);
     }
     const after = `${reelection_ms} ms after the kill`;
     const next = others.find(({ peerId }) => peerId === first)?.name ?? first;
-    this.#narrator.held(`The ${others.length} others agree on ${next}, ${after}`);
+    this.#narrator.held(`The other ${others.length} workers elected ${next}, ${after}`);
     // The workers agree before the server has heard the new admin claim its place.
     await lab.listed(others, LISTED_MS_MAX, this.#signal, { mayServerAnswer: false });
     await this.#discoverAll(lab, others);
@@ -223,10 +233,10 @@ async function newAdmin(program: LabWorker["program"], former: LabWorker): Promi
 /** The first and the last loss. @throws {Error} Where nothing was learnt. */
 function lossesOf({ firstLoss, lastLoss }: JobResult) {
   if (firstLoss === undefined || lastLoss === undefined) {
-    throw new Error("Expected a loss of each epoch, got none");
+    throw new Error("The trainer did not report a loss");
   }
   if (lastLoss < firstLoss) return { first_loss: firstLoss, last_loss: lastLoss };
-  throw new Error(`Expected the loss to fall, got ${firstLoss} at first and ${lastLoss} at last`);
+  throw new Error(`The loss did not decrease: it went from ${firstLoss} to ${lastLoss}`);
 }
 
 function summaryOf({ mesh_ms, discovery_ms, reelection_ms, job, rtc }: DemoReport): string {
@@ -237,7 +247,7 @@ function summaryOf({ mesh_ms, discovery_ms, reelection_ms, job, rtc }: DemoRepor
     `discovery ${discovery_ms} ms`,
     `${epochs} epochs with ${losses}`,
     `re-election ${reelection_ms} ms`,
-    `links by ${rtc}`,
+    `WebRTC backend ${rtc}`,
   ].join(", ");
 }
 

@@ -17,22 +17,24 @@ const SAMPLE = { frames: 60, seed: 7, width: 192, height: 192 } as const;
  */
 export async function writeSample(path: string): Promise<void> {
   if (!path.endsWith(ENDING)) {
-    throw new Mistake(`Expected a name that ends in ${ENDING} for the sample, got ${path}`);
+    throw new Mistake(`Invalid sample name ${path}. Use a name that ends in ${ENDING}.`);
   }
   if (existsSync(path)) {
-    throw new Mistake(`Expected a new file for the sample, got ${path}; give another name`);
+    throw new Mistake(`${path} already exists. Choose another name for the sample.`);
   }
   try {
     await makeWhole(path, (aside) => writeSamplePackage(aside, SAMPLE));
   } catch (cause) {
     if (isFullDisk(cause)) {
       throw new Mistake(
-        `Expected room for the sample in ${
-          dirname(path)
-        }, got a full disk; make room on it, or give another folder`,
+        `Cannot write the sample to ${dirname(path)}: the disk is full. ` +
+          "Free some space, or choose another folder.",
         { cause },
       );
     }
-    throw new Mistake(`Expected a folder that can be written to, got ${path}`, { cause });
+    throw new Mistake(
+      `Cannot write the sample to ${path}. Check that the folder exists and is writable.`,
+      { cause },
+    );
   }
 }

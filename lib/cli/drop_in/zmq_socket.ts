@@ -64,7 +64,7 @@ export class ZmqSocket implements Disposable {
       if (!frame.isCommand) listener.message?.(frame.text);
     }
     if (this.#unread.length > BUFFER_BYTES_MAX) {
-      this.#socket.destroy(new Error(`Expected at most ${BUFFER_BYTES_MAX} bytes, got more`));
+      this.#socket.destroy(new Error(`The log is larger than ${BUFFER_BYTES_MAX} bytes`));
     }
   }
 }

@@ -69,13 +69,14 @@ export class Detachment {
   #lines(jobId: JobId, standing: "running" | "trained"): readonly string[] {
     if (standing === "trained") {
       return [
-        "The job is done. The worker keeps its results, and what has arrived here is kept, too.",
-        `Fetch the rest: sleap-rtc results ${jobId}`,
+        "The job has finished. " +
+        "Its results are still on the worker, and the partial download is saved.",
+        `To resume the download: sleap-rtc results ${jobId}`,
       ];
     }
     return [
-      `The job goes on without this command. Come back to it: sleap-rtc follow ${jobId}`,
-      `End it: sleap-rtc cancel ${jobId}`,
+      `The job is still running. To reattach: sleap-rtc follow ${jobId}`,
+      `To cancel it: sleap-rtc cancel ${jobId}`,
     ];
   }
 }
@@ -84,21 +85,22 @@ export class Detachment {
 function tellLeft(jobId: JobId, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "left_queue", job_id: jobId }));
   io.err(
-    "The job has left the queue, and nothing was sent: run the same command again to queue it again",
+    "The job was removed from the queue, and nothing was uploaded. " +
+      "Run the same command to queue it again.",
   );
 }
 
 /** Nobody should fear for the hours that an upload took. */
 function tellKept(io: Writers): void {
   io.err(
-    "The worker keeps what has arrived for a day: run the same command again to send the rest",
+    "The worker keeps the partial upload for one day. Run the same command to resume it.",
   );
 }
 
 /** A model may be whole although what came after it was not: nobody should have to train it again. */
 function tellFailed(jobId: JobId, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "failed", job_id: jobId }));
-  io.err(`If it has written anything, the worker keeps it: sleap-rtc results ${jobId}`);
+  io.err(`To download any files that the job wrote: sleap-rtc results ${jobId}`);
 }
 
 function hasFailed(error: unknown): boolean {

@@ -70,7 +70,8 @@ export async function jobOf(text: string | undefined, io: Io): Promise<JobId> {
 export function lastJob([last]: readonly Pick<JobRecord, "job_id">[]): JobId {
   if (last !== undefined) return last.job_id;
   throw new Mistake(
-    "Expected the name of a job, got none, and none was sent from here; `sleap-rtc jobs` lists those of the room",
+    "No job was given, and none was submitted from this computer. " +
+      "Run `sleap-rtc jobs` to list the room's jobs.",
   );
 }
 
@@ -89,18 +90,16 @@ export function jobOfRun(
   if (only !== undefined && others.length === 0) return only.job_id;
   if (only === undefined) {
     throw new Mistake(
-      `Expected a job such as job-abcdefghijkl, or the name of a run that was sent from here, got \`${
-        cleanText(name)
-      }\`; \`sleap-rtc jobs\` lists them`,
+      `Job \`${cleanText(name)}\` not found. Use a job ID such as job-abcdefghijkl, or the ` +
+        "name of a run submitted from this computer. Run `sleap-rtc jobs` to list them.",
     );
   }
   const listed = named.slice(0, LISTED_MAX).map(({ job_id, standing }) =>
     `${job_id} (${standing})`
   );
   throw new Mistake(
-    `Expected one job called \`${
-      cleanText(name)
-    }\`, got ${named.length}; use its id, newest first: ${listed.join(", ")}`,
+    `${named.length} jobs are named \`${cleanText(name)}\`. ` +
+      `Use one of these job IDs (newest first): ${listed.join(", ")}`,
   );
 }
 
@@ -118,14 +117,15 @@ export async function requireNewFolder(folder: string): Promise<void> {
   try {
     for await (const entry of Deno.readDir(folder)) {
       throw new Mistake(
-        `Expected a new or empty folder for the results, got ${folder} with ${entry.name} in it; give another --output`,
+        `The results folder ${folder} is not empty (it contains ${entry.name}). ` +
+          "Choose a new or empty folder with --output.",
       );
     }
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return;
     if (!(error instanceof Deno.errors.NotADirectory)) throw error;
     throw new Mistake(
-      `Expected a new or empty folder for the results, got the file ${folder}; give another --output`,
+      `${folder} is a file, not a folder. Choose a new or empty folder with --output.`,
       { cause: error },
     );
   }

@@ -36,7 +36,7 @@ export async function fetchAndOpen(
   const layout = given.output === undefined ? known?.layout : undefined;
   const home = await resultsAtHome(known, folder, layout);
   const [file] = home === undefined ? [join(folder, "predictions.slp")] : predictionsIn(home);
-  if (file === undefined) io.err(`${jobId} has made no predictions: there is nothing to open`);
+  if (file === undefined) io.err(`${jobId} has no predictions to open`);
   else await openInSleap(file, io);
   return EXIT.ok;
 }

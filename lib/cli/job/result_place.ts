@@ -80,8 +80,8 @@ export async function littleRoomFact(folder: string): Promise<readonly string[]>
   const free = await freeBytes(resolve(folder));
   if (free >= LITTLE_ROOM_BYTES) return [];
   return [
-    `Only ${diskAmount(free)} are free on the disk of ${folder}; ` +
-    "results that have no room stay on the worker for a week",
+    `Only ${diskAmount(free)} of disk space is free for ${folder}. ` +
+    "Results that do not fit stay on the worker for a week.",
   ];
 }
 

@@ -21,14 +21,16 @@ export function predictionsIn({ folder, files }: HomeResults): string[] {
 
 /** How to look at the predictions among results: a line for each; none where there are no predictions. */
 export function lookingLines(home: HomeResults): string[] {
-  return predictionsIn(home).map((file) => `Look at them in SLEAP: ${labelCommand(file)}`);
+  return predictionsIn(home).map((file) => `To view them in SLEAP: ${labelCommand(file)}`);
 }
 
 /** Opens a file with predictions in SLEAP, which stays when we end; says the command where it is not found. */
 export async function openInSleap(file: string, io: Io): Promise<void> {
   const sleap = await findProgram(SLEAP, io.env);
   if (sleap === undefined) {
-    io.err(`SLEAP is not found on this machine; where it is, run: ${labelCommand(file)}`);
+    io.err(
+      `SLEAP was not found on this computer. On a computer with SLEAP, run: ${labelCommand(file)}`,
+    );
     return;
   }
   const quiet = { stdin: "null", stdout: "null", stderr: "null" } as const;

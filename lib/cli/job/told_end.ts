@@ -55,7 +55,7 @@ async function foundIn(
     return await countForeignPredictions(path);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    io.err(cleanText(`Expected to count the animals in ${path}, got: ${reason}`));
+    io.err(cleanText(`Cannot count the animals in ${path}: ${reason}`));
     return undefined;
   }
 }
@@ -65,11 +65,12 @@ function adviceOn(results: ResultsHere, found: PredictionCount | undefined): str
   const runs = files.filter(({ path }) => /(^|\/)offline-run-[^/]+\/run-[^/]+\.wandb$/.test(path));
   return [
     ...(isDiverged === true
-      ? ["The loss is not a number any more: train again with a lower --learning-rate"]
+      ? ["The training diverged (the loss is NaN). Train again with a lower --learning-rate."]
       : []),
     ...(found?.animals === 0
       ? [
-        "Train for more epochs, or run `sleap-rtc track` with a lower --peak-threshold than 0.2, which it is by default",
+        "Train for more epochs, or run `sleap-rtc track` with a lower --peak-threshold " +
+        "(default: 0.2).",
       ]
       : lookingLines(results)),
     ...runs.map(({ path }) =>

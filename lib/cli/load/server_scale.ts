@@ -69,7 +69,7 @@ async function memoryOf(server: string): Promise<number> {
     const bytes = /^process_resident_memory_bytes (\d+)/m.exec(await response.text())?.[1];
     return Number(bytes ?? 0) / 1e6;
   } catch (cause) {
-    const text = `Expected ${server} to answer under load, got no answer; its log says why`;
+    const text = `${server} stopped responding under load. Check its log.`;
     throw new Failure("server_unreachable", text, { cause });
   }
 }

@@ -31,7 +31,7 @@ export function JobsPanel({ jobs }: { readonly jobs: readonly PageJob[] }): VNod
           No jobs. Start one with <code>sleap-rtc train</code>
         </p>
       )}
-      {jobs.length > 0 && found.length === 0 && <p class="empty">No job matches</p>}
+      {jobs.length > 0 && found.length === 0 && <p class="empty">No matching jobs</p>}
       <div class="cards">{cards.map((job) => <JobCard key={job.id} job={job} />)}</div>
       {moreCards}
       {rows.length > 0 && <JobTable jobs={rows} />}
@@ -61,7 +61,7 @@ function JobCard({ job }: { readonly job: PageJob }): VNode {
 }
 
 function JobTable({ jobs }: { readonly jobs: readonly PageJob[] }): VNode {
-  const heads = ["Earlier job", "Result", "Owner", "Worker", "Took", "Ended"];
+  const heads = ["Past job", "Result", "Owner", "Worker", "Duration", "Ended"];
   return (
     <table>
       <thead>

@@ -13,8 +13,9 @@ import { UsagePanel } from "./usage.tsx";
 import { WorkersPanel } from "./workers.tsx";
 
 const PROBLEMS: Partial<Record<FeedState, string>> = {
-  lost: "sleap-rtc top --web has stopped. See its terminal for why, and run it again.",
-  refused: "Open the full address that sleap-rtc top --web printed. Each run has a new one.",
+  lost: "sleap-rtc top --web has stopped. Check its terminal for the reason, then run it again.",
+  refused: "Open the full address that sleap-rtc top --web printed. " +
+    "The address changes each time it starts.",
 };
 
 function Page(): VNode {

@@ -19,7 +19,7 @@ export function MeshPanel({ workers, links }: MeshProps): VNode {
   const tools = (
     <>
       <select
-        aria-label="Show the links of"
+        aria-label="Show connections for"
         value={chosen}
         onChange={(event) => choose(event.currentTarget.value)}
       >

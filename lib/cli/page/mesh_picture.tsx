@@ -29,8 +29,9 @@ export function MeshPicture({ workers, links, chosen, choose }: PictureProps): V
       <svg
         viewBox={`${-width / 2} ${-height / 2} ${width} ${height}`}
         role="img"
-        aria-label={`${count(workers.length, "worker")} and ${count(links.length, "link")}. ` +
-          "The Table button lists the links."}
+        aria-label={`${count(workers.length, "worker")} and ${
+          count(links.length, "connection")
+        }. Use the Table button to list the connections.`}
       >
         <Lines kind="link" edges={edges} />
         <Lines kind="flow" edges={transfers} />

@@ -9,7 +9,7 @@ export function QueuePanel({ queue }: { readonly queue: readonly PageRequest[] }
   const [shown, more] = usePaging(queue, 10);
   return (
     <Panel id="queue" title="Queue">
-      {queue.length === 0 && <p class="empty">Nobody is waiting</p>}
+      {queue.length === 0 && <p class="empty">No queued jobs</p>}
       <ol class="rows">
         {shown.map(({ id, owner, place, sinceMs, reasons }) => (
           <li key={id} class="request">

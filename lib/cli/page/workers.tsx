@@ -12,7 +12,7 @@ export function WorkersPanel({ workers }: { readonly workers: readonly PageWorke
     <Panel id="workers" title="Workers">
       {workers.length === 0 && (
         <p class="empty">
-          No workers. On a GPU machine, run <code>sleap-rtc worker</code>
+          No workers. On a computer with a GPU, run <code>sleap-rtc worker</code>
         </p>
       )}
       <ul class="rows">

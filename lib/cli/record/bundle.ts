@@ -91,7 +91,7 @@ export class SupportBundle {
     try {
       return await collect();
     } catch (error) {
-      this.#missing.push(`Left out ${name}: ${reasonOf(error)}`);
+      this.#missing.push(`Skipped ${name}: ${reasonOf(error)}`);
       return undefined;
     } finally {
       this.#signal.throwIfAborted();

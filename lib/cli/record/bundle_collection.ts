@@ -57,7 +57,7 @@ export async function collectBundle(
     await bundle.attempt("timeline", () => readTimelines(home, room?.roomId)) ?? [],
   );
   if (room === undefined || given.offline) return bundle;
-  if (!given.json) io.err("Checking the connection and asking the room's workers");
+  if (!given.json) io.err("Checking the connection and contacting the room's workers");
   const ask = (options: LinkedOptions) => askRoom(bundle, home, options);
   await bundle.attempt("the room", () => withRoomLinks(room, given, io, ask));
   return bundle;

@@ -44,7 +44,7 @@ export async function ledgerFor(given: RecordFlags, io: Io): Promise<LedgerReadi
   const reading = await withRoomLinks(room, given, io, (options) => readLedger(home, options));
   if (reading.staleBecause !== undefined) {
     io.err(
-      `Showing this machine's copy, which may be out of date. ${cleanText(reading.staleBecause)}`,
+      `Showing this computer's copy, which may be out of date. ${cleanText(reading.staleBecause)}`,
     );
   }
   return reading;

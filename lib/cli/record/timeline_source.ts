@@ -43,7 +43,7 @@ export async function gatherTimelines(
     return [...entries, ...local];
   } catch (error) {
     if (!(error instanceof Failure) || local.length === 0) throw error;
-    io.err(`Showing only what this machine recorded. ${cleanText(error.message)}`);
+    io.err(`Showing only events recorded on this computer. ${cleanText(error.message)}`);
     return local;
   }
 }

@@ -40,14 +40,15 @@ export function clockNotes(entries: readonly MergedEntry[]): string[] {
       } the times shown`;
     }
     const isUnchecked = byWorker.size > 1 && own.some(({ error_ms }) => error_ms === null);
-    return isUnchecked ? `${clock} not always compared with another; some times are its own` : [];
+    return isUnchecked
+      ? `${clock} not always compared with other clocks, so some of its times are uncorrected`
+      : [];
   });
   const errorMs = entries.reduce((most, { error_ms }) => Math.max(most, error_ms ?? 0), 0);
   if (byWorker.size < 2 || errorMs === 0) return notes;
   return [
     ...notes,
-    `Lines of different workers within about ${
-      formatDuration(2 * errorMs)
-    } of each other may be swapped`,
+    `Events on different workers less than about ${formatDuration(2 * errorMs)} apart may be ` +
+    "in the wrong order",
   ];
 }

@@ -13,7 +13,7 @@ import {
 
 const ORPHANED: JobNotification = {
   status: "lost",
-  text: "The command that followed a job was killed; `sleap-rtc follow` comes back to the job",
+  text: "The command that was following a job was killed. Run `sleap-rtc follow` to reattach.",
   job_id: null,
   folder: null,
   exit_code: null,

@@ -92,7 +92,7 @@ function adviceOn({ jobId, standing }: JobMilestone, log: string): string[] {
   const logLine = `Log: ${log}`;
   if (jobId === undefined) {
     return [
-      `Process ${Deno.pid} sends the videos in the background. Keep this computer on.`,
+      `Process ${Deno.pid} is uploading the videos in the background. Keep this computer on.`,
       logLine,
     ];
   }
@@ -100,10 +100,10 @@ function adviceOn({ jobId, standing }: JobMilestone, log: string): string[] {
     ...standing === "waiting"
       ? ["Detached. The job is queued: keep this computer on until it has started."]
       : [
-        "Detached. The results are fetched in the background.",
-        `Watch it, or fetch them after a restart: sleap-rtc follow ${jobId}`,
+        "Detached. The results will download in the background.",
+        `To watch the job, or to download its results after a restart: sleap-rtc follow ${jobId}`,
       ],
-    `End it: sleap-rtc cancel ${jobId}`,
+    `To cancel it: sleap-rtc cancel ${jobId}`,
     logLine,
   ];
 }

@@ -43,14 +43,15 @@ export async function checkTarget(target: string, env: Io["env"]): Promise<void>
   const isAddress = /^[\w.+-]+@[\w.-]+$/.test(target);
   if (target.trim() === "" || isAddress || (WEBHOOK.test(target) && !URL.canParse(target))) {
     throw new Mistake(
-      "Expected desktop, a URL or a command for --notify, got none of them; " +
-        `for mail: --notify 'echo "$SLEAP_RTC_MESSAGE" | mail -s sleap-rtc ADDRESS'`,
+      "--notify must be desktop, a URL or a command. To send an email, use: --notify 'echo " +
+        '"$SLEAP_RTC_MESSAGE" | mail -s sleap-rtc ADDRESS\'',
     );
   }
   const [program = ""] = desktopCommand("");
   if (target === "desktop" && await findExecutable(program, env) === undefined) {
     throw new Mistake(
-      `Expected ${program} on PATH for --notify desktop, got none; install it, or give a URL or a command`,
+      `--notify desktop needs ${program}, which is not on PATH. ` +
+        "Install it, or use a URL or a command.",
     );
   }
 }
@@ -75,7 +76,7 @@ export async function deliver(target: string, notification: JobNotification): Pr
   const { code } = await new Deno.Command(program, { args, env, stdin: "null", signal }).spawn()
     .status;
   if (signal.aborted) throw new Error(`${program} took more than ${formatDuration(COMMAND_MS)}`);
-  if (code !== 0) throw new Error(`${program} ended with exit code ${code}`);
+  if (code !== 0) throw new Error(`${program} exited with code ${code}`);
 }
 
 function desktopCommand(text: string): string[] {

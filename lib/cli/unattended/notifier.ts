@@ -72,7 +72,7 @@ function startNotifier(targets: readonly string[], io: Io) {
     const read = Promise.all(outputs.map((output) => output.read()));
     await new Blob([JSON.stringify(notification)]).stream().pipeTo(child.stdin).catch((error) => {
       // Ctrl-C ends the notifier, too.
-      if (notification !== null) io.err(`Nobody was notified: ${error}`);
+      if (notification !== null) io.err(`Could not send the notification: ${error}`);
     });
     await child.status;
     // A command may have left a process behind that holds the streams.

@@ -9,7 +9,7 @@ import { UNATTENDED_REATTACH } from "../job/job_option.ts";
 import type { Io } from "../terminal/io.ts";
 
 /** `--detach` and `--notify TARGET`. */
-export const unattendedOptions = object("Leaving", {
+export const unattendedOptions = object("Background jobs", {
   detach: withDefault(
     flag("--detach", {
       description:

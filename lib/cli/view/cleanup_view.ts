@@ -34,7 +34,7 @@ export function progressLine(
   { columns, isDryRun }: { readonly columns: number; readonly isDryRun: boolean },
 ): string {
   const percent = Math.floor(share(facts.users, usersMax) * 100);
-  const retries = facts.retries === 0 ? "" : `  slowed down ${count(facts.retries, "time")}`;
+  const retries = facts.retries === 0 ? "" : `  retried ${count(facts.retries, "time")}`;
   const text = `${bar(share(facts.users, usersMax), 1, BAR_COLUMNS)} ${percent} %  ` +
     `${facts.users} of about ${Math.max(usersMax, facts.users)} users  ` +
     `${facts.deleted} ${isDryRun ? "to delete" : "deleted"}${retries}`;
@@ -44,7 +44,7 @@ export function progressLine(
 /** One user that is deleted, or would be. */
 export function userLine(username: string, createdAtMs: number, isDryRun: boolean): string {
   const made = new Date(createdAtMs).toISOString();
-  return `${isDryRun ? "Would delete" : "Deleted"} ${cleanText(username)}, made ${made}`;
+  return `${isDryRun ? "Would delete" : "Deleted"} ${cleanText(username)}, created ${made}`;
 }
 
 /** What was done, for people. */
@@ -52,13 +52,13 @@ export function reportLines(facts: CleanupFacts, frame: CleanupFrame): string[] 
   const verb = frame.isDryRun ? "Would delete" : "Deleted";
   const age = formatDuration(frame.olderThanMs);
   return [
-    `${verb} ${count(facts.deleted, "anonymous user")} not used for ${age}, ` +
-    `of ${facts.anonymous} anonymous and ${facts.users} in all (${count(facts.pages, "page")})`,
-    `Kept ${facts.inUse} in use and ${facts.young} younger`,
+    `${verb} ${count(facts.deleted, "anonymous user")} inactive for ${age}, out of ` +
+    `${facts.anonymous} anonymous and ${facts.users} total (${count(facts.pages, "page")})`,
+    `Kept ${facts.inUse} in use and ${facts.young} recently created`,
     ...(facts.retries === 0
       ? []
-      : [`Cognito slowed us down or did not answer ${count(facts.retries, "time")}`]),
-    ...(frame.isComplete ? [] : ["Stopped before the end: run it again to go on"]),
+      : [`Cognito throttled requests or did not respond ${count(facts.retries, "time")}`]),
+    ...(frame.isComplete ? [] : ["Stopped early. Run the command again to continue."]),
     `Took ${formatDuration(frame.tookMs)}`,
   ];
 }

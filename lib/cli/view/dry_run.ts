@@ -40,9 +40,12 @@ export function dryRunReport(
     });
     return { lines: [...workers, whole], notes: [] };
   }
-  const said = answers.map(({ worker, objection: text = "would run it" }) => ({ worker, text }));
+  const said = answers.map(({ worker, objection: text = "can run this job" }) => ({
+    worker,
+    text,
+  }));
   const lines = saidAlike(said).map(({ names, text }) => cleanText(`${names}: ${text}`));
-  const verdict = `${verdictOf({ answers, chosen, queueStatus })}; nothing was sent`;
+  const verdict = `${verdictOf({ answers, chosen, queueStatus })}; nothing was uploaded`;
   return { lines: [...lines, verdict], notes: missingLines(missing, io) };
 }
 
@@ -54,6 +57,8 @@ function verdictOf(
   if (chosen !== undefined) {
     return `${namesTogether([chosen], answers.map(({ worker }) => worker))} would be chosen`;
   }
-  if (queueStatus !== undefined) return `It would wait for a worker, ${placeText(queueStatus)}`;
+  if (queueStatus !== undefined) {
+    return `The job would wait for a worker, ${placeText(queueStatus)}`;
+  }
   return answers.length === 0 ? "The room has no workers" : "No worker can run this job now";
 }

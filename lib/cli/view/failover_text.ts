@@ -11,7 +11,7 @@ export function failoverLines(event: SubmissionEvent): string[] {
   }
   if (event.type !== "moving") return [];
   const next = event.keeper === undefined
-    ? "this command restarts the job on the next free worker, so keep it running"
-    : `${workerName(event.keeper)} has a copy, and restarts the job on the next free worker`;
+    ? "keep this command running to restart the job on the next free worker"
+    : `${workerName(event.keeper)} has a backup and will restart the job on the next free worker`;
   return [`Lost the run on ${workerName(event.from)}; ${next}`];
 }

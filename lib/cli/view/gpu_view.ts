@@ -11,11 +11,11 @@ const NAME_COLUMNS = 10;
 export function gpuLines(inventory: Inventory): string[] {
   const reasons = inventory.why.map((reason) => line("", cleanText(reason)));
   if (inventory.state === "none") return [line("GPUs", "none"), ...reasons];
-  if (inventory.state === "failed") return [line("GPUs", "not known"), ...reasons];
+  if (inventory.state === "failed") return [line("GPUs", "unknown"), ...reasons];
   const { gpus, source, by, visible } = inventory;
   const shown = by === undefined ? "" : `; ${by} shows ${visible.length} of ${gpus.length}`;
   return [
-    line("GPUs", cleanText(`${gpus.length}, by ${source.way}${shown}`)),
+    line("GPUs", cleanText(`${gpus.length}, detected by ${source.way}${shown}`)),
     ...reasons,
     ...gpus.flatMap((gpu) => linesOf(gpu, visible.includes(gpu))),
   ];
@@ -39,7 +39,7 @@ function linesOf(gpu: GpuReading, isVisible: boolean): string[] {
   const { model, memoryTotalMb, memoryUsedMb, memoryFreeMb, utilizationPercent } = gpu;
   const work = utilizationPercent === undefined ? "" : `, ${utilizationPercent} % busy`;
   const users = gpu.processes === undefined
-    ? ", users not told"
+    ? ", processes unknown"
     : gpu.processes.length === 0
     ? ""
     : `, in use by ${gpu.processes.join(", ")}`;

@@ -79,7 +79,7 @@ export class JobScreen {
   tellLastLines(error: unknown): void {
     const isFailed = error instanceof Failure && error.kind === "job_failed";
     if (!isFailed || this.#isJson || this.#style.isVerbose || this.#lastLines.length === 0) return;
-    this.#io.err("The last lines of the trainer:");
+    this.#io.err("Last lines of the trainer's output:");
     for (const line of this.#lastLines) this.#io.err(`  ${line}`);
   }
 

@@ -7,10 +7,10 @@ import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 
 const WAYS: Readonly<Record<LinkedEvent["path"], string>> = {
-  machine: "same machine",
+  machine: "same computer",
   host: "same network",
   srflx: "over the internet",
-  relay: "by a relay",
+  relay: "through a relay",
   unknown: "-",
 };
 
@@ -24,20 +24,21 @@ export function linkText({ backend, path, tookMs }: LinkedEvent): string {
   const isKnown = path !== "unknown";
   const way = path === "relay" ? wayText(path) : `direct${isKnown ? `, ${wayText(path)}` : ""}`;
   return [
-    `${way}, open after ${formatDuration(tookMs)}`,
-    ...(backend === "werift" ? ["by werift, which is slower than the native library"] : []),
-    ...(path === "relay" ? ["in the worker's own network, or by its VPN, it is faster"] : []),
+    `${way}, connected in ${formatDuration(tookMs)}`,
+    ...(backend === "werift" ? ["using werift, which is slower than the native library"] : []),
+    ...(path === "relay" ? ["transfers are faster on the worker's network or VPN"] : []),
   ].join("; ");
 }
 
 /** What somebody reads who waits for a link. */
 export function linkingText(worker: PeerId): string {
   const name = cleanText(workerName(worker));
-  return `no way to ${name} yet, still trying; why, says \`sleap-rtc doctor ${name}\``;
+  return `still trying to connect to ${name}; to diagnose, run \`sleap-rtc doctor ${name}\``;
 }
 
 /** What somebody reads whose worker has stopped answering. */
 export function stallText(worker: PeerId): string {
   const name = cleanText(workerName(worker));
-  return `${name} does not answer, still trying; check your network, or \`sleap-rtc doctor ${name}\``;
+  return `${name} is not responding, still trying; check your network, or run \`sleap-rtc doctor ` +
+    `${name}\``;
 }

@@ -13,7 +13,7 @@ export function missingLines(lists: readonly WorkerMissing[], io: Io): string[] 
   return [...alike.values()].flatMap((group) => {
     const rows = (group[0]?.missing ?? []).flatMap(({ path, candidates }) =>
       candidates.length === 0
-        ? [{ path, nearest: "nothing like it" }]
+        ? [{ path, nearest: "no similar file" }]
         : candidates.map((nearest, index) => ({ path: index === 0 ? path : "", nearest }))
     );
     const table = tableLines(rows, [
@@ -26,6 +26,6 @@ export function missingLines(lists: readonly WorkerMissing[], io: Io): string[] 
     });
     const workers = group.map(({ worker }) => worker);
     const names = cleanText(namesTogether(workers, room));
-    return [`Videos that ${names} ${workers.length === 1 ? "does" : "do"} not find:`, ...table];
+    return [`Videos not found on ${names}:`, ...table];
   });
 }

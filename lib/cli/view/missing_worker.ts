@@ -12,11 +12,12 @@ export function missingHint(
   if (via === "server") {
     return workers.length === 0
       ? undefined
-      : "To see which workers they wait for: `sleap-rtc discover --from` and one of these workers";
+      : "To see which workers are missing, run `sleap-rtc discover --from WORKER` with a " +
+        "worker listed above";
   }
   const silent = workers.filter(({ alive, status }) => !alive && status !== "left");
   const names = silent.map(({ peer_id }) => workerName(peer_id)).join(" ");
   return silent.length === 0
     ? undefined
-    : `If the silent workers are gone for good: \`sleap-rtc room forget ${names}\``;
+    : `If the missing workers are permanently offline, run \`sleap-rtc room forget ${names}\``;
 }

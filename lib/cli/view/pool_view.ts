@@ -25,6 +25,6 @@ export function poolLines(
       times.push(`${name} ${formatDuration(leftMs)}`);
     }
   }
-  if (times.length > 0) lines.push(`Time left, at least: ${times.join(", ")}`);
+  if (times.length > 0) lines.push(`Minimum time left: ${times.join(", ")}`);
   return lines.map(cleanText);
 }

@@ -11,14 +11,14 @@ import { finishingOf, type JobView, type Progress } from "./job_view.ts";
 const PLAIN_STEPS = 4;
 /** What a program does when all that it counts is done. */
 const FINISHING = {
-  tracking: "writing the file, and the identities in it",
+  tracking: "finishing the tracks and writing the file",
   training: "evaluating the model",
 } as const;
 
 /** What stands in place of `0 B of 0 B` where the inputs need not be sent. */
-export const NOTHING_SENT = "nothing to send, the worker has it all";
+export const NOTHING_SENT = "nothing to upload, the worker already has the files";
 /** The same where the results need not be fetched. */
-export const NOTHING_FETCHED = "nothing to fetch, it is all here";
+export const NOTHING_FETCHED = "nothing to download, the files are already here";
 
 /** A transfer with its bar; of an empty one, that there was `nothing` to move. */
 export function transferText(progress: Progress, barColumns: number, nothing: string): string {
@@ -51,7 +51,7 @@ export function trainingText(
     return joined([`${filled} ${count(done, "epoch")}`, `in ${formatDuration(trainedMs)}`]);
   }
   const pace = elapsedMs > 0 && trained > 0
-    ? `${formatDuration(elapsedMs / trained)} an epoch`
+    ? `${formatDuration(elapsedMs / trained)} per epoch`
     : done > 0
     ? ""
     : "starting";
@@ -93,7 +93,7 @@ export function framesLines(before: Progress | undefined, after: Progress | unde
     `Predicted on ${after.done} of ${after.max} frames (${percent(after)})`,
     ...(after.done < after.max
       ? []
-      : [`Now it is ${FINISHING.tracking}; with many frames this takes long`]),
+      : [`Now ${FINISHING.tracking}; this can be slow for long videos`]),
   ];
 }
 

@@ -20,7 +20,10 @@ export function qrLines(
 ): string[] {
   const { data, size } = encode(text, { ecc: "L", border: BORDER });
   if (size > columns) {
-    return ["", `(The invite's QR code needs ${size} columns, and this terminal has ${columns})`];
+    return [
+      "",
+      `(Widen the terminal to see the invite's QR code: it needs ${size} columns and has ${columns})`,
+    ];
   }
   const lines = [""];
   for (let row = 0; row < size; row += 2) {

@@ -10,12 +10,12 @@ import { ordinal } from "./amount.ts";
 /** One line: the place, and what is in the way. */
 export function waitingText(queueStatus: QueueStatus, nowMs = Date.now()): string {
   const { obstacles, trouble, turnAt } = queueStatus;
-  if (trouble !== undefined) return `trying to get in line again: ${cleanText(trouble)}`;
+  if (trouble !== undefined) return `rejoining the queue: ${cleanText(trouble)}`;
   const said = obstacles.map(({ worker, reason, freeAtMs }) => ({
     worker,
     text: `${reason}${freeText(freeAtMs, nowMs)}`,
   }));
-  if (turnAt !== undefined) return `it is this job's turn on ${cleanText(workerName(turnAt))}`;
+  if (turnAt !== undefined) return `about to start on ${cleanText(workerName(turnAt))}`;
   return [placeText(queueStatus), ...sentencesOf(said).map(cleanText)].join("; ");
 }
 

@@ -33,6 +33,6 @@ export function versionNote(
   server: string | undefined,
 ): readonly string[] {
   if (![server, ...workers.map(versionOf)].some(isOther)) return [];
-  const atServer = server === undefined ? "" : `, the server ${server}`;
+  const atServer = server === undefined ? "" : `, the server is ${server}`;
   return [`Versions differ: this program is ${SOFTWARE_VERSION}${atServer}`];
 }

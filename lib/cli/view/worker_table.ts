@@ -111,7 +111,7 @@ function footerOf(
   for (const { peer_id, alive, metadata: { properties } } of workers) {
     const { trainer_fault: fault, tried_runner: runner } = properties;
     if (!alive || typeof fault !== "string") continue;
-    const what = cleanText(`${runner} cannot train there: ${fault}`);
+    const what = cleanText(`${runner} failed its self-test: ${fault}`);
     footer.push(`${nameOf(peer_id)}: ${what}`);
   }
   footer.push(...commandLines(workers, nameOf), ...poolLines(workers, nameOf));
@@ -119,8 +119,8 @@ function footerOf(
     const age = formatDuration(list.stale_ms);
     footer.push(
       answered.via === "server"
-        ? `Stale: the workers have had no admin at the server for ${age}`
-        : `Stale: the worker that answered has been cut off from the others for ${age}`,
+        ? `Stale: no admin worker has been connected to the server for ${age}`
+        : `Stale: the worker that answered has been disconnected from the others for ${age}`,
     );
   }
   return footer;
@@ -145,7 +145,7 @@ function answererOf(answered: Answered, nameOf: (peerId: PeerId) => string): str
     case "worker":
       return nameOf(answered.worker);
     case "replica":
-      return `own replica of ${nameOf(answered.worker)}`;
+      return `the local copy on ${nameOf(answered.worker)}`;
   }
   return answered satisfies never;
 }
@@ -159,12 +159,12 @@ export function isAvailable({ status, alive, metadata }: WorkerView): boolean {
 
 /** What a worker is doing, and what is wrong with it. */
 export function statusText(view: WorkerView): string {
-  if (isPool(view)) return view.alive ? "pool" : "pool (silent)";
+  if (isPool(view)) return view.alive ? "pool" : "pool (not responding)";
   if (!view.alive && view.status !== "left") return `${view.status} (silent)`;
-  if (isTryingTrainer(view)) return `${view.status} (trying its trainer)`;
+  if (isTryingTrainer(view)) return `${view.status} (self-test running)`;
   const { properties } = view.metadata;
   if (typeof properties["gpu_fault"] === "string") return `${view.status} (GPU failed)`;
-  if (typeof properties["trainer_fault"] === "string") return `${view.status} (trainer fails)`;
+  if (typeof properties["trainer_fault"] === "string") return `${view.status} (trainer failed)`;
   const hold = holdOn(view);
   if (hold !== undefined) {
     return `${view.status === "available" ? "" : `${view.status}, `}held by ${hold.person}`;

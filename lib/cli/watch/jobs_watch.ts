@@ -48,7 +48,7 @@ export async function watchJobs(
   });
   const unread = new Set<string>();
   const leftOut = (reason: string) => {
-    if (!unread.has(reason)) note(`One job is left out: ${reason}`);
+    if (!unread.has(reason)) note(`Skipped one job: ${reason}`);
     unread.add(reason);
   };
   try {

@@ -80,7 +80,7 @@ function stateLines(view: TopView): string[] {
     availableText(workers),
     `${waiting.length} waiting`,
     admin === null ? "no admin" : `admin ${nameOf(admin)}`,
-    `seen by ${nameOf(watched)}`,
+    `reported by ${nameOf(watched)}`,
   ];
   const isWatching = trouble === undefined;
   return [
@@ -89,9 +89,8 @@ function stateLines(view: TopView): string[] {
     ...(stale
       ? [
         isWatching
-          ? `Stale for ${formatDuration(staleMs)}: ${
-            nameOf(watched)
-          } is cut off from the others, or silent`
+          ? `Stale for ${formatDuration(staleMs)}: ${nameOf(watched)} is disconnected from the ` +
+            "other workers or not responding"
           : `Stale for ${formatDuration(staleMs)}`,
       ]
       : []),

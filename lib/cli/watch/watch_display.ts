@@ -64,10 +64,12 @@ function textOf(news: WatchNews, nameOf: NameOf): string {
         : `admin is ${nameOf(news.admin)} (term ${news.term})`;
     case "staleness_changed":
       return news.stale
-        ? `stale: no news of the room for ${formatDuration(news.staleMs)}`
+        ? `stale: no updates from the room for ${formatDuration(news.staleMs)}`
         : "up to date again";
     case "watching":
-      return `watching ${nameOf(news.worker)} (${news.rtc} link, ${news.tookMs.toFixed(0)} ms)`;
+      return `watching ${nameOf(news.worker)} (${news.rtc} connection, ${
+        news.tookMs.toFixed(0)
+      } ms)`;
     case "lost":
       return `lost ${nameOf(news.worker)}, looking for another worker: ${news.reason}`;
     case "waiting":
@@ -127,15 +129,15 @@ function differenceOf(before: WorkerView, after: WorkerView): string {
     return [`${gpuText(after, slot)}${from}${slot.status}${jobText(slot.current_job)}`];
   });
   if (before.alive !== after.alive) {
-    differences.push(after.alive ? "responds again" : "does not respond");
+    differences.push(after.alive ? "is responding again" : "is not responding");
   }
   if (before.incarnation !== after.incarnation) differences.push("has restarted");
-  else if (differences.length === 0) differences.push("has changed its description");
+  else if (differences.length === 0) differences.push("has updated its properties");
   return differences.join(", ");
 }
 
 function jobText(job: CurrentJob | null): string {
-  return job === null ? "" : ` (${job.job_id} of ${ownerName(job)})`;
+  return job === null ? "" : ` (${job.job_id} from ${ownerName(job)})`;
 }
 
 /** The local time as `12:03:04`. */

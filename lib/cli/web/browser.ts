@@ -32,6 +32,6 @@ export function openBrowser(command: string, url: string, io: Pick<Io, "err">): 
     }).spawn().unref();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    io.err(`Could not start a browser (${reason}); open the address yourself`);
+    io.err(`Could not start a browser (${reason}). Copy the address into your browser.`);
   }
 }

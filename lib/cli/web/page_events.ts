@@ -68,7 +68,7 @@ class Elections {
     if (admin !== worker) return undefined;
     const sinceMs = followed?.silentSinceMs;
     const tookMs = sinceMs === undefined ? Number(election_time_ms) : atMs - sinceMs;
-    const took = tookMs >= 1 ? `in ${formatDuration(tookMs)}` : "at once";
+    const took = tookMs >= 1 ? `in ${formatDuration(tookMs)}` : "immediately";
     return ["election", `${this.#nameOf(worker)} was elected admin ${took}`];
   }
 }
@@ -87,9 +87,9 @@ function wordsOf(
     case "peer_dead":
       return ["trouble", `${nameOf(about)} stopped responding`];
     case "partitioned":
-      return ["trouble", `Partition: ${nameOf(worker)} is cut off from the majority`];
+      return ["trouble", `Network split: ${nameOf(worker)} cannot reach most of the workers`];
     case "healed":
-      return ["worker", `Partition over: ${nameOf(worker)} is back with the majority`];
+      return ["worker", `Network restored: ${nameOf(worker)} can reach most of the workers again`];
     case "hold_started":
     case "hold_ended":
     case "maintenance":

@@ -40,10 +40,10 @@ export function pageModelOf(room: SurveyedRoom, nowMs: number): PageModel {
 
 function warningOf({ list, listAgeMs }: SurveyedRoom): string {
   if (listAgeMs > OUT_OF_DATE_MS) {
-    return "Neither the server nor any worker answers. This is the last known state.";
+    return "Cannot reach the server or any worker. This is the last known state.";
   }
   return list.stale && list.workers.length > 0
-    ? "The workers in reach are cut off from most of the room. Running jobs continue."
+    ? "The reachable workers are disconnected from most of the room. Running jobs continue."
     : "";
 }
 
@@ -53,10 +53,14 @@ function queueOf({ list, workers }: SurveyedRoom, nowMs: number): PageRequest[] 
     const { job_id: id, queued_at_ms: sinceMs, needs, is_present } = request;
     const row = { id, owner: cleanText(personOf(ownerOf(request))), sinceMs };
     if (!is_present) {
-      return { ...row, place: null, reasons: ["Its client is away; it keeps its place"] };
+      return {
+        ...row,
+        place: null,
+        reasons: ["The computer that submitted this job is offline. The job keeps its place."],
+      };
     }
     const { position: place = null, turnAt, obstacles } = queueStatusOf(list, id, needs);
-    if (turnAt !== undefined) return { ...row, place, reasons: ["It is this job's turn"] };
+    if (turnAt !== undefined) return { ...row, place, reasons: ["This job is about to start"] };
     const fitFirst = obstacles.toSorted((one, other) =>
       Number(one.kind === "unfit") - Number(other.kind === "unfit")
     );

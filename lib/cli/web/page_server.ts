@@ -47,8 +47,8 @@ export class PageServer implements AsyncDisposable {
       this.#server = Deno.serve(options, (request) => this.#answer(request));
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause);
-      const advice = "choose another --port, or leave it out";
-      throw new Mistake(`Expected to listen on port ${port}, got: ${reason}; ${advice}`, { cause });
+      const advice = "Choose another --port, or omit it to use any free port.";
+      throw new Mistake(`Cannot listen on port ${port}: ${reason}. ${advice}`, { cause });
     }
   }
 
@@ -91,13 +91,21 @@ export class PageServer implements AsyncDisposable {
   #events(token: string): Response {
     if (!isSecret(token, this.#token)) return reply(401, "Wrong token");
     const events = this.#stream.open();
-    if (events === undefined) return reply(503, `${READERS_MAX} pages are open already`);
+    if (events === undefined) {
+      return reply(
+        503,
+        `Too many dashboard pages are open (maximum ${READERS_MAX}). Close one and reload.`,
+      );
+    }
     return reply(200, events, { "content-type": "text/event-stream" });
   }
 
   #redeem(ticket: string): Response {
     if (this.#ticket === undefined || !isSecret(ticket, this.#ticket)) {
-      return reply(401, "This address has been used. If not by you, restart sleap-rtc top --web");
+      return reply(
+        401,
+        "This address was already used. If you did not open it, restart sleap-rtc top --web",
+      );
     }
     this.#ticket = undefined;
     return reply(303, "", { location: `/#${this.#token}` });

@@ -46,7 +46,9 @@ function noteOf(worker: WorkerView, probed: ProbedWorker | undefined, nowMs: num
     return `This pool ${worker.alive ? pauseOf(worker, nowMs) : "is not responding"}`;
   }
   if (!worker.alive) return "";
-  if (probed?.isUnreachable) return "Cannot be reached from here; sleap-rtc doctor says why";
+  if (probed?.isUnreachable) {
+    return "Unreachable from this computer. Run sleap-rtc doctor to find out why.";
+  }
   return isCapable(worker.metadata, "progress") ? "" : "Update this worker to see its loss curves";
 }
 

@@ -39,7 +39,7 @@ export async function serveTop(given: TopWebFlags, io: Io): Promise<number> {
 }
 
 function announce(server: PageServer, io: Io): void {
-  io.err("The room is at this address until you press Ctrl-C:");
+  io.err("The dashboard is at this address until you press Ctrl-C:");
   io.out(server.url);
   const browser = browserCommand(io, Deno.build.os);
   if (browser !== undefined) openBrowser(browser, server.singleUseUrl(), io);

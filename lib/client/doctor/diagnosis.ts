@@ -37,19 +37,19 @@ export async function* diagnose(
   await using _linked = linked;
   const { session } = linked;
   const room = session.roomName ?? options.room.roomId;
-  const says = `The room ${room} lets ${clientName(session.peerId)} in`;
+  const says = `Joined room ${room} as ${clientName(session.peerId)}`;
   yield { part: "room", is: "ok", says };
   yield await checkUdp([...options.iceServers, ...session.iceServers]);
   const { workers } = (await session.discover({})).list;
   const present = workers.filter(({ status }) => status !== "left");
   const view = chosen(wanted, present);
   if (view === undefined) {
-    const next = "start one on a machine with a GPU: `sleap-rtc worker`";
-    const says = `The room ${room} has no workers`;
+    const next = "run `sleap-rtc worker` on a computer with a GPU";
+    const says = `Room ${room} has no workers`;
     return yield { part: "workers", is: "error", says, next, kind: "no_worker" };
   }
   if (view instanceof Failure) {
-    const next = "`sleap-rtc discover` lists them";
+    const next = "run `sleap-rtc discover` to list the workers";
     return yield { part: "workers", is: "error", says: view.message, next, kind: view.kind };
   }
   yield healthOf(view);
@@ -70,10 +70,11 @@ function chosen(
 /** The server answers questions by HTTP, and does not let us in: no more than that is known to work. */
 function refused({ kind, message }: Failure, server: string): Finding {
   if (kind !== "server_unreachable") {
-    const next = "ask whoever runs the room for a new invite, or make a room with `create-room`";
+    const next =
+      "ask the room's owner for a new invite, or create a room with `sleap-rtc create-room`";
     return { part: "room", is: "error", says: message, next, kind };
   }
-  const says = `${server} answers, and opens no WebSocket`;
-  const next = "a proxy or firewall on the way has to let WebSockets through, by HTTP/1.1";
+  const says = `${server} responds, but the WebSocket connection failed`;
+  const next = "make sure that proxies and firewalls allow WebSockets over HTTP/1.1";
   return { part: "server", is: "error", says, next, kind };
 }

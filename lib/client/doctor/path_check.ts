@@ -23,20 +23,20 @@ export async function* checkPaths(
   let relayFault: Finding | undefined;
   try {
     await using tried = await TriedLink.open("relay", worker, linked, options);
-    yield await reached("relay", `${name} is reached through the server`, tried);
+    yield await reached("relay", `Connected to ${name} through the server`, tried);
     yield await checkPort(name, tried);
     disks = await tried.disks();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const next = "is the server's version the same as here? It may carry as many links as it can";
-    const says = `The way through the server does not hold: ${error.message}`;
+    const next = "check that the server runs the same version and has not reached its relay limit";
+    const says = `The connection through the server failed: ${error.message}`;
     relayFault = { part: "relay", is: "warning", says, next };
   }
   try {
     await using tried = await TriedLink.open("webrtc", worker, linked, options);
     // It is the server's fault only where the worker answers at all.
     if (relayFault !== undefined) yield relayFault;
-    yield await reached("webrtc", `${name} is reached directly, by WebRTC`, tried);
+    yield await reached("webrtc", `Connected to ${name} directly over WebRTC`, tried);
     disks ??= await tried.disks();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
@@ -46,35 +46,36 @@ export async function* checkPaths(
 }
 
 function blocked(name: string): Finding {
-  const says = `WebRTC finds no direct path to ${name}`;
-  const next = "a firewall that lets UDP through at either end would help";
+  const says = `Cannot connect to ${name} directly over WebRTC`;
+  const next = "allow UDP in the firewall of this computer or the worker";
   return { part: "webrtc", is: "warning", says, next };
 }
 
 function silent(name: string, { message, kind }: Failure): Finding {
-  const says = `${name} answers neither through the server nor directly: ${message}`;
-  const next = "look after its machine: the worker may hang there, or be cut off from the server";
+  const says = `Cannot reach ${name}, directly or through the server: ${message}`;
+  const next =
+    "check the worker's computer; the worker may be frozen or disconnected from the server";
   return { part: "worker", is: "error", says, next, kind };
 }
 
 /** Has the link go on by the port that the worker has told of, if any. */
 async function checkPort(name: string, tried: TriedLink): Promise<Finding> {
   const { port } = tried;
-  const next = "files go another way; on the lab's network or its VPN they are faster";
+  const next = "transfers still work, but they are faster on the lab's network or VPN";
   const warning = (says: string): Finding => ({ part: "direct", is: "warning", says, next });
-  if (port === undefined) return warning(`${name} opens no port for direct transfers`);
+  if (port === undefined) return warning(`${name} has no open port for direct transfers`);
   const path = await dialPort(port);
   if (path === undefined) {
-    return warning(`Port ${port.port} of ${name} is out of reach (${port.addresses.join(", ")})`);
+    return warning(`Cannot reach port ${port.port} on ${name} (${port.addresses.join(", ")})`);
   }
   return await tried.moveTo(path)
-    ? await reached("direct", `${name} is reached directly, by TCP`, tried)
-    : warning(`Port ${port.port} of ${name} answers, and lets no link in`);
+    ? await reached("direct", `Connected to ${name} directly over TCP`, tried)
+    : warning(`Port ${port.port} on ${name} is open, but the connection failed`);
 }
 
 async function reached(part: Part, says: string, tried: TriedLink): Promise<Finding> {
   const { rttMs, bytesPerSecond } = await tried.pace();
-  const pace = `there and back in ${formatDuration(rttMs)}, ${diskAmount(bytesPerSecond)}/s`;
+  const pace = `round trip ${formatDuration(rttMs)}, ${diskAmount(bytesPerSecond)}/s`;
   const figures = { rtt_ms: rounded(rttMs), mb_per_s: rounded(bytesPerSecond / 1e6) };
   return { part, is: "ok", says: `${says}, ${pace}`, figures };
 }

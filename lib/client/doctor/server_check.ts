@@ -45,27 +45,29 @@ export async function* checkServer(
     : await proxyFault(new URL(proxy), deadline);
   signal.throwIfAborted();
   if (fault !== undefined) return yield fault;
-  const by = proxy === undefined ? "" : `, by the proxy ${proxy}`;
+  const by = proxy === undefined ? "" : `, through the proxy ${proxy}`;
   const answer = await ask(server, authority, deadline).catch((error: unknown) => error);
   signal.throwIfAborted();
   if (typeof answer !== "string") {
     const trouble = tlsTroubleIn(answer, authority !== undefined);
     return yield broken(
-      `${server}${by} is reached, and then gives ${trouble?.reason ?? "no answer"}`,
-      trouble?.next ?? "the server may hang, or a proxy on the way let no such requests through",
+      `Connected to ${server}${by}, but received ${trouble?.reason ?? "no response"}`,
+      trouble?.next ?? "check whether the server is frozen or a proxy is blocking the request",
     );
   }
   const health = decodeJson(answer, healthSchema);
   if (!health.ok) {
     return yield broken(
-      `Something else answers at ${server}${by}`,
+      `The server at ${server}${by} is not a sleap-rtc signaling server`,
       "check the address in your invite",
     );
   }
   const { version, timestamp } = health.value;
   const tookMs = systemClock.now() - startedAt;
-  const differs = version === SOFTWARE_VERSION ? "" : `, this is ${SOFTWARE_VERSION}`;
-  const says = `${server} answers in ${formatDuration(tookMs)} (version ${version}${differs})${by}`;
+  const differs = version === SOFTWARE_VERSION ? "" : `, this computer has ${SOFTWARE_VERSION}`;
+  const says = `${server} responded in ${
+    formatDuration(tookMs)
+  } (version ${version}${differs})${by}`;
   yield { part: "server", is: "ok", says };
   const aheadMs = systemClock.wallMs() - Date.parse(timestamp);
   if (Math.abs(aheadMs) <= CLOCK_MS) return;
@@ -76,7 +78,7 @@ export async function* checkServer(
     says: `This computer's clock is ${differsBy} ${
       aheadMs > 0 ? "ahead of" : "behind"
     } the server's`,
-    next: "set it, or let it be set from the network: invites and sign-ins have their times",
+    next: "correct the clock or turn on automatic time; invites and sign-ins depend on it",
   };
 }
 
@@ -87,8 +89,8 @@ async function portFault(url: URL, signal: AbortSignal): Promise<Finding | undef
   const hostname = await lookup(name).then(({ address }) => address, () => undefined);
   if (hostname === undefined) {
     return broken(
-      `Nobody knows an address of ${name}`,
-      "is the name right, and is this computer online? A VPN may be needed to know it",
+      `Cannot find the host ${name} (DNS lookup failed)`,
+      "check the name and your internet connection; you may need a VPN",
     );
   }
   try {
@@ -97,12 +99,12 @@ async function portFault(url: URL, signal: AbortSignal): Promise<Finding | undef
   } catch (error) {
     return error instanceof Deno.errors.ConnectionRefused
       ? broken(
-        `${name} is there, but nothing listens on port ${port}`,
-        "run `sleap-rtc signal` there",
+        `${name} is reachable, but nothing is listening on port ${port}`,
+        "run `sleap-rtc signal` on that computer",
       )
       : broken(
-        `${name} does not answer on port ${port}`,
-        "is it running, and does each firewall on the way let TCP through? Perhaps by the VPN only",
+        `${name} is not responding on port ${port}`,
+        "check that it is running and that firewalls allow this TCP port; you may need a VPN",
       );
   }
 }
@@ -111,8 +113,8 @@ async function portFault(url: URL, signal: AbortSignal): Promise<Finding | undef
 async function proxyFault(url: URL, signal: AbortSignal): Promise<Finding | undefined> {
   const fault = await portFault(url, signal);
   if (fault === undefined) return undefined;
-  const next = "HTTPS_PROXY, HTTP_PROXY and NO_PROXY name it: are they right for this network?";
-  return broken(`The proxy is out of reach: ${fault.says}`, next);
+  const next = "check that HTTPS_PROXY, HTTP_PROXY and NO_PROXY are correct for this network";
+  return broken(`Cannot reach the proxy: ${fault.says}`, next);
 }
 
 function broken(says: string, next: string): Finding {

@@ -103,7 +103,7 @@ export class TriedLink implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#worker.close("The check is over");
+    this.#worker.close("The check has finished");
     await this.#events.lost.promise;
   }
 }

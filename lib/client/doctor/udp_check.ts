@@ -18,8 +18,9 @@ export async function checkUdp(iceServers: readonly IceServer[]): Promise<Findin
     return {
       part: "udp",
       is: "warning",
-      says: "Nobody says how other networks see this computer",
-      next: "links across networks go through the server; `signal --stun-port` spares it them",
+      says: "No STUN server is configured, so this computer's public address is unknown",
+      next:
+        "start the server with --stun-port; otherwise it must relay connections between networks",
     };
   }
   const answers = await askStun(places);
@@ -34,28 +35,29 @@ export async function checkUdp(iceServers: readonly IceServer[]): Promise<Findin
     return {
       part: "udp",
       is: "warning",
-      says: `No datagram comes back from ${first.host}, port ${first.port}`,
-      next: "links across networks go through the server, which is slower; let UDP out to there",
+      says: `No UDP response from ${first.host}, port ${first.port}`,
+      next: "allow outgoing UDP to that port; otherwise connections between networks use the " +
+        "slower server relay",
     };
   }
   const { host, seen } = answer;
   if (routed.length === 0) {
-    const says = `UDP reaches ${host}, with no router between`;
+    const says = `UDP reaches ${host} directly (no NAT)`;
     return { part: "udp", is: "ok", says, figures: { nat: "none" } };
   }
-  const says = `UDP reaches ${host}, by a router that is seen as ${seen.host}`;
+  const says = `UDP reaches ${host} through a router with the public address ${seen.host}`;
   if (routed.length < 2) return { part: "udp", is: "ok", says, figures: { nat: "unknown" } };
   const outside = new Set(routed.map(({ seen }) => `${seen.host} ${seen.port}`));
   if (outside.size === 1) {
-    const more = "and keeps one port for all: direct links can open";
+    const more = "and a fixed port, so direct connections can work";
     return { part: "udp", is: "ok", says: `${says} ${more}`, figures: { nat: "one_port" } };
   }
   return {
     part: "udp",
     is: "warning",
-    says: `${says}, and takes another port for each destination`,
-    next: "direct links open only to workers without such a router; to the others files go " +
-      "through the server, which is slower than a VPN",
+    says: `${says}, which uses a different port for each destination (symmetric NAT)`,
+    next: "use a VPN if transfers are slow; workers behind a similar router are only reachable " +
+      "through the server",
     figures: { nat: "port_each" },
   };
 }

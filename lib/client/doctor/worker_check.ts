@@ -17,15 +17,15 @@ export function healthOf(
   const name = workerName(peer_id);
   if (!alive) {
     const since = silentMs === null ? "" : ` for ${formatDuration(silentMs)}`;
-    const says = `${name} has given no sign of life${since}`;
-    const next = "is its machine on, with the network there? `sleap-rtc worker` starts it again";
+    const says = `${name} has not responded${since}`;
+    const next = "check that its computer is on and online, then restart `sleap-rtc worker` there";
     return { part: "worker", is: "error", says, next, kind: "no_worker" };
   }
   const { gpu_fault: gpu, trainer_fault: trainer, gpu_model: model } = metadata.properties;
   for (const [part, fault] of [["GPU", gpu], ["trainer", trainer]] as const) {
     if (typeof fault !== "string") continue;
-    const says = `The ${part} of ${name} fails: ${fault}`;
-    const next = "its owner has to mend that; other workers take the jobs meanwhile";
+    const says = `The ${part} on ${name} is not working: ${fault}`;
+    const next = "ask the worker's owner to fix it; other workers can still run jobs";
     return { part: "worker", is: "error", says, next, kind: "no_worker" };
   }
   const memory = gpuMemoryMb(metadata);
@@ -41,13 +41,13 @@ export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   const { free_bytes: free, mounts } = report;
   const figures = { free_gb: Math.round(free / 1e8) / 10 };
   const amount = free < 1e9 ? diskAmount(free) : `${Math.round(free / 1e9)} GB`;
-  const says = `${name} has room for ${amount} of a job's files`;
-  const next = "its owner has to make room on the disk of the worker's folder";
+  const says = `${name} has ${amount} of free space for job files`;
+  const next = "ask the worker's owner to free some disk space";
   if (free === 0) {
     yield {
       part: "disk",
       is: "error",
-      says: `The disk of ${name} is full`,
+      says: `The disk on ${name} is full`,
       next,
       kind: "no_worker",
     };
@@ -55,15 +55,16 @@ export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   else yield { part: "disk", is: "ok", says, figures };
   for (const { label, fault } of mounts) {
     if (fault === null) continue;
-    const next = "its owner has to see to that disk; videos there are not found meanwhile";
+    const next =
+      "ask the worker's owner to check that disk; jobs cannot read its videos until it is fixed";
     yield {
       part: "mounts",
       is: "warning",
-      says: `The mount \`${label}\` of ${name} ${fault}`,
+      says: `The mount \`${label}\` on ${name} ${fault}`,
       next,
     };
   }
   const read = mounts.filter(({ fault }) => fault === null).map(({ label }) => label);
   if (read.length === 0) return;
-  yield { part: "mounts", is: "ok", says: `${name} reads videos under ${read.join(", ")}` };
+  yield { part: "mounts", is: "ok", says: `${name} can read videos in ${read.join(", ")}` };
 }

@@ -45,7 +45,7 @@ export class CopyLink implements AsyncDisposable {
    */
   static async open(worker: PeerId, { session, backend, options }: WorkerReach): Promise<CopyLink> {
     const opened = new CopyLink();
-    const close = () => opened.#link?.close("Nothing more is copied");
+    const close = () => opened.#link?.close("Copying has ended");
     opened.#link = await WorkerLink.open(worker, backend, session, {
       message: (message) => {
         if ("purpose" in message) opened.#receiver?.receive(message);
@@ -93,7 +93,7 @@ export class CopyLink implements AsyncDisposable {
     const link = this.#link?.link;
     if (link?.hello === undefined) throw await this.#closed.promise;
     if (!accepts(manifest)) {
-      throw new Failure("protocol", "Expected the files that were asked for, got others");
+      throw new Failure("protocol", "The worker offered different files from those requested");
     }
     const transfer = { jobId: request.job_id, purpose: "copy", manifest, hasChunks } as const;
     const receiver = new FileReceiver(link, { ...target, ...transfer, reserveBytes: SPARE_BYTES });
@@ -107,7 +107,7 @@ export class CopyLink implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#link?.close("Nothing more is copied");
+    this.#link?.close("Copying has ended");
     await this.#closed.promise;
   }
 }

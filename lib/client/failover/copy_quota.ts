@@ -43,10 +43,9 @@ export class CopyQuota {
         );
         if (bytes > left) {
           throw new Error(
-            `Expected ${files} within --inputs-max, and all copies within ${
-              100 * SHARES[files]
-            } % ` +
-              `of the free disk, got ${diskAmount(ownBytes + bytes)} more; make room on it`,
+            `No space to back up another ${diskAmount(ownBytes + bytes)} of ${files}: ` +
+              `backups must fit within --inputs-max and ${100 * SHARES[files]} % of the free ` +
+              "disk space",
           );
         }
         ownBytes += bytes;

@@ -64,7 +64,7 @@ export class Escort {
 
   async #follow(options: AttachOptions): Promise<JobResult> {
     const record = await this.job?.record();
-    if (record === undefined) throw new Error("Expected the record of a job that moved, got none");
+    if (record === undefined) throw new Error("The record of the moved job is missing");
     const request = { ...this.#request, jobId: record.job_id, isFromStart: false };
     return await followJob(request, options);
   }
@@ -94,8 +94,12 @@ export class Escort {
   async #guarded(attempt: Attempt): Promise<JobResult> {
     const { log, signal } = this.#options;
     const moved = new AbortController();
-    const mirror = new CurrentTask((why) => log.write("info", `No checkpoint is copied: ${why}`));
-    const lookout = new CurrentTask((why) => log.write("info", `The room does not answer: ${why}`));
+    const mirror = new CurrentTask((why) =>
+      log.write("info", `Cannot back up checkpoints: ${why}`)
+    );
+    const lookout = new CurrentTask((why) =>
+      log.write("info", `The room is not responding: ${why}`)
+    );
     const watch = (event: SubmissionEvent) => {
       if (event.type === "started" || event.type === "epoch") {
         mirror.set("mirror", (ended) => this.#mirror(ended));
@@ -138,7 +142,7 @@ export class Escort {
         const { movedTo, worker } = job.survey(list.workers, record);
         if (movedTo !== undefined || (worker === undefined && canRestart(job.copy, list))) break;
       }
-      moved.abort(new Failure("worker_lost", `${record.worker} has not come back`));
+      moved.abort(new Failure("worker_lost", `${record.worker} has not reconnected`));
     } finally {
       await session.close();
     }
@@ -155,7 +159,9 @@ export class Escort {
     const { worker } = job.survey((await session.discover({})).list.workers, record);
     if (worker !== undefined && !isCapable(worker.metadata, "copies")) return;
     using lock = await Deno.open(join(job.copy.folder, "lock"), { create: true, write: true });
-    if (!await isLocked(lock)) throw new Error("Another command here copies them");
+    if (!await isLocked(lock)) {
+      throw new Error("Another command on this computer is already copying them");
+    }
     await job.copy.reload();
     await using link = await CopyLink.open(record.worker, { session, backend, options });
     await mirrorCheckpoints(link, job.copy, { runId: record.job_id, isLastResort: true });

@@ -51,7 +51,7 @@ export async function gatherFiles(host: CopyHost, gathering: Gathering): Promise
   const answers = await Promise.all(
     asked.map((worker) =>
       ask(worker, query, { reach, links }).catch((error: unknown) => {
-        host.log.write("info", `${worker} does not say what it has: ${String(error)}`, { job_id });
+        host.log.write("info", `Cannot list the files on ${worker}: ${String(error)}`, { job_id });
         return [];
       })
     ),

@@ -60,7 +60,7 @@ export class JobCopy {
    */
   static async load(folder: string, quota?: CopyQuota): Promise<JobCopy | undefined> {
     const path = join(folder, FACTS_NAME);
-    const expected = `a job's copy in ${path} (remove its folder if it is damaged)`;
+    const expected = `the job backup ${path} (delete its folder if it is damaged)`;
     const facts = await readJsonFile(path, factsSchema, expected);
     return facts && new JobCopy(folder, facts, quota);
   }

@@ -59,26 +59,26 @@ export async function stopMovingJob(
     if (survey.isClosed || !await job.copy.reload()) {
       throw new Failure(
         "job_cancelled",
-        "Another command has cancelled the job, or has its results",
+        "Another command has already cancelled the job or downloaded its results",
       );
     }
     if (survey.claim?.state === "done" || survey.claim?.state === "ended") {
       throw new Failure(
         "job_refused",
-        `The job is over already; see \`sleap-rtc follow ${jobId}\``,
+        `The job has already ended. Run \`sleap-rtc follow ${jobId}\` to see the result.`,
       );
     }
-    const cancel = `\`sleap-rtc cancel ${jobId}\` ends it`;
+    const cancel = `To cancel it, run \`sleap-rtc cancel ${jobId}\`.`;
     if (kind !== "train") {
-      throw new Failure("worker_lost", `${why}; there are no results to keep, and ${cancel}`);
+      throw new Failure("worker_lost", `${why}, and there are no results to keep. ${cancel}`);
     }
     if (deadline === undefined) waits();
     const nextId = runIdOf(mandate, survey.run.number + 1);
     if (deadline === undefined || waitingJob(list, nextId) || holderOf(list, nextId)) {
       deadline = systemClock.now() + mandate.grace_ms + RESTART_MS;
     } else if (systemClock.now() > deadline) {
-      const follow = `\`sleap-rtc follow ${jobId}\` restarts it`;
-      throw new Failure("worker_lost", `${why}, and no new run has begun; ${follow}, ${cancel}`);
+      const follow = `To restart it, run \`sleap-rtc follow ${jobId}\`.`;
+      throw new Failure("worker_lost", `${why} and has not restarted. ${follow} ${cancel}`);
     }
   }
 }

@@ -35,7 +35,9 @@ export class KeptJob {
     this.#standby = new Standby({ self: host.self, mandate, memory });
     this.#standing = copy.facts.is_cancelled === true ? "cancelled" : "kept";
     this.#task = new CurrentTask((reason) =>
-      host.log.write("warning", `The keeper will try again: ${reason}`, { job_id: mandate.job_id })
+      host.log.write("warning", `The backup worker will retry: ${reason}`, {
+        job_id: mandate.job_id,
+      })
     );
   }
 
@@ -112,7 +114,7 @@ export class KeptJob {
     const { list, via } = await parts.session.discover({});
     const { worker, claim } = surveyJob(list.workers, this.#copy.mandate, this.#standby.memory.run);
     if (via === "admin" && worker !== undefined && claim?.state === "running") {
-      throw new Error(`Others still see the job running on ${worker.peer_id}`);
+      throw new Error(`Other workers still see the job running on ${worker.peer_id}`);
     }
     const fields = { event: "job_restarting", job_id: runId };
     this.#host.log.write("info", resumptionText(number, this.#copy.resumption), fields);

@@ -70,7 +70,7 @@ export async function relocate(
     if (isClosed || !await copy.reload()) {
       throw new Failure(
         "job_cancelled",
-        "Another command has cancelled the job, or has its results",
+        "Another command has already cancelled the job or downloaded its results",
       );
     }
     const action = standby.step(list.workers, systemClock.now());
@@ -124,7 +124,7 @@ async function urge(
     await tellKeeper(keeper, { job_id, wish: "restart" }, reach);
   } catch (error) {
     signal.throwIfAborted();
-    log.write("warning", `The job's keeper does not answer: ${String(error)}`, { job_id });
+    log.write("warning", `The job's backup worker is not responding: ${String(error)}`, { job_id });
   }
 }
 
@@ -151,15 +151,17 @@ export async function discoverPatiently(session: Session, signal: AbortSignal): 
 }
 
 function stranded(cause: Failure, { mandate }: JobCopy): Failure {
-  const what = cause.message.replace(/; train again$/, "");
-  const next = `once there is one, \`sleap-rtc follow ${mandate.job_id}\` goes on`;
-  return new Failure(cause.kind, `${what}; no other worker can run it; ${next}`, { cause });
+  const what = cause.message.replace(/\. Submit the job again\.$/, "");
+  const next = `When one is available, run \`sleap-rtc follow ${mandate.job_id}\` to resume it.`;
+  return new Failure(cause.kind, `${what}. No other worker can run the job. ${next}`, { cause });
 }
 
 function requireInputs({ files: { manifest, pathOf } }: JobCopy, cause: Failure): void {
   for (const [index, { bytes }] of manifest.files.entries()) {
     if (statSync(pathOf(index), { throwIfNoEntry: false })?.size === bytes) continue;
-    const why = `it cannot be restarted from here, since ${pathOf(index)} has changed or is gone`;
-    throw new Failure("job_failed", `The job's worker is lost, and ${why}; train again`, { cause });
+    const why = `the job cannot restart because ${pathOf(index)} has changed or is missing`;
+    throw new Failure("job_failed", `The worker disconnected, and ${why}. Submit the job again.`, {
+      cause,
+    });
   }
 }

@@ -97,7 +97,7 @@ async function salvage(
     await mirrorCheckpoints(link, copy, { runId });
   } catch (error) {
     parts.options.signal.throwIfAborted();
-    const message = `The very last checkpoint is out of reach: ${String(error)}`;
+    const message = `Cannot get the latest checkpoint: ${String(error)}`;
     parts.options.log.write("info", message, { job_id: runId });
   }
 }

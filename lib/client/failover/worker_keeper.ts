@@ -152,7 +152,7 @@ export class WorkerKeeper implements CopyKeeper {
     if (known === undefined && this.#kept.size + this.#coming.size >= COPIES_MAX) return;
     const task = known ??
       new CurrentTask((reason) =>
-        this.#host.log.write("warning", `A job cannot be copied: ${reason}`, { job_id })
+        this.#host.log.write("warning", `Cannot back up a job: ${reason}`, { job_id })
       );
     this.#coming.set(job_id, task);
     task.set(JSON.stringify(appointment), (signal) => this.#fetch(appointment, signal));
@@ -169,7 +169,7 @@ export class WorkerKeeper implements CopyKeeper {
     const order = await link.ask({ type: "copy_watch", job_id }, "copy_order");
     const { run } = order.spec;
     if (run?.mandate.job_id !== jobId || !isMandated(job_id, order, parts.session.membership)) {
-      throw new Error("Expected a job that a member of the room has signed, got another");
+      throw new Error("The job is not signed by a member of the room");
     }
     const inputs = withoutCheckpoints(order.inputs);
     const spec = { ...order.spec, run };
@@ -181,7 +181,7 @@ export class WorkerKeeper implements CopyKeeper {
     copy.saw(link.progress?.epochs ?? 0);
     await copy.save({ memory });
     this.#kept.set(jobId, new KeptJob(this.#host, copy, memory));
-    log.write("info", "Keeping a copy of another worker's job", { event: "job_kept", job_id });
+    log.write("info", "Backing up another worker's job", { event: "job_kept", job_id });
   }
 }
 

@@ -83,6 +83,6 @@ export async function requireEmpty(path: string): Promise<boolean> {
   }
   throw new Failure(
     "no_place",
-    `Expected a new or empty folder for the results at ${path}, got one with something in it; choose another \`--output\``,
+    `The results folder ${path} is not empty. Choose a new or empty folder with --output.`,
   );
 }

@@ -93,6 +93,6 @@ export async function formerWorker(
     readonly log: Log;
   },
 ): Promise<PeerId | undefined> {
-  const unread = (reason: string) => log.write("info", `A job is not remembered: ${reason}`);
+  const unread = (reason: string) => log.write("info", `Cannot read a job record: ${reason}`);
   return await records.lastWorkerFor({ roomId, place: packagePlace(request) }, unread);
 }

@@ -60,7 +60,7 @@ export class InputReading implements AsyncDisposable {
   #beat(bytes: number, bytesMax: number): void {
     const { clock, signal, watch } = this.#options;
     signal.throwIfAborted();
-    if (this.#isOver) throw new Error("The inputs are not needed any more");
+    if (this.#isOver) throw new Error("The inputs are no longer needed");
     this.#bytes += bytes;
     const now = clock.now();
     if (now - this.#saidAt < SAY_EVERY_MS) return;

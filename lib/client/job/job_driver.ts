@@ -90,7 +90,7 @@ export function broughtBy(end: DrivenEnd): BroughtResults {
 
 /** Not to be asked of another worker: the job would run twice. */
 function perhapsBegun(jobId: JobId, cause: Failure): Failure {
-  const message = `${cause.message}; the job may have begun there: sleap-rtc follow ${jobId}`;
+  const message = `${cause.message}. The job may have started. To check: sleap-rtc follow ${jobId}`;
   return new Failure("worker_lost", message, { cause });
 }
 
@@ -154,12 +154,12 @@ class JobDriver {
         return this.#session?.say(effect.message);
       case "send_inputs":
         return this.#do(async () => {
-          await needed(this.#session, "a link").send(needed(files, "files to send"));
+          await needed(this.#session, "a connection").send(needed(files, "files to send"));
           return { type: "inputs_sent" };
         });
       case "hold_folder":
         return this.#do(async () => {
-          await needed(this.#session, "a link").hold(needed(folder, "a folder"));
+          await needed(this.#session, "a connection").hold(needed(folder, "a folder"));
           return { type: "folder_held" };
         });
       case "receive":
@@ -207,7 +207,7 @@ class JobDriver {
 
   async #receive(results: Manifest): Promise<ClientJobInput> {
     const folder = needed(this.#parts.folder, "a folder");
-    const home = await needed(this.#session, "a link").receive(results, folder);
+    const home = await needed(this.#session, "a connection").receive(results, folder);
     this.#brought = { results, home };
     return { type: "results_home" };
   }
@@ -262,6 +262,6 @@ function faultOf(reason: unknown): ClientJobInput {
 }
 
 function needed<T>(part: T | undefined, what: string): T {
-  if (part === undefined) throw new Error(`Expected ${what}, got none`);
+  if (part === undefined) throw new Error(`The job cannot continue without ${what}`);
   return part;
 }

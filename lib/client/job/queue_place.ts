@@ -43,9 +43,9 @@ export class QueuePlace implements AsyncDisposable {
         isWithdrawn
           ? new Failure(
             "job_cancelled",
-            `The job was cancelled while it waited, with \`sleap-rtc cancel\``,
+            "The queued job was cancelled with `sleap-rtc cancel`",
           )
-          : new Failure("no_worker", `${jobId} cannot wait: ${reason}`),
+          : new Failure("no_worker", `Cannot queue ${jobId}: ${reason}`),
       );
     this.#request = { jobId, needs, refused };
     this.#watch = new RoomWatch(session, backend, {

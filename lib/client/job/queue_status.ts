@@ -119,7 +119,7 @@ function obstacleOf(
   const { alive, current_job: job, peer_id, status } = slot;
   const is = (kind: Obstacle["kind"], reason: string) => [{ worker: peer_id, kind, reason }];
   if (jobsOf(worker).some(({ job_id }) => job_id === jobId)) return [];
-  if (!alive) return is("away", "does not respond");
+  if (!alive) return is("away", "is not responding");
   const shortcoming = shortcomingOf(worker, needs);
   if (shortcoming !== undefined) return is("unfit", shortcoming);
   const request = waitingJob(list, jobId);
@@ -128,22 +128,25 @@ function obstacleOf(
     const freeAtMs = Math.max(hold.untilMs, freeAtMsOf(slot) ?? 0);
     return is("busy", `is held by ${hold.person}`).map((obstacle) => ({ ...obstacle, freeAtMs }));
   }
-  const of = job === null ? "another job" : `${job.job_id} of ${ownerName(job)}`;
+  const of = job === null ? "another job" : `${job.job_id} from ${ownerName(job)}`;
   switch (status) {
     case "available": {
       const first = ahead.find(({ needs }) => saverFor(serversOf(list, needs), needs) === worker);
       if (first === undefined) return is("free", "is free");
-      return is("busy", `saves its free GPUs for ${first.job_id}, which needs ${first.needs.gpus}`);
+      return is(
+        "busy",
+        `is keeping its free GPUs for ${first.job_id}, which needs ${first.needs.gpus}`,
+      );
     }
     case "reserved":
       return is("busy", `is reserved for ${of}`);
     case "busy":
-      return is("busy", `runs ${of}`).map((obstacle) => {
+      return is("busy", `is running ${of}`).map((obstacle) => {
         const freeAtMs = freeAtMsOf(slot);
         return freeAtMs === undefined ? obstacle : { ...obstacle, freeAtMs };
       });
     case "draining":
-      return is("unfit", "takes no more jobs");
+      return is("unfit", "is not accepting jobs");
     case "maintenance":
       return is("away", pauseOf(worker, Date.now()));
     case "left":

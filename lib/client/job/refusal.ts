@@ -29,7 +29,7 @@ export class RefusedByWorkers extends Failure {
 
 /** Why a worker refuses, and when it is worth asking again, where it says so. */
 export function refusalReason({ reason, retry_after_ms: afterMs }: JobRefusedAnswer): string {
-  return afterMs === undefined ? reason : `${reason}; ask again in ${formatDuration(afterMs)}`;
+  return afterMs === undefined ? reason : `${reason}; try again in ${formatDuration(afterMs)}`;
 }
 
 /** The refusal of `worker` as a failure. */
@@ -52,7 +52,7 @@ export function refusalOfAll(failures: readonly Failure[]): Failure {
     ...(said.length === 0 ? [] : [textOf(said)]),
     ...others.map(({ message }) => message),
   ];
-  const message = `No worker takes the job: ${texts.join("; ")}`;
+  const message = `No worker accepted the job: ${texts.join("; ")}`;
   if (refusals.length > 0) {
     return new RefusedByWorkers(message, said, refusals.flatMap(({ lists }) => lists));
   }

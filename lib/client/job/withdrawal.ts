@@ -42,8 +42,8 @@ export async function withdrawJob(
       reasons.push(error.message);
     }
   }
-  const reason = reasons.join("; ") || "no worker responds";
-  throw new Failure("no_worker", `Expected a worker that takes ${jobId} out, got none: ${reason}`);
+  const reason = reasons.join("; ") || "no worker is responding";
+  throw new Failure("no_worker", `Cannot remove ${jobId} from the queue: ${reason}`);
 }
 
 async function withdrawAt(
@@ -62,13 +62,13 @@ async function withdrawAt(
       if (systemClock.now() > until) {
         throw new Failure(
           "worker_lost",
-          `${worker} did not take ${jobId} out of the queue in time`,
+          `Timed out waiting for ${worker} to remove ${jobId} from the queue`,
         );
       }
       await delay(LOOK_EVERY_MS, options.signal);
     }
   } finally {
-    link.close("The job is withdrawn");
+    link.close("The job was removed from the queue");
     await lost.promise;
   }
 }

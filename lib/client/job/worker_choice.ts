@@ -84,8 +84,8 @@ export function mismatchOf(
   nowMs = Date.now(),
 ): string | undefined {
   const needs = needsOf(wish);
-  if (!isAskedFor(worker, needs)) return "was not asked for";
-  if (!worker.alive) return "does not respond";
+  if (!isAskedFor(worker, needs)) return "was not requested";
+  if (!worker.alive) return "is not responding";
   const shortcoming = shortcomingOf(worker, needs);
   const slot = awaitedSlotOf(worker, needs);
   if (slot.status === "available" || shortcoming !== undefined) return shortcoming;
@@ -104,7 +104,8 @@ export function requireQueueFor(workers: readonly WorkerView[], gpus = 1): void 
   if (gpus === 1 || old === undefined) return;
   throw new Failure(
     "no_worker",
-    `Expected ${gpus} free GPUs on one worker, got fewer, and the job cannot wait while ` +
-      `${workerName(old.peer_id)} runs an earlier version; update it, or try again later`,
+    `No worker has ${gpus} free GPUs, and the job cannot be queued because ` +
+      `${workerName(old.peer_id)} runs an older version. ` +
+      "Update that worker, or try again later.",
   );
 }

@@ -48,6 +48,6 @@ export class LedgerCopy {
       before = next;
     }
     const name = workerName(link.worker);
-    throw new Failure("protocol", `Expected at most ${PAGES_MAX} pages from ${name}, got more`);
+    throw new Failure("protocol", `${name} sent more than ${PAGES_MAX} pages of job history`);
   }
 }

@@ -70,7 +70,7 @@ export async function changeLimits(
     if (limitsIn(copy.records).written_at_ms === written_at_ms) return { records: copy.records };
     throw new Failure(
       "room_refused",
-      `${workerName(link.worker)} did not take the limits; only the room's owner can set them`,
+      `${workerName(link.worker)} rejected the limits. Only the room's owner can set them.`,
     );
   });
 }
@@ -92,7 +92,10 @@ export async function holdWorker(
     const worker = (await link.discover({})).workers.find(({ peer_id }) => peer_id === peerId);
     if (worker === undefined) throw new Failure("no_worker", `${name} is leaving the room`);
     if (isPool(worker)) {
-      throw new Failure("no_worker", `${name} is a pool and runs no jobs; hold one of its workers`);
+      throw new Failure(
+        "no_worker",
+        `${name} is a pool and does not run jobs itself. Hold one of its workers instead.`,
+      );
     }
     const duration_ms = Math.max(0, untilMs - clock.wallMs());
     const { person, refusal } = await link.requests.ask(
@@ -124,6 +127,7 @@ async function atSomeWorker<T extends object>(
   if (result !== undefined) return result;
   throw new Failure(
     "no_worker",
-    "Workers keep the room's ledger, and the room has none now; start one",
+    "The room has no workers, and workers store its history and limits. " +
+      "Start one with `sleap-rtc worker`.",
   );
 }

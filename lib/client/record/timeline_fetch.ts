@@ -45,11 +45,11 @@ export async function fetchTimelines(
   const askTheRest = async () => {
     for (const { peer_id, alive } of workers) {
       try {
-        if (!alive) throw new Failure("worker_lost", "it does not respond");
+        if (!alive) throw new Failure("worker_lost", "it is not responding");
         entries.push(...await withWorker(peer_id, linked, options, fetchTimeline));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        missing.push(`Could not ask ${workerName(peer_id)}: ${error.message}`);
+        missing.push(`Could not contact ${workerName(peer_id)}: ${error.message}`);
       }
     }
   };

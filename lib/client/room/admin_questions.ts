@@ -25,10 +25,11 @@ export class AdminQuestions {
     const request_id = newRequestId();
     return new Promise((resolve) => {
       const timer = setTimeout(
-        () => answer(new Failure("protocol", `No admin answered within ${ADMIN_ANSWER_MS} ms`)),
+        () =>
+          answer(new Failure("protocol", `No admin worker responded within ${ADMIN_ANSWER_MS} ms`)),
         ADMIN_ANSWER_MS,
       );
-      const abort = () => answer(new Failure("protocol", "Nobody waits for the answer any more"));
+      const abort = () => answer(new Failure("protocol", "The request was cancelled"));
       const answer = (value: WorkerList | Failure) => {
         clearTimeout(timer);
         signal.removeEventListener("abort", abort);
@@ -38,14 +39,14 @@ export class AdminQuestions {
       signal.addEventListener("abort", abort, { once: true });
       this.#waiting.set(request_id, answer);
       if (!this.#tell({ type: "query_workers", request_id, filters })) {
-        answer(new Failure("server_unreachable", "The server's WebSocket is not open"));
+        answer(new Failure("server_unreachable", "Not connected to the signaling server"));
       }
     });
   }
 
   /** The admin has answered. Nothing, where nobody waits for it any more. */
   answered({ request_id, list }: Extract<FromServer, { type: "worker_list" }>): void {
-    const text = `The admin's answer had no room for ${list.left_out} of the workers`;
+    const text = `The admin worker's list was too long and omits ${list.left_out} of the workers`;
     const isWhole = list.left_out === undefined;
     this.#waiting.get(request_id)?.(isWhole ? list : new Failure("protocol", text));
   }
@@ -57,7 +58,7 @@ export class AdminQuestions {
 
   /** Nobody waits for any answer any more. */
   close(): void {
-    const text = "The session ended before the answer came";
+    const text = "The session ended before a response arrived";
     for (const answer of [...this.#waiting.values()]) answer(new Failure("protocol", text));
   }
 }

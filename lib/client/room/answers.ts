@@ -41,7 +41,7 @@ export class Answers {
     this.#waiters.add(waiter);
     try {
       if (limitMs === undefined) return await promise;
-      return await within(promise, limitMs, `Expected ${type} within ${limitMs} ms, got nothing`);
+      return await within(promise, limitMs, `Timed out after ${limitMs} ms waiting for ${type}`);
     } finally {
       this.#waiters.delete(waiter);
     }

@@ -42,7 +42,8 @@ export async function forgetWorkers(
   if (forgotten !== undefined) return forgotten;
   throw new Failure(
     "no_worker",
-    "Expected a worker that responds, got none: the next worker to join starts the room afresh",
+    "No worker is responding, so there is nothing to forget. " +
+      "The next worker to join starts with an empty list of workers.",
   );
 }
 
@@ -74,7 +75,7 @@ export function goneWorker(name: string, workers: readonly WorkerView[]): PeerId
   const since = Math.round((last_heard_ms ?? 0) / SECOND_MS);
   throw new Failure(
     "no_worker",
-    `Expected a worker that is gone, got ${workerName(found)}, which was heard ${since} s ago; ` +
-      "end it on its machine, and it leaves the room by itself",
+    `${workerName(found)} is still online (last seen ${since} s ago). ` +
+      "Stop it on its computer, and it will leave the room.",
   );
 }

@@ -68,7 +68,7 @@ export class Keepalive implements Disposable {
     }
     if (++this.#silentLooks === STALLED_LOOKS) this.#stalled(true);
     if (this.#silentLooks > (this.#missed ? MISSED_SILENT_LOOKS_MAX : SILENT_LOOKS_MAX)) {
-      return link.close(`The worker was silent for ${this.#silentLooks * LOOK_EVERY_MS} ms`);
+      return link.close(`The worker did not respond for ${this.#silentLooks * LOOK_EVERY_MS} ms`);
     }
     tellPeer(link, { type: "job_alive" });
   }

@@ -36,7 +36,7 @@ export class LinkRequests {
     const lose = (reason: string) => pending.reject(new Failure("worker_lost", reason));
     const timer = setTimeout(() => lose(`${this.#worker} did not answer a query`), ANSWER_MS);
     this.#open.set(request.request_id, pending);
-    if (!tellPeer(this.#link, request)) lose(`The link to ${this.#worker} is closed`);
+    if (!tellPeer(this.#link, request)) lose(`The connection to ${this.#worker} is closed`);
     const answer = await pending.promise.finally(() => {
       clearTimeout(timer);
       this.#open.delete(request.request_id);
@@ -46,8 +46,9 @@ export class LinkRequests {
     throw new Failure(
       "protocol",
       answer.type === "unknown_request"
-        ? `${name} runs an older version that does not know ${request.type}; update it`
-        : `Expected ${type} from ${name}, got ${answer.type}`,
+        ? `${name} runs an older version that does not support ${request.type}; update ` +
+          "sleap-rtc on that worker"
+        : `${name} responded with ${answer.type} instead of ${type}`,
     );
   }
 

@@ -41,12 +41,12 @@ export function namedWorker(text: string, workers: readonly WorkerView[]): PeerI
   if (only !== undefined) {
     return new Failure(
       "no_worker",
-      `Expected one worker called \`${text}\`, got ${found.length}: ${
-        found.join(", ")
-      }; give as much of the id as tells them apart`,
+      `${found.length} workers are named \`${text}\`. Use one of these IDs: ${found.join(", ")}`,
     );
   }
   const names = idsOf(workers).map(namesAmong(idsOf(workers)));
-  const there = names.length === 0 ? "the room has no workers" : `the room has ${names.join(", ")}`;
-  return new Failure("no_worker", `Expected a worker called \`${text}\`, got none: ${there}`);
+  const there = names.length === 0
+    ? "The room has no workers."
+    : `Workers in this room: ${names.join(", ")}`;
+  return new Failure("no_worker", `Worker \`${text}\` not found. ${there}`);
 }

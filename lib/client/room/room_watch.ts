@@ -160,8 +160,8 @@ export class RoomWatch {
         reasons.push(error.message);
       }
     }
-    const why = reasons.length === 0 ? "there is none" : reasons.join("; ");
-    throw new Failure("no_worker", `Expected a worker to watch, got none: ${why}`);
+    const why = reasons.length === 0 ? "none is online" : reasons.join("; ");
+    throw new Failure("no_worker", `Cannot connect to any worker: ${why}`);
   }
 
   /**

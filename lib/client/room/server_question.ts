@@ -66,7 +66,7 @@ async function ask(
     : authorizationOf({ path, body: text, atSeconds }, roomKeyOf(token), machine);
   const deadline = new AbortController();
   const timer = setTimeout(
-    () => deadline.abort(new Error(`No answer within ${formatDuration(ANSWER_MS_MAX)}`)),
+    () => deadline.abort(new Error(`No response within ${formatDuration(ANSWER_MS_MAX)}`)),
     ANSWER_MS_MAX,
   );
   try {
@@ -94,12 +94,14 @@ async function ask(
     const trouble = tlsTroubleIn(cause, authority !== undefined);
     if (trouble !== undefined) {
       const { reason, next } = trouble;
-      const message = `Expected a signaling server at ${server}, got ${reason}; ${next}`;
+      const message =
+        `Cannot connect to the signaling server at ${server}: it sent ${reason}; ${next}`;
       throw new Failure("server_unreachable", message);
     }
     throw new Failure(
       "server_unreachable",
-      `Expected a signaling server at ${server}, got no answer; check the address (--server or SLEAP_RTC_SERVER), or start one with \`sleap-rtc signal\``,
+      `Cannot reach the signaling server at ${server}. Check your network and the address ` +
+        "(--server or SLEAP_RTC_SERVER), or start a server with `sleap-rtc signal`.",
       { cause },
     );
   } finally {
@@ -116,7 +118,7 @@ async function readBounded(response: Response, server: string): Promise<string> 
     if (bytes > ANSWER_BYTES_MAX) {
       throw new Failure(
         "protocol",
-        `Expected an answer of at most ${ANSWER_BYTES_MAX} bytes from ${server}, got more`,
+        `The response from ${server} is larger than ${ANSWER_BYTES_MAX} bytes`,
       );
     }
     text += decoder.decode(piece, { stream: true });
@@ -135,7 +137,7 @@ export function read<T>({ status, text }: ServerAnswer, schema: z.ZodType<T>, se
     if (decoded.ok) return decoded.value;
     throw new Failure(
       "protocol",
-      `Expected a sleap-rtc signaling server at ${server}, got an answer of another kind; check the address`,
+      `${server} is not a sleap-rtc signaling server. Check the address.`,
       { cause: new Error(decoded.reason) },
     );
   }
@@ -143,7 +145,8 @@ export function read<T>({ status, text }: ServerAnswer, schema: z.ZodType<T>, se
   if (!refusal.ok) {
     throw new Failure(
       "protocol",
-      `Expected a sleap-rtc signaling server at ${server}, got HTTP status ${status}; check the address`,
+      `${server} did not respond like a sleap-rtc signaling server (HTTP status ${status}). ` +
+        "Check the address.",
     );
   }
   const { code, message } = refusal.value.error;

@@ -102,7 +102,7 @@ export class Session {
           this.#registered.reject(
             new Failure(
               "server_unreachable",
-              `Expected a signaling server at ${room.server}, got: ${reason}; ${next}`,
+              `Cannot connect to the signaling server at ${room.server}: ${reason}; ${next}`,
             ),
           ),
         refused: (code, message) => {
@@ -166,7 +166,7 @@ export class Session {
     const startedAt = systemClock.now();
     const answer = this.#keepsRegistry
       ? await this.#questions.ask(filters, signal)
-      : new Failure("protocol", "The room keeps no registry, and so has no admin");
+      : new Failure("protocol", "The room has no admin worker because its registry is turned off");
     signal.throwIfAborted();
     if (!(answer instanceof Failure)) {
       return {

@@ -10,8 +10,8 @@ const SLOW_SERVER_MS = 2_500;
 export function warnIfSlow(
   { room, log }: { readonly room: RoomAccess; readonly log: Log },
 ): Disposable {
-  const text =
-    `No answer from ${room.server} yet, still trying; check your network or VPN, or \`sleap-rtc doctor\``;
+  const text = `No response from ${room.server} yet, still trying. ` +
+    "Check your network or VPN, or run `sleap-rtc doctor`.";
   const timer = setTimeout(
     () => log.write("warning", text, { event: "server_slow" }),
     SLOW_SERVER_MS,

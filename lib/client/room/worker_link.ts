@@ -136,9 +136,8 @@ export class WorkerLink {
     }
     throw new Failure(
       "worker_lost",
-      `Expected a link to ${worker}, got none in ${dialMs.length} attempts: ${
-        [...new Set(reasons)].join("; ")
-      }`,
+      `Cannot connect to ${worker} after ${dialMs.length} attempts: ` +
+        `${[...new Set(reasons)].join("; ")}`,
     );
   }
 
@@ -193,7 +192,7 @@ export class WorkerLink {
       timers: systemTimers,
       handlers: {
         signal: (signal) => {
-          if (!session.signal(worker, id, signal)) link.close("The server is out of reach");
+          if (!session.signal(worker, id, signal)) link.close("The server is unreachable");
         },
         opened: () => {
           abortSignal.removeEventListener("abort", abort);
@@ -213,7 +212,7 @@ export class WorkerLink {
         closed: (reason) => {
           stopListening();
           abortSignal.removeEventListener("abort", abort);
-          const failure = new Failure("worker_lost", `Link to ${worker} closed: ${reason}`);
+          const failure = new Failure("worker_lost", `Connection to ${worker} closed: ${reason}`);
           dialled.reject(failure);
           if (open === undefined) return;
           open.#end(failure);
@@ -221,7 +220,7 @@ export class WorkerLink {
         },
       },
     });
-    const abort = () => link.close("Nobody waits for the link any more");
+    const abort = () => link.close("The connection is no longer needed");
     abortSignal.addEventListener("abort", abort, { once: true });
     const stopListening = session.listen(id, {
       signal: (signal) => link.accept(signal),
@@ -236,7 +235,7 @@ export class WorkerLink {
     const heard = readFromWorker(text);
     if (heard.is === "unknown") return;
     if (heard.is === "nonsense") {
-      return this.close(`Expected a message of the protocol: ${heard.reason}`);
+      return this.close(`Invalid message: ${heard.reason}`);
     }
     const { message } = heard;
     if (message.type === "direct_port") {
@@ -261,7 +260,7 @@ export class WorkerLink {
     }
     if (isClientMessage(message)) return handlers.message(message);
     if (message.type === "unknown_request") return handlers.unknown?.(message);
-    this.close(`Expected a message for a client that does not watch, got ${message.type}`);
+    this.close(`Received ${message.type} without watching the room`);
   }
 
   #end(failure: Failure): void {

@@ -67,7 +67,7 @@ export async function withWorker<T>(
   try {
     return await use(link);
   } finally {
-    link.close("The question is answered");
+    link.close("The request is complete");
     await lost.promise;
   }
 }

@@ -100,7 +100,7 @@ export class WorkerWatch {
 
   /** Which backend carries the link. */
   get backend(): BackendName {
-    if (this.#link === undefined) throw new Error("Expected a watch with a link, got none");
+    if (this.#link === undefined) throw new Error("Cannot watch a worker without a connection");
     return this.#link.backend;
   }
 
@@ -116,14 +116,17 @@ export class WorkerWatch {
       if (request !== undefined && !keepsPlace) {
         this.#link.say({ type: "queue_leave", job_id: request.jobId });
       }
-      this.#link.close("The client watches no longer");
+      this.#link.close("The client stopped watching");
       await this.#lost.promise;
     }
     this.replica.dispose();
   }
 
   async #begin(signal: AbortSignal): Promise<void> {
-    const late = new Failure("worker_lost", `${this.worker} did not say what it knows in time`);
+    const late = new Failure(
+      "worker_lost",
+      `Timed out waiting for the room's state from ${this.worker}`,
+    );
     const deadline = setTimeout(() => this.#level.resolve(late), LEVEL_MS);
     const abort = () => this.#level.resolve(undefined);
     signal.addEventListener("abort", abort, { once: true });

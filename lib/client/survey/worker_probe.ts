@@ -77,7 +77,7 @@ export class WorkerProbe {
   /** Ends `run`. */
   stop(): void {
     this.#stopping.abort();
-    this.#link?.close("The client watches no longer");
+    this.#link?.close("The client stopped watching");
   }
 
   async #visit(stopping: AbortSignal): Promise<void> {

@@ -216,7 +216,7 @@ export class ClientJob {
   #receive(results: Manifest): void {
     const promised = this.#options.state.results;
     if (promised !== undefined && JSON.stringify(results) !== JSON.stringify(promised)) {
-      const message = "The worker offers other files than the training ended with";
+      const message = "The files on the worker differ from the job's results";
       return this.#end({ type: "failed", reason: new Failure("corrupt", message) });
     }
     this.#lostAt = undefined;

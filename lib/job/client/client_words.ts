@@ -30,11 +30,14 @@ export function newsOf(event: JobEvent): JobNews | Failure {
       return new TrainerFailure(event.reason, event.exit_code);
     case "job_cancelled": {
       const left = event.reason === undefined ? "" : `; ${event.reason}`;
-      const message = `The job was cancelled, with \`sleap-rtc cancel\`${left}`;
+      const message = `The job was cancelled with \`sleap-rtc cancel\`${left}`;
       return new Failure("job_cancelled", message);
     }
     case "job_lost":
-      return new Failure("job_failed", `${event.job_id} is lost: ${event.reason}; train again`);
+      return new Failure(
+        "job_failed",
+        `${event.job_id} was lost: ${event.reason}. Submit the job again.`,
+      );
     default:
       return event satisfies never;
   }
@@ -52,7 +55,7 @@ export function objectionOf(
   if (!isLost) return new Failure("job_refused", `${job_id}: ${reason}`);
   return new Failure(
     "job_failed",
-    `${job_id} is lost: its worker stopped before the job ended, and cannot say how it went; train again`,
+    `${job_id} was lost: its worker stopped before the job finished. Submit the job again.`,
   );
 }
 
@@ -61,12 +64,12 @@ export function unknownFailure(worker: PeerId, { asked }: UnknownRequest): Failu
   const name = workerName(worker);
   return new Failure(
     "protocol",
-    `Expected ${name} to know ${asked}, got an earlier version; update it`,
+    `${name} runs an older version that does not support ${asked}; update sleap-rtc on that worker`,
   );
 }
 
 /** That the worker did not do in time what it was asked for. */
 export function silence(what: string, limitMs: number): Failure {
-  const message = `Expected the worker to ${what} within ${limitMs} ms, got nothing`;
+  const message = `The worker did not ${what} within ${limitMs} ms`;
   return new Failure("worker_lost", message);
 }

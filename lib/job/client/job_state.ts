@@ -95,7 +95,7 @@ export class JobState {
   take(event: JobEvent): void {
     const sequence = this.#heard.sequence + 1;
     if (event.sequence !== sequence) {
-      const message = `Expected word ${sequence} of the job, got word ${event.sequence}`;
+      const message = `Received job event ${event.sequence} instead of event ${sequence}`;
       throw new Failure("protocol", message);
     }
     this.#heard = { ...this.#heard, sequence };

@@ -5,7 +5,7 @@ import type { Resumption } from "../../protocol/job/run.ts";
 /** Such as "Run 2 resumes after epoch 12: 1 epoch lost". */
 export function resumptionText(run: number, { epochs, epochs_lost, is_exact }: Resumption): string {
   const start = epochs === 0
-    ? `Run ${run} starts over`
+    ? `Run ${run} restarts from the beginning`
     : `Run ${run} resumes after epoch ${epochs}`;
   const lost = `${epochs_lost} ${epochs_lost === 1 ? "epoch" : "epochs"} lost`;
   if (is_exact) return `${start}: ${lost}`;

@@ -96,5 +96,5 @@ function costOf(line: string): number {
 }
 
 function notice(count: number): string {
-  return `[${count} lines left out: the trainer prints too fast or too much]`;
+  return `[${count} lines omitted: too much trainer output]`;
 }

@@ -81,14 +81,14 @@ export class TrainingLogParser {
 }
 
 function entryOf(cells: readonly string[], columns: readonly string[] | undefined): LogEntry {
-  if (columns === undefined) return unreadable("Expected a header that starts with `epoch`", cells);
+  if (columns === undefined) return unreadable("The header does not start with `epoch`", cells);
   if (cells.length !== columns.length) {
-    return unreadable(`Expected ${columns.length} cells, got ${cells.length}`, cells);
+    return unreadable(`The row has ${cells.length} columns instead of ${columns.length}`, cells);
   }
   const byName = new Map(columns.map((column, index) => [column, cells[index] ?? ""]));
   const epoch = numberOf(byName.get("epoch"));
   if (epoch === null || !Number.isSafeInteger(epoch) || epoch < 0) {
-    return unreadable("Expected a whole epoch from 0", cells);
+    return unreadable("The epoch is not a whole number of 0 or more", cells);
   }
   const metrics = columns.flatMap((column): [string, number][] => {
     const value = NAMED_COLUMNS.includes(column) ? null : numberOf(byName.get(column));
@@ -135,13 +135,13 @@ function cellsOf(line: string): string[] {
 function tooLong(): LogEntry {
   return {
     kind: "unreadable",
-    reason: `Expected a line of at most ${LOG_LINE_LENGTH_MAX} characters, got a longer one`,
+    reason: `The line is longer than ${LOG_LINE_LENGTH_MAX} characters`,
   };
 }
 
 function unreadable(wanted: string, cells: readonly string[]): LogEntry {
   return {
     kind: "unreadable",
-    reason: `${wanted}, got ${JSON.stringify(cells.join(",")).slice(0, 200)}`,
+    reason: `${wanted}: ${JSON.stringify(cells.join(",")).slice(0, 200)}`,
   };
 }

@@ -74,7 +74,7 @@ export class JobSlot {
 
   /** Why the slot cannot be given to a new job; `undefined` where it can. */
   refusalAt(now: Instant): Refused | undefined {
-    if (this.#closed) return { code: "closed", reason: "The worker takes no more jobs" };
+    if (this.#closed) return { code: "closed", reason: "The worker is not accepting jobs" };
     if (this.#state.name !== "free") return { code: "busy", ...hint(this.#state, now) };
     const [obstacle] = this.#obstacles.values();
     return obstacle === undefined ? undefined : { code: "closed", reason: obstacle };
@@ -154,7 +154,8 @@ export class JobSlot {
   ): void {
     const { spec, inputs } = request;
     if (JSON.stringify([spec, inputs]) !== JSON.stringify([state.spec, state.inputs])) {
-      const reason = "The job is reserved with another specification or other files; release it";
+      const reason =
+        "The job is already reserved with different settings or files; release it first";
       return this.#refuse(request, { code: "unsuitable", reason });
     }
     this.#state = { ...state, until: now + LEASE_MS };
@@ -163,7 +164,7 @@ export class JobSlot {
 
   #adopt(job: Extract<SlotInput, { type: "adopted" }>): void {
     if (this.#state.name !== "free") {
-      throw new Error(`Expected a free slot for ${job.jobId}, got one that a job holds`);
+      throw new Error(`The slot for ${job.jobId} is in use by another job`);
     }
     const { client, jobId, spec, sequence, startedAt } = job;
     const epochsMax = runnerJobOf(spec).epochsMax();
@@ -183,14 +184,14 @@ export class JobSlot {
     const state = this.#state;
     const lease = this.#leasedTo(request.client, request.jobId);
     if (state.name === "running" && state.client === request.client) {
-      return this.#refuse(request, { code: "busy", reason: "The worker runs a job already" });
+      return this.#refuse(request, { code: "busy", reason: "The worker is already running a job" });
     }
     if (lease === undefined) {
-      const reason = "The worker holds no lease for this job; reserve it again";
+      const reason = "The worker has no reservation for this job; submit it again";
       return this.#refuse(request, { code: "unknown_job", reason });
     }
     if (!lease.complete) {
-      const reason = "Not every input of the job is here; transfer them first";
+      const reason = "Some of the job's inputs have not been uploaded";
       return this.#refuse(request, { code: "unsuitable", reason });
     }
     const { client, jobId, spec } = lease;
@@ -210,7 +211,8 @@ export class JobSlot {
     const { client, jobId, requestId: request_id, how } = request;
     const state = this.#state;
     if (state.name !== "running" || state.jobId !== jobId || !haveOneKey(state.client, client)) {
-      const reason = "The worker runs no such job of this client";
+      const reason =
+        "The job is not running on this worker, or was submitted from another computer";
       return this.#refuse(request, { code: "unknown_job", reason });
     }
     const { sequence: after_sequence, ending } = state;
@@ -266,7 +268,7 @@ export class JobSlot {
     if (this.#state.name === "free" && this.#obstacles.size === 1) this.#free();
     if (by !== "maintenance" || this.#state.name !== "running") return;
     this.#tellRunning(this.#state);
-    this.#remark(`${reason}; this job comes to its end first`);
+    this.#remark(`${reason}; this job will finish first`);
   }
 
   #clear(by: SlotObstacle): void {

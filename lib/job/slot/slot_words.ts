@@ -16,7 +16,7 @@ export function hint(state: Leased | Running, now: Instant): Omit<Refused, "code
   }
   const { pace, startedAt } = state;
   const epochsMax = soleEpochsMax(state);
-  const sentence = `The worker runs another job for ${
+  const sentence = `The worker has been running another job for ${
     formatDuration(Math.max(0, now - startedAt))
   }`;
   if (pace === undefined) return { reason: `${sentence}, before its first epoch` };

@@ -54,7 +54,7 @@ export class ClientTable {
     this.#clients.set(client, { linkId, pass, isServed });
     if (older === undefined) return;
     this.#endReplay(older);
-    const reason = "A newer link of the same client is open";
+    const reason = "The same client opened a newer connection";
     this.#emit({ type: "close_link", linkId: older.linkId, reason });
   }
 

@@ -31,32 +31,35 @@ export function refusalFor(
 ): Refused | undefined {
   if (gpuFault !== undefined) return { code: "closed", reason: gpuFault };
   if (trainerFault !== undefined) {
-    const reason = `The worker's ${spec.runner} cannot train there: ${trainerFault}`;
+    const reason = `${spec.runner} failed its self-test on the worker: ${trainerFault}`;
     return { code: "no_runner", reason };
   }
   const runner = runners.includes(spec.runner) ? runnerCalled(spec.runner) : undefined;
   if (runner === undefined) {
     const has = runners.join(", ") || "none";
-    return { code: "no_runner", reason: `The worker has no runner ${spec.runner}; it has ${has}` };
+    return {
+      code: "no_runner",
+      reason: `The worker does not have the runner ${spec.runner} (available: ${has})`,
+    };
   }
   const unsuitable = (reason: string): Refused => ({ code: "unsuitable", reason });
   const fault = runner.faultOf(spec);
   if (fault !== undefined) {
-    return unsuitable(`Expected a job that the worker's ${runner.name} takes: ${fault}`);
+    return unsuitable(`The job is not valid for the worker's ${runner.name} runner: ${fault}`);
   }
   if ((spec.gpus ?? 1) > slotCount) {
-    return unsuitable(`Expected a worker with ${spec.gpus} GPUs, got one with ${slotCount}`);
+    return unsuitable(`The job needs ${spec.gpus} GPUs, but the worker has ${slotCount}`);
   }
   const job = runner.jobOf(spec);
   const absent = job.inputs.find(({ path: name }) =>
     !inputs.files.some(({ path }) => path === name || path.startsWith(`${name}/`))
   );
   if (absent !== undefined) {
-    return unsuitable(`The ${absent.what} ${absent.path} is not among the inputs`);
+    return unsuitable(`The ${absent.what} ${absent.path} is missing from the job's inputs`);
   }
   const bytes = inputs.files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > INPUT_BYTES_MAX) {
-    const reason = `The inputs have ${bytes} bytes; the worker takes ${INPUT_BYTES_MAX}`;
+    const reason = `The inputs are too large: ${bytes} bytes (maximum ${INPUT_BYTES_MAX})`;
     return { code: "too_large", reason };
   }
   const objection = job.objection(executables);

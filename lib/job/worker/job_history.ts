@@ -18,14 +18,14 @@ const REASON_LENGTH_MAX = 1_000;
 
 const UNKNOWN_JOB: Refused = {
   code: "unknown_job",
-  reason: "The worker knows no such job of this client",
+  reason: "The job is not on this worker, or was submitted from another computer",
 };
 
 const ENDED: Readonly<Record<JobVerdict["type"], string>> = {
-  job_done: "is done already",
-  job_failed: "has failed already",
-  job_cancelled: "was cancelled already",
-  job_lost: "is lost: nobody saw how it ended",
+  job_done: "has already finished",
+  job_failed: "has already failed",
+  job_cancelled: "was already cancelled",
+  job_lost: "was lost",
 };
 
 type Found = { readonly verdict: JobVerdict | undefined };
@@ -79,7 +79,7 @@ export class JobHistory {
   answerWith(asked: AskedAbout, verdict: JobVerdict["type"], results: Manifest): void {
     if (this.#clients.linkOf(asked.client) !== asked.linkId) return;
     if (results.files.length > 0) return this.#send(asked, results);
-    this.#withhold(asked, `The job ${ENDED[verdict]}, and its trainer has written no file`);
+    this.#withhold(asked, `The job ${ENDED[verdict]}, and its trainer wrote no files`);
   }
 
   /** Whether the job is that of who asks: all processes of a key are one. */
@@ -118,7 +118,8 @@ export class JobHistory {
     const { presence, question: { job_id } } = asked;
     if ("code" in found) {
       const isUnknown = found === UNKNOWN_JOB;
-      const none = "The worker has no results of such a job of this client";
+      const none =
+        "The job's results are not on this worker, or it was submitted from another computer";
       return this.#withhold(asked, isUnknown ? none : found.reason);
     }
     const { verdict } = found;
@@ -129,14 +130,14 @@ export class JobHistory {
       case "job_lost":
         return this.#emit({ type: "list_results", asked, verdict: verdict.type });
       case "job_cancelled":
-        return this.#withhold(asked, `The job ${ENDED[verdict.type]}, and has no results`);
+        return this.#withhold(asked, `The job ${ENDED[verdict.type]} and has no results`);
       case undefined:
         return this.#withhold(
           asked,
           presence.sequence === undefined
             ? this.#notRunning(job_id, presence).reason
-            : `The job still runs: \`sleap-rtc follow ${job_id}\` waits for its results, ` +
-              `\`sleap-rtc stop ${job_id}\` asks for those so far`,
+            : `The job is still running. Use \`sleap-rtc follow ${job_id}\` to wait for it, or ` +
+              `\`sleap-rtc stop ${job_id}\` to stop it early and keep its results.`,
         );
     }
     verdict satisfies never;
@@ -163,7 +164,7 @@ export class JobHistory {
     const leftover = this.#leftovers.get(jobId);
     if (leftover !== undefined) return { code: "unsuitable", reason: leftover };
     return isHere
-      ? { code: "unsuitable", reason: "The job has not started: its package is still on its way" }
-      : { code: "over", reason: "The job does not run any more" };
+      ? { code: "unsuitable", reason: "The job has not started: its inputs are still uploading" }
+      : { code: "over", reason: "The job is no longer running" };
   }
 }

@@ -20,7 +20,10 @@ import { type JobOwner, mandatedOwner, type Told } from "./job_record.ts";
 import type { Survivor } from "./recovery.ts";
 import { chooseSlots, type Reservation } from "./slot_choice.ts";
 
-const AWAITED: Refused = { code: "busy", reason: "The worker is taking up the jobs it had before" };
+const AWAITED: Refused = {
+  code: "busy",
+  reason: "The worker is recovering its jobs after a restart",
+};
 
 /** A job that holds a slot. */
 interface HeldJob {
@@ -167,7 +170,7 @@ export class JobSlots {
 
   /** Whoever is out has no job here any more. */
   putOut(isOut: (owner: JobOwner) => boolean, now: Instant): void {
-    const reason = "The room's owner has put out whose job this is";
+    const reason = "The person who submitted this job was removed from the room";
     for (const [jobId, { owner }] of [...this.#held]) {
       if (isOut(owner)) this.step(jobId, { type: "put_out", reason }, now);
     }
@@ -183,7 +186,7 @@ export class JobSlots {
     if (startedAt !== undefined) {
       return this.#emit({ type: "run", jobId, slots, owner, spec, told });
     }
-    this.end(jobId, { type: "lost", reason: "The worker ended before the trainer began" }, now);
+    this.end(jobId, { type: "lost", reason: "The worker stopped before the trainer started" }, now);
   }
 
   /** For each slot, the one that speaks for it: the first slot of the job that holds it, or itself. */
@@ -224,7 +227,7 @@ export class JobSlots {
       case "run":
         return this.#emit({ ...effect, ...this.#jobOf(effect.jobId), told: undefined });
       case "end":
-        this.#log(`Training is ended: ${effect.how}`, { job_id: effect.jobId });
+        this.#log(`Stopping the training: ${effect.how}`, { job_id: effect.jobId });
         return this.#emit(effect);
       case "discard":
         this.#held.delete(effect.jobId);
@@ -254,7 +257,7 @@ export class JobSlots {
 
   #jobOf(jobId: JobId): HeldJob {
     const held = this.#held.get(jobId);
-    if (held === undefined) throw new Error(`Expected ${jobId} to hold a slot`);
+    if (held === undefined) throw new Error(`${jobId} has no slot`);
     return held;
   }
 

@@ -53,9 +53,9 @@ export function verdictByEnd(
       const { exit_code: exitCode, signal, complaint } = end;
       const isStoppedEarly = request === "stop";
       if (exitCode === 0 || isStoppedEarly) return { type: "finished", exitCode, isStoppedEarly };
-      const ended = signal === null ? `with exit code ${exitCode}` : `by ${signal}`;
-      const last = complaint === "" ? "" : `; its last complaint: ${complaint}`;
-      return failed(exitCode, `The trainer ended ${ended}${last}`);
+      const ended = signal === null ? `exited with code ${exitCode}` : `was killed by ${signal}`;
+      const last = complaint === "" ? "" : `. Last error: ${complaint}`;
+      return failed(exitCode, `The trainer ${ended}${last}`);
     }
     default:
       return end satisfies never;
@@ -73,6 +73,6 @@ export function verdictByResults(
   lacking: string | undefined,
 ): Verdict {
   if (lacking === undefined) return { type: "done", results, isStoppedEarly };
-  const how = isStoppedEarly ? "was stopped before it wrote a" : "ended well but wrote no";
+  const how = isStoppedEarly ? "was stopped before it wrote a" : "finished but wrote no";
   return failed(exitCode, `The trainer ${how} ${lacking}`);
 }

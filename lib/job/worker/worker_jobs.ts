@@ -173,7 +173,7 @@ export class WorkerJobs {
       case "job_failed":
       case "job_cancelled":
       case "job_lost": {
-        const complaint = `A client sent ${message.type}, which workers say`;
+        const complaint = `A client sent ${message.type}, which only workers may send`;
         const fields = { client_id: client };
         this.#effects.push({ type: "log", level: "warning", message: complaint, fields });
         return;
@@ -208,7 +208,7 @@ export class WorkerJobs {
     const inputs = purpose === "inputs" ? this.#slots.inputsFrom(client, job_id) : undefined;
     if (linkId === undefined) return;
     if (inputs === undefined || JSON.stringify(manifest) !== JSON.stringify(inputs)) {
-      const reason = "The worker expects the inputs of a job that it has leased, and no others";
+      const reason = "The worker only accepts inputs for a reserved job";
       return this.#clients.tell(client, { type: "transfer_failed", job_id, purpose, reason });
     }
     const files = { inputs, isFresh: isFresh === true, hasChunks: hasChunks === true };

@@ -122,7 +122,7 @@ export class Accounting {
     const run: RunRecord = takenUp ??
       { kind: "run", ...started, ...this.#span(0, time), state: "running" };
     this.#running.set(job_id, { run: this.#write(run, time), countedTo: time.now });
-    this.#log("job_started", `${job_id} of ${person} ${takenUp ? "was taken up" : "started"}`);
+    this.#log("job_started", `${job_id} from ${person} ${takenUp ? "was recovered" : "started"}`);
   }
 
   /** Brings the record of a job up to date. One whose trainer never started has none. */
@@ -134,7 +134,7 @@ export class Accounting {
     if (state === "running") return void this.#running.set(jobId, { run, countedTo: time.now });
     this.#running.delete(jobId);
     const after = formatDuration(duration_ms);
-    this.#log("job_ended", `${jobId} of ${run.person} ended after ${after}: ${state}`);
+    this.#log("job_ended", `${jobId} from ${run.person} ended after ${after}: ${state}`);
   }
 
   #answerHold(linkId: LinkId, asked: AskedHold, time: ClockPair): void {
@@ -188,7 +188,7 @@ export class Accounting {
     if (hold === this.#hold) return;
     this.#hold = hold;
     const left = hold && `${hold.person} holds the worker for ${formatDuration(untilMs - wallMs)}`;
-    this.#log(hold ? "hold_started" : "hold_ended", left ?? "The hold is over");
+    this.#log(hold ? "hold_started" : "hold_ended", left ?? "The hold has ended");
     this.#effects.push({ type: "hold", hold: hold && { person: hold.person, untilMs } });
   }
 

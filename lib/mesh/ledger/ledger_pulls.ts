@@ -70,7 +70,7 @@ export class LedgerPulls {
     const [linkId] = this.#unasked.size > 0 || now < this.#restUntil ? this.#unasked : this.#links;
     if (linkId === undefined) return;
     const requestId = `pull-${++this.#count}`;
-    if (!isRequestId(requestId)) throw new Error(`Expected a request id, got ${requestId}`);
+    if (!isRequestId(requestId)) throw new Error(`Invalid request ID: ${requestId}`);
     this.close(linkId);
     this.#links.add(linkId);
     this.#restUntil = now + PULL_EVERY_MS;

@@ -64,8 +64,7 @@ export class Dialler {
     const { dials, outbox, limitsTried } = this.#parts;
     const attempts = dials.retries.get(peerId)?.attempts ?? 0;
     if (attempts === 0) return;
-    const message =
-      `Dialling ${peerId} again; attempts that failed or were lost so far: ${attempts}`;
+    const message = `Reconnecting to ${peerId} (failed or lost connections so far: ${attempts})`;
     const facts = { peer_id: peerId, attempts, retry_tasks: dials.retries.size };
     outbox.log(attempts === limitsTried ? "warning" : "debug", "dial_retry", message, facts);
   }

@@ -79,7 +79,7 @@ export class FailureDetector {
 
   #nextId(): RequestId {
     const id = `probe-${++this.#count}`;
-    if (!isRequestId(id)) throw new Error(`Expected a request id, got ${id}`);
+    if (!isRequestId(id)) throw new Error(`Invalid request ID: ${id}`);
     return id;
   }
 }

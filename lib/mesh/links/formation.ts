@@ -44,7 +44,7 @@ export class Formation {
       this.#since ??= now;
       if (!isFurther) return;
       const facts = { links: linked, links_wanted: living };
-      const message = `Linked to ${linked} of ${living} workers`;
+      const message = `Connected to ${linked} of ${living} workers`;
       return this.#parts.outbox.log("info", "mesh_forming", message, facts);
     }
     const links = this.#parts.links.peers.length;
@@ -56,7 +56,7 @@ export class Formation {
     this.#since = undefined;
     this.#links = links;
     const facts = { workers: links + 1, links, took_ms };
-    const message = "Linked to every worker of the room";
+    const message = "Connected to every worker in the room";
     this.#parts.outbox.log("info", "mesh_complete", message, facts);
   }
 

@@ -14,7 +14,8 @@ import type { FailureDetector } from "./failure_detector.ts";
 import type { LinkTable } from "./link_table.ts";
 
 /** What a worker is told whose key has lied. */
-export const PUT_OUT = "The key of this worker has signed two changes under one number";
+export const PUT_OUT =
+  "This worker's key signed two different changes with the same sequence number";
 
 /** For how long new links hear who was declared gone. Lower: a slow dial misses it; higher: it may be out of date. */
 const GONE_TOLD_MS = MINUTE_MS;
@@ -59,7 +60,7 @@ export class Roster {
     dials.endWait(peer.peer_id);
     const link = links.to(peer.peer_id);
     if (before !== undefined && link !== undefined) {
-      this.drop(link.linkId, "The worker has begun a new life");
+      this.drop(link.linkId, "The worker has restarted");
     }
   }
 
@@ -126,9 +127,9 @@ export class Roster {
     for (const { peerId } of suspected) failureDetector.ask(peerId);
     for (const { peerId, evidenceAt } of died) {
       const facts = { peer_id: peerId, silent_ms: Math.round(now - (evidenceAt ?? now)) };
-      outbox.log("warning", "peer_dead", `${peerId} gives no sign of life`, facts);
+      outbox.log("warning", "peer_dead", `${peerId} is not responding`, facts);
       const link = links.to(peerId);
-      if (link !== undefined) this.drop(link.linkId, "The worker gives no sign of life");
+      if (link !== undefined) this.drop(link.linkId, "The worker is not responding");
     }
     // Without the server's word that it is not there, the dead may only be out of reach.
     if (!server.reachable) return;
@@ -161,7 +162,7 @@ export class Roster {
     );
     if (gone.length === 0) return;
     for (const peerId of gone) this.forget(peerId);
-    const message = `Told that they are gone for good: ${gone.map(workerName).join(", ")}`;
+    const message = `Marked as permanently offline: ${gone.map(workerName).join(", ")}`;
     outbox.log("warning", "forgotten", message, { peer_ids: gone });
   }
 
@@ -198,7 +199,8 @@ export class Roster {
   /** It is proven to lie: whatever anybody says, it is no worker of this room any more. */
   putOut(peerId: PeerId): void {
     const { election, links, membership, outbox, self } = this.#parts;
-    const message = `${peerId} told some workers this and others that, and is put out of the room`;
+    const message =
+      `${peerId} sent conflicting changes to different workers and was removed from the room`;
     outbox.log("warning", "liar_put_out", message, { peer_id: peerId });
     if (peerId === self) return;
     membership.putOut(peerId);

@@ -95,7 +95,7 @@ export class SignalRouter {
     } else if (server.reachable) {
       outbox.add({ type: "tell_server", message: signalled(peerId, linkId, signal) });
     } else {
-      outbox.add({ type: "drop", linkId, reason: `No way is left to reach ${peerId}` });
+      outbox.add({ type: "drop", linkId, reason: `No remaining route to ${peerId}` });
     }
   }
 
@@ -110,13 +110,18 @@ export class SignalRouter {
       const attempts = dials.offered(from, linkId, route, stranger);
       if (attempts === undefined) {
         const facts = { from_peer_id: from };
-        return outbox.log("debug", "offer_ignored", "Too many offers are being answered", facts);
+        return outbox.log(
+          "debug",
+          "offer_ignored",
+          "Too many connection offers are pending",
+          facts,
+        );
       }
       for (const replaced of attempts) {
         outbox.add({
           type: "drop",
           linkId: replaced,
-          reason: "The other side began a new attempt",
+          reason: "The peer started a new connection attempt",
         });
       }
       const limitMs = dialLimitMs(this.#parts.answerMs, this.#parts.server.workers);

@@ -31,7 +31,7 @@ export class SilentLinks {
     for (const { linkId, peerId } of links.links) {
       const heardAt = membership.get(peerId)?.directAt;
       if (heardAt === undefined || now - heardAt <= silenceMs) continue;
-      roster.drop(linkId, "Nothing is heard on this link any more");
+      roster.drop(linkId, "The connection stopped responding");
     }
   }
 }

@@ -88,22 +88,23 @@ export class QueueBook {
       JSON.stringify(known.needs) === JSON.stringify(visitor.needs);
     if (isKnown) return undefined;
     if (!fitsRow({ ...visitor, client_id: client })) {
-      return `Expected a request of at most ${ROW_LENGTH_MAX} characters, got a longer one; name one worker with --worker`;
+      return `The queue request is longer than ${ROW_LENGTH_MAX} characters; choose one worker with ` +
+        "--worker";
     }
     const open = requests.filter(({ isOver }) => !isOver);
     const own = requests.filter((request) => this.#rowOf(request) !== undefined);
     const request = requests.find((one) => isOf(one, jobId, client));
-    if (request?.isOver === true) return `${jobId} waits no more; ask with a new job`;
+    if (request?.isOver === true) return `${jobId} is no longer queued; submit a new job`;
     if (own.some((one) => one.job_id === jobId && one !== request)) {
-      return `${jobId} is another client's`;
+      return `${jobId} was submitted from another computer`;
     }
     if (request === undefined) {
       if (own.length >= ROWS_MAX || open.length >= REQUESTS_MAX) {
-        return `${open.length} requests wait already; try again when some are served`;
+        return `The queue is full (${open.length} jobs); try again after some have started`;
       }
       const { length } = open.filter(({ client_id }) => haveOneKey(client_id, client));
       if (length >= REQUESTS_PER_KEY_MAX) {
-        return `${length} of your requests wait already; try again when some are served`;
+        return `You already have ${length} queued jobs; try again after some have started`;
       }
     }
     this.#visitors.set(linkId, visitor);

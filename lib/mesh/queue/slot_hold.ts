@@ -116,7 +116,9 @@ export class SlotHold {
     const first = this.held.get(slot) ?? this.#saved.get(slot);
     if (first === undefined || isIt(first)) return undefined;
     const { length } = this.#line.filter((request) => !isIt(request));
-    return `The worker is held for ${first.job_id}, whose turn it is; ${before(length)}`;
+    return `The worker is reserved for ${first.job_id}, which is next in the queue; ${
+      before(length)
+    }`;
   }
 
   /** Holds or saves for `request` the slots that those before it have left. */
@@ -162,7 +164,7 @@ function couldTake(worker: WorkerEntry, request: QueuedRequest): boolean {
 }
 
 function before(count: number): string {
-  return `${count} ${count === 1 ? "request waits" : "requests wait"} before you`;
+  return `${count} ${count === 1 ? "job is" : "jobs are"} ahead of yours`;
 }
 
 /** The free slots of `worker` that suit a request, best first. */

@@ -27,7 +27,7 @@ export function openChange(
   const facts = decode(change.change);
   if (facts === undefined) return "an uncompressed Automerge change";
   if (facts.actor !== signer.actorOf(change.author, change.incarnation)) {
-    return "an actor of the author's";
+    return "an actor ID that belongs to the author";
   }
   return facts;
 }

@@ -195,7 +195,7 @@ export class RoomDraft {
 
   #child(object: string, key: string): string {
     const found = this.#store.getWithType(object, key);
-    if (found?.[0] !== "map") throw new Error(`Expected the map ${key}, got ${String(found?.[0])}`);
+    if (found?.[0] !== "map") throw new Error(`${key} is not a map: ${String(found?.[0])}`);
     return found[1];
   }
 

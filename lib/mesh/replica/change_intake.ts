@@ -89,7 +89,7 @@ export class ChangeIntake {
   convict(proof: Equivocation): Acceptance {
     const flaw = flawIn(proof, this.#reader);
     if (flaw === undefined) this.#putOut(proof);
-    else this.#refused.push(`Expected ${flaw} as a proof of a lie`);
+    else this.#refused.push(`A proof of conflicting changes requires ${flaw}`);
     return this.#accept([]);
   }
 
@@ -122,7 +122,7 @@ export class ChangeIntake {
     const history = this.#beginsGeneration(author, facts) ? new ChangeLog() : this.#log;
     const wanted = misplacementOf(facts, author, history) ?? this.#adopt(change, facts);
     if (wanted === undefined) this.add(change, facts);
-    else this.#refused.push(`Expected ${wanted} from ${author}`);
+    else this.#refused.push(`Rejected a change from ${author}: the registry requires ${wanted}`);
     return wanted === undefined;
   }
 
@@ -143,7 +143,7 @@ export class ChangeIntake {
     const [{ author }] = proof;
     if (this.isLiar(author)) return;
     if (!this.#liars.add(proof)) {
-      this.#refused.push(`Expected fewer workers that lie, got ${author} as well`);
+      this.#refused.push(`Too many workers have sent conflicting changes, now including ${author}`);
       return;
     }
     this.#lies.push(proof);

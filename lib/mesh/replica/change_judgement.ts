@@ -31,7 +31,7 @@ export function judgeChange(
 ): Judgement {
   const refuse = (wanted: string): Judgement => ({
     verdict: "refused",
-    reason: `Expected ${wanted} from ${change.author}`,
+    reason: `Rejected a change from ${change.author}: the registry requires ${wanted}`,
   });
   if (log.holds(change)) return { verdict: "known" };
   const facts = openChange(change, author);
@@ -45,7 +45,7 @@ export function judgeChange(
     !isOwn(operation, change.author, log, facts)
   );
   if (strange !== undefined) {
-    return refuse(`operations on its own entry only, got one on ${strange.key}`);
+    return refuse(`operations on the author's own entry, not on ${strange.key}`);
   }
   return { verdict: "fitting", facts };
 }

@@ -23,24 +23,26 @@ export function misplacementOf(
 ): string | undefined {
   const { operations, startOp, deps } = facts;
   // Nobody can be made to build on what a liar told it alone.
-  if (deps.some((hash) => !log.isBy(hash, author))) return "to build on its own changes only";
+  if (deps.some((hash) => !log.isBy(hash, author))) {
+    return "dependencies on the author's own changes only";
+  }
   // A worker numbers its operations on from all that it knows. A leap to the end of all numbers would
   // leave none for those who write after it.
   const next = 1 + Math.max(0, ...deps.map((hash) => log.reachOf(hash)));
-  if (startOp !== next) return `operations from ${next} on, got ${startOp}`;
-  if (!log.isNext(facts)) return "a change that applies, got a senseless one";
+  if (startOp !== next) return `operations that start at ${next}, not ${startOp}`;
+  if (!log.isNext(facts)) return "a change that can be applied";
   const depths = new Map<string, number>();
   for (const operation of operations) {
     const { action, object, id } = operation;
-    if (!ACTIONS.has(action)) return `operations that entries are made of, got ${action}`;
+    if (!ACTIONS.has(action)) return `a supported operation, not ${action}`;
     const depth = depths.get(object) ?? log.depthOf(object);
-    if (depth === undefined) return `an object that is there, got ${object}`;
+    if (depth === undefined) return `an existing object, not ${object}`;
     if (action.startsWith("make")) {
-      if (depth >= DEPTH_MAX) return `an entry of ${DEPTH_MAX} levels, got one more`;
+      if (depth >= DEPTH_MAX) return `an entry of at most ${DEPTH_MAX} levels`;
       depths.set(id, depth + 1);
     }
     const foreign = operation.pred.find((replaced) => !isOwn(replaced, author, facts, log));
-    if (foreign !== undefined) return `to replace what is its own, got another's ${foreign}`;
+    if (foreign !== undefined) return `that authors replace only their own values, not ${foreign}`;
   }
   return undefined;
 }

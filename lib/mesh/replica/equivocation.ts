@@ -16,14 +16,14 @@ export const LIARS_MAX = 64;
 
 /** What is missing in `proof` for it to be one, for the room of `reader`; `undefined` where nothing is. */
 export function flawIn([one, other]: Equivocation, reader: Author): string | undefined {
-  if (one.author !== other.author) return "two changes of one author";
+  if (one.author !== other.author) return "two changes by the same author";
   const first = openChange(one, reader);
   if (typeof first === "string") return first;
   const second = openChange(other, reader);
   if (typeof second === "string") return second;
   const { actor, seq, hash } = first;
   const isPair = actor === second.actor && seq === second.seq;
-  return isPair && hash !== second.hash ? undefined : "two changes under one number";
+  return isPair && hash !== second.hash ? undefined : "two changes with the same sequence number";
 }
 
 /** The workers that were proven to lie. The first are kept: forgotten ones would be told of again for ever. */

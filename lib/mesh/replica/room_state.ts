@@ -62,7 +62,7 @@ export class RoomState {
   static deserialise(author: Author, changes: readonly SignedChange[]): RoomState {
     const state = RoomState.create(author);
     const [reason] = state.merge(changes).refused;
-    if (reason !== undefined) throw new Error(`Expected the changes of a room state: ${reason}`);
+    if (reason !== undefined) throw new Error(`Cannot load the room state: ${reason}`);
     return state;
   }
 
@@ -264,7 +264,7 @@ export class RoomState {
     if (change === undefined) return undefined;
     const { decode = decodeChange } = this.#author;
     const facts = decode(change.change);
-    if (facts === undefined) throw new Error("Expected Automerge to read the change that it made");
+    if (facts === undefined) throw new Error("Automerge cannot read its own change");
     this.#intake.add(change, facts);
     this.#read();
     return change;

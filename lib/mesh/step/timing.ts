@@ -79,26 +79,29 @@ export function dialLimitMs(baseMs: number, workers: number): number {
  */
 export function validateTiming(timing: MeshTiming): MeshTiming {
   if (timing.heartbeatMs <= 0) {
-    throw new Error(`Expected heartbeatMs above 0, got ${timing.heartbeatMs}`);
+    throw new Error(`heartbeatMs must be above 0, not ${timing.heartbeatMs}`);
   }
   if (timing.quietMs < 2 * timing.heartbeatMs) {
     throw new Error(
-      `Expected quietMs of at least two heartbeats, got ${timing.quietMs}: one late beat would kill`,
+      `quietMs must be at least two heartbeats, not ${timing.quietMs}: one late heartbeat ` +
+        "would mark a worker as offline",
     );
   }
   if (timing.turnMs < timing.heartbeatMs || timing.turnMs > timing.quietMs) {
     throw new Error(
-      `Expected turnMs from ${timing.heartbeatMs} (heartbeatMs) to ${timing.quietMs} (quietMs), got ${timing.turnMs}`,
+      `turnMs must be from ${timing.heartbeatMs} (heartbeatMs) to ${timing.quietMs} ` +
+        `(quietMs), not ${timing.turnMs}`,
     );
   }
   const verdictMs = timing.quietMs + timing.checkMs;
   if (timing.deadVoterGraceMs < verdictMs) {
     throw new Error(
-      `Expected deadVoterGraceMs of at least ${verdictMs} (silence and check), got ${timing.deadVoterGraceMs}`,
+      `deadVoterGraceMs must be at least ${verdictMs} (the time to detect a failure), not ` +
+        `${timing.deadVoterGraceMs}`,
     );
   }
   if (timing.dialMs.length === 0 || timing.dialsInFlightMax < 1) {
-    throw new Error("Expected at least one dialMs and dialsInFlightMax of at least 1");
+    throw new Error("dialMs must not be empty, and dialsInFlightMax must be at least 1");
   }
   return timing;
 }

@@ -94,7 +94,7 @@ export class Subscribers {
     if (this.#subscribers.size >= SUBSCRIBERS_MAX) {
       return this.refuse(
         linkId,
-        `${SUBSCRIBERS_MAX} clients watch this worker already; watch another`,
+        `${SUBSCRIBERS_MAX} clients are already watching this worker; watch another one`,
       );
     }
     this.#subscribers.set(linkId, {
@@ -105,7 +105,7 @@ export class Subscribers {
       proofs: 0,
       told: undefined,
     });
-    outbox.log("debug", "watched", `${peerId} watches`, { peer_id: peerId });
+    outbox.log("debug", "watched", `${peerId} started watching`, { peer_id: peerId });
   }
 
   /** A client cannot be told anything, for that reason. */
@@ -130,8 +130,8 @@ export class Subscribers {
     for (const [linkId, { peerId, until }] of this.#subscribers) {
       if (now < until) continue;
       this.#subscribers.delete(linkId);
-      outbox.log("info", "subscriber_silent", `${peerId} does not say that it still watches`);
-      outbox.add({ type: "drop", linkId, reason: "Expected `watch` again, got nothing" });
+      outbox.log("info", "subscriber_silent", `${peerId} did not renew its subscription`);
+      outbox.add({ type: "drop", linkId, reason: "The `watch` subscription was not renewed" });
     }
     const status = roomView.status(now);
     const news = substanceOf(status);

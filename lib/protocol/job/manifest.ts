@@ -18,8 +18,7 @@ export const relativePathSchema = z.string().min(1).max(512).refine(
   (path) => nameFault(path) === undefined,
   {
     error: ({ input }) =>
-      "Expected a relative path with forward slashes that can be a file anywhere, got one that " +
-      `cannot: ${typeof input === "string" ? nameFault(input) : "it is no text"}`,
+      `Invalid file name: ${typeof input === "string" ? nameFault(input) : "it is not a string"}`,
   },
 );
 
@@ -60,10 +59,10 @@ export type Origin = z.infer<typeof originSchema>;
 export const manifestSchema = z.object({
   files: z.array(fileEntrySchema).max(FILES_MAX).refine(
     (files) => files.reduce((sum, { bytes }) => sum + bytes, 0) <= TRANSFER_BYTES_MAX,
-    `Expected files of at most ${TRANSFER_BYTES_MAX} bytes in all`,
+    `The total size of the files must be at most ${TRANSFER_BYTES_MAX} bytes`,
   ).refine(
     (files) => new Set(files.map(({ path }) => nameKey(path))).size === files.length,
-    "Expected each path once, however its letters are written",
+    "File names must be unique, ignoring case and Unicode form",
   ),
   /** Of a job's inputs: its results are to name them as their owner does. */
   origins: z.array(originSchema).max(FILES_MAX).exactOptional(),

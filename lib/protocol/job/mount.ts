@@ -11,13 +11,13 @@ export const FOREIGN_PATH_LENGTH_MAX = 4_096;
 /** The name of a folder that a worker lets jobs read from. Two characters, so that it is no drive. */
 export const mountLabelSchema = z.string().regex(
   /^[A-Za-z0-9][A-Za-z0-9_-]{1,31}$/,
-  "Expected a mount's label of 2 to 32 of A-Z a-z 0-9 _ -",
+  "A mount label must be 2 to 32 characters (A-Z a-z 0-9 _ -)",
 );
 
 /** A path on some machine. It is a label until a worker has resolved and checked it. */
 export const foreignPathSchema = z.string().min(1).max(FOREIGN_PATH_LENGTH_MAX).refine(
   (path) => !path.includes("\0"),
-  "Expected a path without NUL",
+  "A path must not contain a NUL character",
 );
 
 /** A prefix of paths in labels, and what stands there on the worker: a path, or `LABEL:folder`. */

@@ -19,7 +19,7 @@ export const epochCountSchema = z.int().min(0).max(10_000_000);
 
 /** The owner's permission to run exactly this job in their name. Secret: whoever has it can use it. */
 export const mandateSchema = z.object({
-  job_id: jobIdSchema.refine((id) => id.length <= 25, "Expected a job id with room for a run"),
+  job_id: jobIdSchema.refine((id) => id.length <= 25, "The job ID is too long to add a run number"),
   client_id: peerIdSchema,
   public_key: publicKeySchema,
   pass: passSchema.exactOptional(),
@@ -72,7 +72,7 @@ export function runIdOf(
   const mac = createHmac("sha256", signature).update(`run${number}`).digest().subarray(0, 6);
   const id = `${jobId}run${number}${String.fromCharCode(...mac.map((byte) => 97 + byte % 26))}`;
   if (isJobId(id)) return id;
-  throw new Error(`Expected a job id with room for a run, got ${jobId}`);
+  throw new Error(`The job ID ${jobId} is too long to add a run number`);
 }
 
 /** The job that a run's id belongs to. */

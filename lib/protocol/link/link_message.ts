@@ -184,7 +184,7 @@ function read<Message>(
   const { type, request_id: requestId } = any.value;
   if (!typesOf(linkMessageSchema).has(type)) return { is: "unknown", type, requestId };
   if (typesOf(schema).has(type)) return { is: "nonsense", reason: decoded.reason };
-  return { is: "nonsense", reason: `Expected a message that ${whose}, got ${type}` };
+  return { is: "nonsense", reason: `${type} is not a message that ${whose}` };
 }
 
 const MESH_TYPES = typesOf(meshMessageSchema);

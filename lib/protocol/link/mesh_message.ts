@@ -19,7 +19,7 @@ export const heldSchema: z.ZodType<Record<string, number>, Record<string, number
   z.int().min(1),
 ).refine(
   (held) => Object.keys(held).length <= HELD_ACTORS_MAX,
-  `Expected at most ${HELD_ACTORS_MAX} actors`,
+  `Must have at most ${HELD_ACTORS_MAX} actors`,
 );
 
 /** One change to the room state, signed by the worker that made it (decision 000, 6). */

@@ -14,7 +14,7 @@ export const MACHINES_MAX = 500;
 /** The public half of a key. */
 export const publicKeySchema: z.ZodType<PublicKey, PublicKey> = z.string().length(43).refine(
   isPublicKey,
-  "Expected an Ed25519 key in base64url",
+  "Must be an Ed25519 key in base64url",
 );
 /** An Ed25519 signature: 64 bytes in base64url. */
 export const signatureSchema = z.string().length(86);

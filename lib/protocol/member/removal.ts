@@ -14,7 +14,7 @@ import { MACHINES_MAX, type Pass, publicKeySchema, signatureSchema } from "./pas
 export const REMOVALS_MAX = 200;
 
 /** Why the link to somebody ends whom the room's owner has put out. */
-export const TAKEN_BACK = "The room's owner has taken this invite back";
+export const TAKEN_BACK = "The room's owner has revoked this invite";
 
 /** A removal. */
 export const removalSchema = z.strictObject({

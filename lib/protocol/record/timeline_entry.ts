@@ -28,7 +28,7 @@ export const timelineEntrySchema = z.object({
   fields: z.record(
     z.string().max(64),
     z.union([z.string().max(ENTRY_MESSAGE_MAX), z.number(), z.boolean(), z.null()]),
-  ).refine((fields) => Object.keys(fields).length <= ENTRY_FIELDS_MAX, "Expected fewer fields"),
+  ).refine((fields) => Object.keys(fields).length <= ENTRY_FIELDS_MAX, "Too many fields"),
   /** Another worker's clock was this far ahead of ours, give or take half the round trip. */
   compared: z.object({
     clock: clockIdSchema,

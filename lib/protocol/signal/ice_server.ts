@@ -6,7 +6,7 @@ import { z } from "zod";
 export const iceServerSchema = z.strictObject({
   url: z.string().max(512).regex(
     /^(stun|turn)s?:\S+$/,
-    "Expected an address such as stun:host:3478",
+    "Must be an address such as stun:host:3478",
   ),
   username: z.string().max(256).exactOptional(),
   credential: z.string().max(256).exactOptional(),

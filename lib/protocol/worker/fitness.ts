@@ -10,22 +10,22 @@ import { timeLeftMs } from "./time_left.ts";
 /** What `member` lacks for `needs`, to follow its name in a sentence; `undefined` where it fits. */
 export function shortcomingOf(member: Listed, needs: Needs): string | undefined {
   const worker = prospectOf(member);
-  if (!isAskedFor(worker, needs)) return "was not asked for";
-  if (needs.workers?.some((id) => goesBy(worker, id)) === false) return "would not run it";
+  if (!isAskedFor(worker, needs)) return "was not requested";
+  if (needs.workers?.some((id) => goesBy(worker, id)) === false) return "cannot run this job";
   if (timeLeftMs(worker) < (needs.duration_ms ?? 0)) {
     const left = formatDuration(timeLeftMs(worker));
-    return isPool(worker) ? `gives a job at most ${left}` : `has only ${left} left`;
+    return isPool(worker) ? `limits jobs to ${left}` : `has only ${left} left`;
   }
   const lack = gpuLackOf(worker, needs);
   if (lack !== undefined) return lack;
   const { trainer_fault: trainerFault, tried_runner: tried } = worker.metadata.properties;
   if (needs.runner === tried && typeof trainerFault === "string") {
-    return `has a ${tried} that cannot train there: ${trainerFault}`;
+    return `failed its ${tried} self-test: ${trainerFault}`;
   }
   const runners = worker.metadata.properties["runners"];
   // A worker that does not say what it runs is asked.
   if (!Array.isArray(runners) || runners.includes(needs.runner)) return undefined;
-  return `has no runner ${needs.runner}`;
+  return `does not have the runner ${needs.runner}`;
 }
 
 /** Whether a job is open to `worker`: it names no worker, this one, or this one's pool. */
@@ -41,7 +41,7 @@ function goesBy(worker: Listed, peerId: string): boolean {
 export function pauseOf(worker: Pick<Listed, "metadata">, nowMs: number): string {
   const pool = announcementOf(worker);
   if (pool !== undefined) return poolText(pool, nowMs);
-  return isTryingTrainer(worker) ? "is trying its trainer" : "is in maintenance";
+  return isTryingTrainer(worker) ? "is running its self-test" : "is under maintenance";
 }
 
 /** Whether a worker has just begun, and still tries whether its trainer works. */

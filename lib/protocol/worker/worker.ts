@@ -39,7 +39,7 @@ export const metadataSchema = z.object({
   properties: propertiesSchema.default({}),
 }).refine(
   (metadata) => utf8Length(JSON.stringify(metadata)) <= METADATA_BYTES_MAX,
-  `Expected at most ${METADATA_BYTES_MAX} bytes of metadata`,
+  `Metadata must be at most ${METADATA_BYTES_MAX} bytes`,
 );
 /** Tags and properties: what a peer can be found by. */
 export type Metadata = z.infer<typeof metadataSchema>;
@@ -64,7 +64,7 @@ export const slotEntrySchema = z.object({
   /** `gpu_index`, `gpu_memory_mb`, `free_at_ms` and so on, named as a worker with one GPU names them. */
   properties: propertiesSchema.refine(
     (properties) => utf8Length(JSON.stringify(properties)) <= SLOT_BYTES_MAX,
-    `Expected at most ${SLOT_BYTES_MAX} bytes of properties for a slot`,
+    `Slot properties must be at most ${SLOT_BYTES_MAX} bytes`,
   ),
 });
 /** One GPU of a worker that has several. */

@@ -87,11 +87,11 @@ export class LinkLife {
    */
   sending(frame: Uint8Array): void {
     if (this.#phase !== "open") {
-      throw new Error(`Expected an open link to send on, got one that is ${this.#phase}`);
+      throw new Error(`Cannot send: the connection is ${this.#phase}`);
     }
     const bytesMax = this.#body.frameBytesMax;
     if (frame.length === 0 || frame.length > bytesMax) {
-      throw new RangeError(`Expected a frame of 1 to ${bytesMax} bytes, got ${frame.length}`);
+      throw new RangeError(`Invalid frame size: ${frame.length} bytes (allowed: 1 to ${bytesMax})`);
     }
     this.#bytesSent += frame.length;
   }
@@ -119,7 +119,7 @@ export class LinkLife {
   /** No packet gets through: the link is over. */
   lost(): void {
     const wasOpen = this.#phase === "open";
-    this.end(wasOpen ? "The other end fell silent" : "Found no way to the other end");
+    this.end(wasOpen ? "The peer stopped responding" : "No network route to the peer was found");
   }
 
   /** The link is over. What was not delivered yet is dropped; doing it twice does nothing. */
@@ -148,7 +148,7 @@ export class LinkLife {
       } catch (error) {
         // `closed` itself failed: nobody is left to tell, so the process hears of it.
         if (this.#phase === "closed") reportError(error);
-        else this.end(`Link handler failed: ${reasonOf(error)}`);
+        else this.end(`Connection handler failed: ${reasonOf(error)}`);
       }
     }
     this.#delivering = false;

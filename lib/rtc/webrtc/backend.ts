@@ -28,21 +28,21 @@ export async function selectBackend(
   switch (choice) {
     case "native":
       try {
-        return chosen(await loaders.native(log), "it was asked for", log);
+        return chosen(await loaders.native(log), "it was requested", log);
       } catch (cause) {
         throw new Error(
-          `Expected the native WebRTC addon to load, got: ${reasonOf(cause)}; ` +
-            "use --rtc auto or --rtc werift, which run everywhere",
+          `Cannot load the native WebRTC library: ${reasonOf(cause)}. ` +
+            "Use --rtc auto or --rtc werift.",
           { cause },
         );
       }
     case "werift":
-      return chosen(await loaders.werift(log), "it was asked for", log);
+      return chosen(await loaders.werift(log), "it was requested", log);
     case "auto":
       try {
-        return chosen(await loaders.native(log), "it is the fastest and it loads", log);
+        return chosen(await loaders.native(log), "it is the fastest available", log);
       } catch (error) {
-        const why = `the native addon does not load: ${reasonOf(error)}`;
+        const why = `the native library cannot be loaded: ${reasonOf(error)}`;
         return chosen(await loaders.werift(log), why, log);
       }
     default:
@@ -59,6 +59,9 @@ export async function loadNativeCode(choice: BackendChoice): Promise<void> {
 }
 
 function chosen(backend: LinkBackend, why: string, log: Log): LinkBackend {
-  log.write("info", `Links use the ${backend.name} WebRTC backend`, { rtc: backend.name, why });
+  log.write("info", `Connections use the ${backend.name} WebRTC backend`, {
+    rtc: backend.name,
+    why,
+  });
   return backend;
 }

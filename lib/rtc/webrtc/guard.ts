@@ -31,7 +31,7 @@ export function guardAgainstStrayFailures(log: Log): StrayFailureGuard {
     if (!isFromWerift(failure)) return;
     event.preventDefault();
     count++;
-    log.write("warning", "werift failed inside; the link concerned may close", {
+    log.write("warning", "Internal error in werift; the affected connection may close", {
       failure: failure instanceof Error ? failure.stack : undefined,
       count,
     });

@@ -47,6 +47,6 @@ async function loadBundled(): Promise<NativeLibrary> {
 function loadAddon(file: string): NativeLibrary {
   const addon: { exports?: NativeLibrary } = {};
   process.dlopen(addon, file);
-  if (addon.exports === undefined) throw new Error(`Expected an addon in ${file}, got none`);
+  if (addon.exports === undefined) throw new Error(`${file} is not a native addon`);
   return addon.exports;
 }

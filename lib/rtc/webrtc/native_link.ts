@@ -199,8 +199,9 @@ export class NativeLink implements Link {
   #use(channel: DataChannel): void {
     this.#channel = channel;
     channel.onMessage((data) => {
-      if (typeof data === "string") this.#life.end("Expected binary frames, got text");
-      else this.#life.received(data instanceof Uint8Array ? data : new Uint8Array(data));
+      if (typeof data === "string") {
+        this.#life.end("Received a text frame instead of a binary frame");
+      } else this.#life.received(data instanceof Uint8Array ? data : new Uint8Array(data));
     });
     channel.onBufferedAmountLow(() => {
       this.#life.drained();
@@ -216,7 +217,7 @@ export class NativeLink implements Link {
   #opened(): void {
     const far = this.#isNear ? this.#peer?.getSelectedCandidatePair()?.remote.address : undefined;
     if (far === undefined || isOurs(far)) return this.#life.opened();
-    this.#life.end(`Expected the other end on this machine, got it at ${far}`);
+    this.#life.end(`The peer is at ${far}, not on this computer`);
   }
 
   /** Applies signals of the other end; the link ends where one cannot be. */
@@ -224,7 +225,7 @@ export class NativeLink implements Link {
     try {
       for (const signal of signals()) this.#apply(signal);
     } catch (error) {
-      this.#life.end(`Signal from the other end cannot be used: ${reasonOf(error)}`);
+      this.#life.end(`Invalid signal from the peer: ${reasonOf(error)}`);
     }
   }
 
@@ -263,7 +264,7 @@ export class NativeLink implements Link {
 
   /** The other end is gone: nobody is left to read our last words. */
   #gone(): void {
-    this.#life.end("The other end closed the link");
+    this.#life.end("The peer closed the connection");
     this.#tearDown();
   }
 

@@ -57,7 +57,7 @@ export class NativeThreads {
     try {
       this.#library.cleanup();
     } catch (error) {
-      this.#log.write("warning", `The threads of WebRTC did not stop: ${reasonOf(error)}`);
+      this.#log.write("warning", `The WebRTC threads did not stop: ${reasonOf(error)}`);
     }
   }
 }

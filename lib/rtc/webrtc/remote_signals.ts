@@ -40,11 +40,11 @@ export class RemoteSignals {
       case "offer":
       case "answer": {
         if (signal.kind !== this.#wanted) {
-          throw new Error(`Expected an ${this.#wanted} from the other end, got an ${signal.kind}`);
+          throw new Error(`The peer sent an ${signal.kind} instead of an ${this.#wanted}`);
         }
         // werift takes any text for a description and then waits for ever.
         if (!/^m=application /m.test(signal.sdp)) {
-          throw new Error("Expected a description of a data channel, got one without");
+          throw new Error("The session description has no data channel");
         }
         if (this.#described) return [];
         this.#described = true;
@@ -58,7 +58,7 @@ export class RemoteSignals {
         if (signal.candidate === "") return [];
         this.#candidates++;
         if (this.#candidates > CANDIDATES_MAX) {
-          throw new Error(`Expected at most ${CANDIDATES_MAX} candidates, got more`);
+          throw new Error(`The peer sent more than ${CANDIDATES_MAX} ICE candidates`);
         }
         this.#note(signal.candidate);
         if (this.#described) return [signal];

@@ -80,7 +80,7 @@ class WeriftLink implements Link {
     // The state alone is not trusted: it stays `connected` for 30 s after the other end has closed.
     this.#peer.connectionStateChange.subscribe((state) => {
       if (state === "failed" || state === "disconnected") this.#life.lost();
-      if (state === "closed") this.#life.end("The other end closed the link");
+      if (state === "closed") this.#life.end("The peer closed the connection");
     });
     this.#peer.onDataChannel.subscribe((channel) => {
       if (options.role === "answerer" && this.#channel === undefined) this.#use(channel);
@@ -141,8 +141,9 @@ class WeriftLink implements Link {
   #use(channel: DataChannel): void {
     this.#channel = channel;
     channel.onMessage.subscribe((data) => {
-      if (typeof data === "string") this.#life.end("Expected binary frames, got text");
-      else {
+      if (typeof data === "string") {
+        this.#life.end("Received a text frame instead of a binary frame");
+      } else {
         this.#opened();
         this.#life.received(data);
       }
@@ -153,7 +154,7 @@ class WeriftLink implements Link {
     });
     channel.stateChanged.subscribe((state) => {
       if (state === "open") this.#opened();
-      if (state === "closed") this.#life.end("The other end closed the link");
+      if (state === "closed") this.#life.end("The peer closed the connection");
     });
     if (channel.readyState === "open") this.#opened();
   }
@@ -162,7 +163,7 @@ class WeriftLink implements Link {
     if (this.#life.phase !== "opening") return;
     takeDataOnly(
       this.#peer,
-      () => this.#life.end("Expected whole messages, got parts without end"),
+      () => this.#life.end("The peer sent too many incomplete messages"),
     );
     this.#life.opened();
   }
@@ -216,7 +217,7 @@ class WeriftLink implements Link {
       try {
         await step();
       } catch (error) {
-        this.#life.end(`Signal from the other end cannot be used: ${reasonOf(error)}`);
+        this.#life.end(`Invalid signal from the peer: ${reasonOf(error)}`);
       }
     });
   }

@@ -41,5 +41,5 @@ export async function writeCheckpoint(folder: string, checkpoint: DemoCheckpoint
 export async function readCheckpoint(folder: string): Promise<DemoCheckpoint | undefined> {
   const [name] = newestCheckpoints(await namesIn(folder));
   if (name === undefined) return undefined;
-  return await readJsonFile(join(folder, name), checkpointSchema, `a demo checkpoint in ${name}`);
+  return await readJsonFile(join(folder, name), checkpointSchema, `the demo checkpoint ${name}`);
 }

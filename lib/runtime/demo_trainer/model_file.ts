@@ -28,15 +28,15 @@ export interface ReadModel {
 export async function readModel(path: string): Promise<ReadModel> {
   const { size } = await Deno.stat(path);
   if (size > FILE_BYTES_MAX) {
-    throw new Error(`Expected a demo model of at most ${FILE_BYTES_MAX} bytes, got ${size}`);
+    throw new Error(`The demo model is too large: ${size} bytes (maximum ${FILE_BYTES_MAX})`);
   }
   const decoded = decodeJson(await Deno.readTextFile(path), modelSchema);
-  if (!decoded.ok) throw new Error(`Expected a demo model at ${path}: ${decoded.reason}`);
+  if (!decoded.ok) throw new Error(`${path} is not a demo model: ${decoded.reason}`);
   const { nodes, input, weights } = decoded.value;
   const pose = new LinearPose(input.size ** 2, 2 * nodes.length);
   const bytes = base64.decode(weights.float32_little_endian_base64);
   if (bytes.length !== 4 * pose.weights.length) {
-    throw new Error(`Expected ${pose.weights.length} weights at ${path}, got ${bytes.length / 4}`);
+    throw new Error(`${path} has ${bytes.length / 4} weights instead of ${pose.weights.length}`);
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (const index of pose.weights.keys()) pose.weights[index] = view.getFloat32(4 * index, true);

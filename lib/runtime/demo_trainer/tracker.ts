@@ -36,9 +36,8 @@ export async function trackDemo(
     const { samples, nodes: skeleton } = await readSamples(options.package, { size: inputSize });
     if (nodes.join("\n") !== skeleton.join("\n")) {
       err(
-        `Expected labels of ${nodes.join(", ")}, as the model knows them, got ${
-          skeleton.join(", ")
-        }`,
+        `The model was trained on the nodes ${nodes.join(", ")}, but the labels have ` +
+          `${skeleton.join(", ")}`,
       );
       return 1;
     }

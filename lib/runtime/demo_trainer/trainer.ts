@@ -187,14 +187,14 @@ function describe({ training, validation, isValidationTraining }: Split, data: S
   const sentences = [
     `Learning ${data.nodes.length} keypoints from ${training.length} labelled animals, ` +
     (isValidationTraining
-      ? "and judging by the same ones, since there is only one frame: val_loss flatters"
-      : `judging by ${validation.length} others`),
+      ? "validating on the same ones because there is only one frame (val_loss will be too low)"
+      : `validating on ${validation.length} others`),
   ];
   if (new Set(data.samples.map(({ frame }) => frame)).size < data.samples.length) {
     sentences.push("Frames show several animals, which this model cannot tell apart");
   }
   if (data.skipped > 0) {
-    sentences.push(`Left out ${data.skipped} of another skeleton or without a visible keypoint`);
+    sentences.push(`Skipped ${data.skipped} with a different skeleton or no visible keypoints`);
   }
   return sentences.join("; ");
 }
@@ -218,20 +218,26 @@ function pause(durationMs: number, { finish, abandon }: TrainerStops): Promise<v
 function mistakeIn(options: DemoTrainerOptions): string | undefined {
   const { epochs, learningRate, batchSize, seed, epochDelayMs = 0 } = options;
   const rules: readonly [boolean, string][] = [
-    [isWhole(epochs, 1, 10_000), `epochs to be a whole number from 1 to 10000, got ${epochs}`],
-    [isWhole(batchSize, 1, 256), `batch size to be a whole number from 1 to 256, got ${batchSize}`],
-    [isWhole(seed, 0, 2 ** 31 - 1), `seed to be a whole number from 0, got ${seed}`],
+    [
+      isWhole(epochs, 1, 10_000),
+      `number of epochs must be a whole number from 1 to 10000, not ${epochs}`,
+    ],
+    [
+      isWhole(batchSize, 1, 256),
+      `batch size must be a whole number from 1 to 256, not ${batchSize}`,
+    ],
+    [isWhole(seed, 0, 2 ** 31 - 1), `seed must be a whole number of 0 or more, not ${seed}`],
     [
       learningRate >= 1e-10 && learningRate <= 1,
-      `learning rate to be a number from 1e-10 to 1, got ${learningRate}`,
+      `learning rate must be a number from 1e-10 to 1, not ${learningRate}`,
     ],
     [
       isWhole(epochDelayMs, 0, 60_000),
-      `epoch delay to be 0 to 60000 milliseconds, got ${epochDelayMs}`,
+      `epoch delay must be 0 to 60000 milliseconds, not ${epochDelayMs}`,
     ],
   ];
   const broken = rules.find(([holds]) => !holds);
-  return broken === undefined ? undefined : `Expected the ${broken[1]}`;
+  return broken === undefined ? undefined : `The ${broken[1]}`;
 }
 
 function isWhole(value: number, min: number, max: number): boolean {

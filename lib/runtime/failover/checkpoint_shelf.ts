@@ -82,7 +82,7 @@ export class CheckpointShelf {
       return await Deno.rename(unchecked, join(this.#shelf, name));
     }
     await removeTree(unchecked);
-    throw new Error(`Expected ${name} to be a file of at most ${CHECKPOINT_BYTES_MAX} bytes`);
+    throw new Error(`${name} must be a file of at most ${CHECKPOINT_BYTES_MAX} bytes`);
   }
 }
 

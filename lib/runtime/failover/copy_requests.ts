@@ -49,7 +49,7 @@ export class CopyRequests {
       const { jobId, owner, inputs } = effect;
       this.#leases.set(jobId, { owner: owner.client_id, inputs, ended: new AbortController() });
     } else if (effect.type === "run" || effect.type === "discard") {
-      this.#leases.get(effect.jobId)?.ended.abort(new Error("The lease ended"));
+      this.#leases.get(effect.jobId)?.ended.abort(new Error("The reservation ended"));
       this.#leases.delete(effect.jobId);
     }
   }
@@ -57,8 +57,8 @@ export class CopyRequests {
   /** A client asks for something. */
   hear(client: PeerId, link: PeerLink, request: CopyFromClient): void {
     const pending = this.#pending.get(link) ?? [];
-    if (this.#isStopped) return link.close("The worker stops");
-    if (pending.length >= PENDING_MAX) return link.close("Expected one request at a time");
+    if (this.#isStopped) return link.close("The worker is stopping");
+    if (pending.length >= PENDING_MAX) return link.close("Only one request is allowed at a time");
     const { job_id } = request;
     const answered = Promise.allSettled(pending).then(() => this.#answer(client, link, request));
     pending.push(answered);
@@ -70,7 +70,7 @@ export class CopyRequests {
         const isRefusal = error instanceof Failure && error.kind === "job_refused";
         const reason = isRefusal
           ? error.message.slice(0, 1_000)
-          : "It failed; see the worker's log";
+          : "The request failed; see the worker's log";
         // A client that has gone needs no answer, and is no news.
         if (tellPeer(link, { type: "copy_refused", job_id, reason }) && !isRefusal) throw error;
       } finally {
@@ -83,7 +83,7 @@ export class CopyRequests {
   /** Ends whatever is being answered. */
   stop(): void {
     this.#isStopped = true;
-    for (const link of this.#pending.keys()) link.close("The worker stops");
+    for (const link of this.#pending.keys()) link.close("The worker is stopping");
   }
 
   async #answer(client: PeerId, link: PeerLink, request: CopyFromClient): Promise<void> {
@@ -92,7 +92,7 @@ export class CopyRequests {
     else if (request.type !== "copy_wish") {
       return await this.#parts.source.serve(client, link, request);
     } else if (!this.#parts.keeper.wish(client, job_id, request.wish)) {
-      throw new Failure("job_refused", "The worker keeps no such job of this client");
+      throw new Failure("job_refused", "The worker has no backup of this job for this client");
     }
     tellPeer(link, { type: "copy_done", job_id });
   }
@@ -104,7 +104,7 @@ export class CopyRequests {
         lease.inputs.files.some((file) => file.sha256 === sha256 && file.bytes === bytes)
       );
     if (!isLeased) {
-      throw new Failure("job_refused", "The worker has leased no job with these files");
+      throw new Failure("job_refused", "The worker has no reserved job with these files");
     }
     lease.link = link;
     lease.gathered ??= this.#parts.gather({

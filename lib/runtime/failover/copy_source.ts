@@ -55,7 +55,10 @@ export class CopySource {
     const isAllowed = run !== undefined && (run.isOwner(client) || run.isKeeper(client));
     const manifest = isAllowed ? await run.folder.manifest() : undefined;
     if (run === undefined || manifest === undefined) {
-      throw new Failure("job_refused", "The worker has no such run that this client may copy");
+      throw new Failure(
+        "job_refused",
+        "The run is not on this worker, or this client may not copy it",
+      );
     }
     const inputs = withoutCheckpoints(manifest);
     if (request.type === "copy_watch") {
@@ -84,7 +87,7 @@ export class CopySource {
 
   /** A link is over. */
   leave(link: PeerLink): void {
-    this.#sending.get(link)?.sender.end(new Error("The link closed"));
+    this.#sending.get(link)?.sender.end(new Error("The connection closed"));
   }
 
   async #granted(grantee: PeerId, jobId: JobId, grants: readonly FileGrant[]): Promise<Served[]> {
@@ -123,5 +126,5 @@ export class CopySource {
 }
 
 function requireOpen(link: PeerLink): void {
-  if (link.hello === undefined) throw new Error("The link closed");
+  if (link.hello === undefined) throw new Error("The connection closed");
 }

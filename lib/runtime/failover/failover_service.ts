@@ -29,8 +29,9 @@ import type { PassHolder } from "../../protocol/member/removal.ts";
 const LOOK_EVERY_MS = SECOND_MS;
 /** As many as a property can list. */
 const CLAIMS_MAX = 64;
-const NO_KEEPER = "No worker keeps a copy of the job: that takes a second one, invited under the " +
-  "same name as this worker or the job's owner";
+const NO_KEEPER =
+  "The job has no backup worker. A backup needs a second worker, invited under the same name " +
+  "as this worker or the job's owner.";
 
 /** What the service works with. */
 export interface FailoverOptions extends CopyHost {
@@ -114,7 +115,7 @@ export class FailoverService {
     }
     if (message.type === "job_reserve" && message.spec.run !== undefined) {
       if (this.#room && isMandated(message.job_id, message, this.#room.membership)) return true;
-      const reason = "Expected a job that a member of the room has signed, got another";
+      const reason = "The job is not signed by a member of the room";
       tellPeer(link, refusalMessage(message, { code: "unsuitable", reason }));
       return false;
     }
@@ -180,7 +181,7 @@ export class FailoverService {
       }
       if (before === "moved" || run.guard.memory.state !== "moved") continue;
       const fields = { event: "run_replaced", job_id: run.folder.jobId };
-      this.#options.log.write("info", "The job has gone on elsewhere", fields);
+      this.#options.log.write("info", "The job has moved to another worker", fields);
     }
     this.#keeper.step(isCutOff ? undefined : workers);
     this.#publish();

@@ -64,7 +64,7 @@ export class GuardedRun {
    */
   static async load(self: PeerId, folder: JobFolder): Promise<GuardedRun | undefined> {
     const path = join(folder.path, STATE_NAME);
-    const saved = await readJsonFile(path, savedSchema, `${path} as a worker writes it`);
+    const saved = await readJsonFile(path, savedSchema, `the worker file ${path}`);
     const spec = saved && await folder.spec();
     if (saved === undefined || spec?.run === undefined) return undefined;
     const run = new GuardedRun(self, folder, { ...spec, run: spec.run }, saved);

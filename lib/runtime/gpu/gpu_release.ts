@@ -81,7 +81,9 @@ async function look(
     memoryUsedMb <= usedBeforeMb + share * memoryTotalMb;
   if (isBack) return { state: "free" };
   // In a container the driver may count processes as the machine outside does.
-  const who = unseen.length === 0 ? "" : `, by process ${unseen.join(", ")} as the driver counts`;
-  const why = `${memoryUsedMb} MB are used${who}, ${usedBeforeMb} MB were before the job`;
+  const who = unseen.length === 0
+    ? ""
+    : `, by process ${unseen.join(", ")} according to the driver`;
+  const why = `${memoryUsedMb} MB in use${who}, compared with ${usedBeforeMb} MB before the job`;
   return { state: "unclear", why };
 }

@@ -57,7 +57,7 @@ export async function takeInventory(options: InventoryOptions): Promise<Inventor
     },
     async () => {
       const path = await findExecutable("nvidia-smi", env, smiFolders);
-      if (path === undefined) why.push("There is no program nvidia-smi");
+      if (path === undefined) why.push("nvidia-smi was not found");
       return path === undefined ? undefined : new NvidiaSmi(path, options);
     },
   ];
@@ -68,7 +68,7 @@ export async function takeInventory(options: InventoryOptions): Promise<Inventor
       if (source === undefined) continue;
       const gpus = await source.list();
       if (gpus.length === 0) {
-        why.push(`${source.way} shows no GPU`);
+        why.push(`${source.way} found no GPU`);
         await source.close();
         continue;
       }

@@ -32,7 +32,12 @@ export class NvidiaSmi implements GpuSource {
   async read(gpu: Pick<Gpu, "index" | "uuid">): Promise<GpuReading> {
     const readings = await this.#look([`--id=${gpu.uuid}`]);
     return readings.find(({ uuid }) => uuid === gpu.uuid) ??
-      { state: "failed", index: gpu.index, uuid: gpu.uuid, reason: "The GPU is gone" };
+      {
+        state: "failed",
+        index: gpu.index,
+        uuid: gpu.uuid,
+        reason: "The GPU is no longer detected",
+      };
   }
 
   /** Nothing is held between two questions. */
@@ -57,8 +62,8 @@ export class NvidiaSmi implements GpuSource {
     const reader = child.stdout.getReader();
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
-      const wanted = `Expected ${this.#path} to answer within ${this.#answerMsMax / SECOND_MS} s`;
-      late.reject(new Error(`${wanted}, got no answer; the driver hangs, see \`dmesg\``));
+      const wanted = `${this.#path} did not respond within ${this.#answerMsMax / SECOND_MS} s`;
+      late.reject(new Error(`${wanted}; the driver may be frozen, check \`dmesg\``));
     }, this.#answerMsMax);
     try {
       const [text, { code }] = await Promise.race([
@@ -69,7 +74,7 @@ export class NvidiaSmi implements GpuSource {
       if (code === EXIT_NO_DEVICE) return "";
       const said = text.trim().split("\n")[0] ?? "";
       throw new Error(
-        `Expected ${this.#path} to describe GPUs, got exit code ${code}: ${said.slice(0, 200)}`,
+        `${this.#path} exited with code ${code}: ${said.slice(0, 200)}`,
       );
     } finally {
       clearTimeout(timer);
@@ -88,7 +93,7 @@ export class NvidiaSmi implements GpuSource {
         detached: true,
       }).spawn();
     } catch (error) {
-      throw new Error(`Expected to run ${this.#path}, got: ${messageOf(error)}`, { cause: error });
+      throw new Error(`Cannot run ${this.#path}: ${messageOf(error)}`, { cause: error });
     }
   }
 }
@@ -105,9 +110,8 @@ export function parseGpus(text: string): GpuReading[] {
     const [total, used, free, utilization, ...model] = more;
     if (!/^\d+$/.test(index) || model.length === 0) {
       throw new Error(
-        `Expected a line of ${GPU_FIELDS} from nvidia-smi, got ${
-          JSON.stringify(line.slice(0, 200))
-        }; update the driver`,
+        `Cannot read ${GPU_FIELDS} from the nvidia-smi output ` +
+          `${JSON.stringify(line.slice(0, 200))}; update the driver`,
       );
     }
     const memoryTotalMb = amount(total);
@@ -117,7 +121,7 @@ export function parseGpus(text: string): GpuReading[] {
       !uuid.startsWith("GPU-") || memoryTotalMb === undefined || memoryUsedMb === undefined ||
       memoryFreeMb === undefined
     ) {
-      const reason = `nvidia-smi says ${total} of its memory, and ${uuid} of its UUID`;
+      const reason = `nvidia-smi reports the memory as ${total} and the UUID as ${uuid}`;
       const known = uuid.startsWith("GPU-") ? uuid : undefined;
       return { state: "failed", index: Number(index), uuid: known, reason };
     }
@@ -165,7 +169,7 @@ async function readText(reader: Reader): Promise<string> {
     text += decoder.decode(piece.value, { stream: true });
     if (text.length > ANSWER_LENGTH_MAX) {
       throw new Error(
-        `Expected at most ${ANSWER_LENGTH_MAX} characters from nvidia-smi, got more of them`,
+        `nvidia-smi printed more than ${ANSWER_LENGTH_MAX} characters`,
       );
     }
   }

@@ -57,7 +57,7 @@ export async function openNvml(
       return { state: "absent", why: error.message };
     }
   }
-  return { state: "absent", why: why ?? `NVML is not made for ${Deno.build.os}` };
+  return { state: "absent", why: why ?? `NVML is not available on ${Deno.build.os}` };
 }
 
 /** A session with NVML. One question at a time. */
@@ -122,7 +122,7 @@ class Nvml implements GpuSource {
       return await this.#describe(await find());
     } catch (error) {
       if (!(error instanceof NvmlError)) throw error;
-      const reason = error.code === NOT_FOUND ? "The GPU is gone" : error.message;
+      const reason = error.code === NOT_FOUND ? "The GPU is no longer detected" : error.message;
       return { state: "failed", ...gpu, reason };
     }
   }
@@ -130,10 +130,10 @@ class Nvml implements GpuSource {
   async #describe(gpu: bigint): Promise<Gpu> {
     const { symbols } = this.#library;
     const index = new Uint32Array(1);
-    await this.#library.ask("tell the index", [index], symbols.nvmlDeviceGetIndex(gpu, index));
+    await this.#library.ask("read the index", [index], symbols.nvmlDeviceGetIndex(gpu, index));
     const memory = new BigUint64Array(3);
     await this.#library.ask(
-      "tell the memory",
+      "read the memory usage",
       [memory],
       symbols.nvmlDeviceGetMemoryInfo(gpu, memory),
     );
@@ -142,16 +142,16 @@ class Nvml implements GpuSource {
       state: "well",
       index: index[0] ?? 0,
       uuid: await this.#text(
-        "tell the UUID",
+        "read the UUID",
         (text) => symbols.nvmlDeviceGetUUID(gpu, text, TEXT_BYTES),
       ),
       ...await this.#minor(gpu),
       model: await this.#text(
-        "tell the name",
+        "read the name",
         (text) => symbols.nvmlDeviceGetName(gpu, text, TEXT_BYTES),
       ),
       driverVersion: await this.#text(
-        "tell the driver's version",
+        "read the driver version",
         (text) => symbols.nvmlSystemGetDriverVersion(text, TEXT_BYTES),
       ),
       cudaVersion: await this.#cudaVersion(),
@@ -169,7 +169,7 @@ class Nvml implements GpuSource {
     if (call === null) return undefined;
     const told = new Int32Array(1);
     try {
-      await this.#library.ask("tell CUDA's version", [told], call(told));
+      await this.#library.ask("read the CUDA version", [told], call(told));
     } catch (error) {
       if (error instanceof NvmlError) return undefined;
       throw error;
@@ -182,14 +182,14 @@ class Nvml implements GpuSource {
     const minor = new Uint32Array(1);
     const call = this.#library.symbols.nvmlDeviceGetMinorNumber?.(gpu, minor);
     const isTold = call !== undefined &&
-      await this.#isSupported("tell the device file", [minor], call);
+      await this.#isSupported("identify the device file", [minor], call);
     return isTold ? { minor: minor[0] ?? 0 } : {};
   }
 
   async #utilization(gpu: bigint): Promise<number | undefined> {
     const rates = new Uint32Array(2);
     const call = this.#library.symbols.nvmlDeviceGetUtilizationRates(gpu, rates);
-    const told = await this.#isSupported("tell the utilisation", [rates], call);
+    const told = await this.#isSupported("read the utilisation", [rates], call);
     return told ? rates[0] : undefined;
   }
 

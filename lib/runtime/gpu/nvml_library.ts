@@ -115,8 +115,8 @@ export class NvmlLibrary {
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
       const seconds = this.#answerMsMax / SECOND_MS;
-      const wanted = `Expected NVML to ${what} within ${seconds} s`;
-      this.#hang = new Error(`${wanted}, got no answer; the driver hangs, see \`dmesg\``);
+      const wanted = `NVML did not ${what} within ${seconds} s`;
+      this.#hang = new Error(`${wanted}; the driver may be frozen, check \`dmesg\``);
       late.reject(this.#hang);
     }, this.#answerMsMax);
     try {

@@ -48,6 +48,6 @@ export class DiskLook {
     const look = this.#looks.get(label) ??
       mounts.faultOf(label).finally(() => this.#looks.delete(label));
     this.#looks.set(label, look);
-    return await withinOr(look, lookMs, "does not answer: its disk hangs");
+    return await withinOr(look, lookMs, "is not responding");
   }
 }

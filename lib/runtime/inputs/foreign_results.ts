@@ -37,7 +37,7 @@ export class ForeignResults implements AsyncDisposable {
   async requireSafe(folder: string): Promise<void> {
     const repository = this.#results.files.find(({ path }) => IS_REPOSITORY.test(path));
     if (repository !== undefined) {
-      throw unsafe(folder, `Expected no Git repository, got ${repository.path}`);
+      throw unsafe(folder, `they contain a Git repository (${repository.path})`);
     }
     const places = this.#results.files.map(({ path }) => join(folder, path));
     const found: string[] = [];
@@ -56,6 +56,6 @@ export class ForeignResults implements AsyncDisposable {
 }
 
 function unsafe(folder: string, reason: string, cause?: unknown): Failure {
-  const text = `The results are not safe to open, and stay in ${folder}: ${reason}`;
+  const text = `The results are not safe to open and were left in ${folder}: ${reason}`;
   return new Failure("corrupt", text, { cause });
 }

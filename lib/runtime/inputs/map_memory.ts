@@ -57,7 +57,7 @@ export class MapMemory {
   }
 
   async #read(): Promise<Lessons> {
-    const expected = `${this.#path} as a worker writes it (remove the file if it is spoilt)`;
+    const expected = `the worker file ${this.#path} (delete it if it is damaged)`;
     return await readJsonFile(this.#path, lessonsSchema, expected) ?? [];
   }
 }

@@ -53,14 +53,14 @@ export class MountTable {
     for (const { label, path } of settings) {
       if (!isAbsolute(path)) {
         throw new Error(
-          `Expected the absolute path of a folder for the mount ${label}, got ${path}`,
+          `The mount ${label} needs an absolute path, not ${path}`,
         );
       }
       const root = await resolved(path);
       if (root === undefined || !(await Deno.stat(root)).isDirectory) {
-        const got = root === undefined ? "nothing that can be read there" : "a file";
+        const got = root === undefined ? "missing or unreadable" : "a file, not a folder";
         throw new Error(
-          `Expected a folder at ${path} for the mount ${label}, got ${got}; check the path, and that its disk is mounted`,
+          `Cannot mount ${label}: ${path} is ${got}; check the path and that its disk is mounted`,
         );
       }
       mounts.push({ label, path, root });
@@ -77,12 +77,12 @@ export class MountTable {
   async faultOf(label: string): Promise<string | null> {
     const root = this.#mounts.find((mount) => mount.label === label)?.root;
     try {
-      if (root === undefined) return "is gone";
+      if (root === undefined) return "no longer exists";
       for await (const _entry of Deno.readDir(root)) return null;
-      return "is empty, as where its disk is not mounted";
+      return "is empty; its disk may not be mounted";
     } catch (error) {
       // Its path is the worker's own business.
-      return error instanceof Deno.errors.NotFound ? "is gone" : "cannot be read";
+      return error instanceof Deno.errors.NotFound ? "no longer exists" : "cannot be read";
     }
   }
 

@@ -54,7 +54,7 @@ async function load(path: string, { withFrames }: { withFrames: boolean }): Prom
   try {
     return await loadSlp(path, { openVideos: withFrames });
   } catch (cause) {
-    const got = "an HDF5 file without SLEAP labels";
+    const got = "it is an HDF5 file without SLEAP labels";
     throw new PackageRefused("not_sleap", path, { got, cause });
   }
 }
@@ -80,7 +80,7 @@ async function samplesOf(path: string, labels: Labels, size: number): Promise<Sa
     }
   }
   if (samples.length === 0) {
-    throw new PackageRefused("no_labels", path, { got: "labels without a visible keypoint" });
+    throw new PackageRefused("no_labels", path, { got: "it has no visible keypoints" });
   }
   return { size, nodes, samples, skipped };
 }
@@ -88,14 +88,14 @@ async function samplesOf(path: string, labels: Labels, size: number): Promise<Sa
 async function pixelsOf(path: string, frame: LabeledFrame, size: number) {
   const bytes = await frame.video.getFrameBuffer(frame.frameIdx);
   if (bytes === null) {
-    const got = `no picture of its labelled frame ${frame.frameIdx}`;
+    const got = `it has no image for labelled frame ${frame.frameIdx}`;
     throw new PackageRefused("frames_missing", path, { got });
   }
   try {
     const picture = decodePicture(bytes);
     return { picture, pixels: shrink(picture, size) };
   } catch (cause) {
-    const got = `a picture of frame ${frame.frameIdx} that cannot be decoded`;
+    const got = `the image for frame ${frame.frameIdx} cannot be decoded`;
     throw new PackageRefused("picture_unreadable", path, { got, cause });
   }
 }

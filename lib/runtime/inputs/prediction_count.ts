@@ -32,7 +32,7 @@ const FOUND: Readonly<Record<string, readonly string[]>> = {
  * @throws {Error} Where it is no file of labels, or its tables are not as SLEAP writes them.
  */
 export async function countPredictions(path: string): Promise<PredictionCount> {
-  const nothing = `Expected predictions of SLEAP at ${path}, got none`;
+  const nothing = `${path} is not a SLEAP predictions file`;
   // The library prints what it thinks of other files.
   if (!await isLabels(path)) throw new Error(nothing);
   return await withLabelsFile(path, "r", (file) => {

@@ -56,7 +56,10 @@ export async function inspectPackage(
 
 async function readFacts(path: string) {
   const refusal = (cause?: unknown) =>
-    new PackageRefused("not_sleap", path, { got: "an HDF5 file without SLEAP labels", cause });
+    new PackageRefused("not_sleap", path, {
+      got: "it is an HDF5 file without SLEAP labels",
+      cause,
+    });
   return await withLabelsFile(path, "r", (file) => {
     const listed = file.keys().includes("videos_json") ? videosIn(file, path) : [];
     const skeletons = skeletonsOf(file);
@@ -77,23 +80,25 @@ async function readFacts(path: string) {
 /** The size of the file at `path` in bytes, once its first bytes are those of a whole HDF5 file. */
 async function checkContent(path: string): Promise<number> {
   const { head, bytes } = await readHead(path);
-  if (bytes === 0) throw new PackageRefused("empty", path, { got: "an empty file" });
-  if (!isHdf5(head)) throw new PackageRefused("not_hdf5", path, { got: describeContent(head) });
+  if (bytes === 0) throw new PackageRefused("empty", path, { got: "the file is empty" });
+  if (!isHdf5(head)) {
+    throw new PackageRefused("not_hdf5", path, { got: `it is ${describeContent(head)}` });
+  }
   const wanted = hdf5Bytes(head);
   if (wanted !== undefined && bytes < wanted) {
-    const got = `only ${bytes} of its ${wanted} bytes`;
-    throw new PackageRefused("incomplete", path, { got, advice: "copy or download it again" });
+    const got = `the file is incomplete (${bytes} of ${wanted} bytes)`;
+    throw new PackageRefused("incomplete", path, { got, advice: "Copy or download it again" });
   }
   return bytes;
 }
 
 async function readHead(path: string): Promise<{ head: Uint8Array; bytes: number }> {
-  const advice = "check the path";
+  const advice = "Check the path";
   try {
     // Asked before it is opened: opening a pipe would wait for somebody to write.
     const info = await Deno.stat(path);
     if (!info.isFile) {
-      const got = info.isDirectory ? "a folder" : "something that is no file";
+      const got = info.isDirectory ? "it is a folder" : "it is not a regular file";
       throw new PackageRefused("not_a_file", path, { got, advice });
     }
     using file = await Deno.open(path);
@@ -102,19 +107,29 @@ async function readHead(path: string): Promise<{ head: Uint8Array; bytes: number
     return { head: head.subarray(0, count), bytes: info.size };
   } catch (cause) {
     if (cause instanceof Deno.errors.NotFound) {
-      throw new PackageRefused("no_such_file", path, { got: "no such file", advice, cause });
+      throw new PackageRefused("no_such_file", path, {
+        got: "the file does not exist",
+        advice,
+        cause,
+      });
     }
     if (cause instanceof Deno.errors.PermissionDenied) {
-      const got = "a file that you may not read";
-      throw new PackageRefused("not_readable", path, { got, advice: "check its rights", cause });
+      const got = "you do not have permission to read it";
+      throw new PackageRefused("not_readable", path, {
+        got,
+        advice: "Check the file's permissions",
+        cause,
+      });
     }
     throw cause;
   }
 }
 
 function withoutLabels(path: string, frames: number): PackageRefused {
-  const got = frames === 0 ? "no labelled frame" : `${frames} predicted frames and no labelled one`;
-  const advice = `label some frames in SLEAP first, then ${EXPORT_ADVICE}`;
+  const got = frames === 0
+    ? "it has no labelled frames"
+    : `it has ${frames} predicted frames but no labelled frames`;
+  const advice = `Label some frames first. ${EXPORT_ADVICE}`;
   return new PackageRefused("no_labels", path, { got, advice });
 }
 
@@ -122,6 +137,6 @@ function withoutLabels(path: string, frames: number): PackageRefused {
 export function framesElsewhere(path: string, videos: readonly ListedVideo[]): PackageRefused {
   const listed = videos.slice(0, LISTED_MAX).map(({ files: [first] }) => JSON.stringify(first));
   const more = videos.length > LISTED_MAX ? ` and ${videos.length - LISTED_MAX} more` : "";
-  const got = `labels whose frames are elsewhere, in ${listed.join(", ")}${more}`;
+  const got = `it does not include the images from ${listed.join(", ")}${more}`;
   return new PackageRefused("frames_elsewhere", path, { got });
 }

@@ -83,7 +83,7 @@ export class ClientSessions {
     if (session?.link !== link) return;
     this.#sessions.delete(link.id);
     if (this.#newest.get(client) === session) this.#newest.delete(client);
-    endSession(session, "The link to the client closed");
+    endSession(session, "The connection to the client closed");
   }
 
   /** Ends a link, and what is transferred over it. */
@@ -126,8 +126,8 @@ export class ClientSessions {
     const { jobId, manifest, folder, isFresh, hasChunks, ready } = inputs;
     const { partsFolder, cache, tasks, log } = this.#options;
     const session = this.#sessions.get(linkId);
-    if (session === undefined) throw new Error("The link to the client closed");
-    session.inputs?.receiver.end(new Error("The client began anew"));
+    if (session === undefined) throw new Error("The connection to the client closed");
+    session.inputs?.receiver.end(new Error("The client restarted the upload"));
     const names = claimsOf(jobId, manifest);
     const receiver = new FileReceiver(session.link, {
       jobId,
@@ -162,7 +162,7 @@ export class ClientSessions {
     const session = this.#sessions.get(linkId);
     if (session === undefined) return false;
     const { jobId, manifest, folder } = results;
-    session.sender?.end(new Error("The client asked anew"));
+    session.sender?.end(new Error("The client restarted the download"));
     session.sender = new FileSender(session.link, {
       jobId,
       purpose: "results",
@@ -178,10 +178,10 @@ export class ClientSessions {
     if (shared === undefined) return undefined;
     const { mounts, tasks } = this.#options;
     try {
-      return await within(mounts.locate(shared), LOCATE_MS, "its disk tells nothing in time");
+      return await within(mounts.locate(shared), LOCATE_MS, "the disk did not respond in time");
     } catch (error) {
       // That costs time, and no job.
-      tasks.warn(`${path} is sent, since it cannot be looked for under a mount`, error, jobId);
+      tasks.warn(`${path} will be uploaded because the mounts cannot be searched`, error, jobId);
       return undefined;
     }
   }

@@ -89,7 +89,7 @@ export class EventLog {
   /** The last word of the job, where it stands in its own file. @throws {Error} Where that is spoilt. */
   async verdict(): Promise<JobVerdict | undefined> {
     const path = join(this.#folder, VERDICT_NAME);
-    const event = await readJsonFile(path, jobEventSchema, `${path} as a worker writes it`);
+    const event = await readJsonFile(path, jobEventSchema, `the worker file ${path}`);
     return event !== undefined && isVerdict(event) ? event : undefined;
   }
 
@@ -184,7 +184,7 @@ export class EventLog {
       }
       end = begin;
     }
-    if (lastEnd > 0) throw new Error(`Expected events in ${this.#folder}, got something else`);
+    if (lastEnd > 0) throw new Error(`The event log in ${this.#folder} is damaged`);
     if (filled > 0) log.truncateSync(start);
     return { ...NOTHING_SAID, line: "" };
   }

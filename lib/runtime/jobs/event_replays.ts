@@ -45,7 +45,7 @@ export class EventReplays {
     try {
       await tell(link, missed, isWanted, ended.promise);
     } catch (error) {
-      link.close("What was said of the job cannot be read");
+      link.close("Cannot read the job's event log");
       throw error;
     } finally {
       if (isWanted()) this.#underway.delete(link.id);
@@ -97,7 +97,7 @@ export class EventLines {
     return lines.map((line) => {
       const decoded = decodeJson(line, jobEventSchema);
       if (decoded.ok) return decoded.value;
-      throw new Error(`Expected an event a line in the job's event log: ${decoded.reason}`);
+      throw new Error(`Invalid line in the job's event log: ${decoded.reason}`);
     });
   }
 }

@@ -64,7 +64,7 @@ export class HeldJobs {
     // A job that is reserved again may still be on its way out.
     const ready = foldersFree.then(() => folder.create(spec, owner, inputs));
     this.#held.set(jobId, { folder, inputs, ready });
-    this.#tasks.begin("A job's folder cannot be made", jobId, () => ready);
+    this.#tasks.begin("Cannot create a job's folder", jobId, () => ready);
   }
 
   /** A job of an earlier life of the worker holds the slot again. */
@@ -80,7 +80,7 @@ export class HeldJobs {
    */
   get(jobId: JobId): HeldJob {
     const held = this.#held.get(jobId);
-    if (held === undefined) throw new Error(`Expected ${jobId} to be prepared before it runs`);
+    if (held === undefined) throw new Error(`${jobId} was started before it was prepared`);
     return held;
   }
 
@@ -92,7 +92,7 @@ export class HeldJobs {
     try {
       this.#held.get(event.job_id)?.folder.events.note(event, told);
     } catch (error) {
-      this.#tasks.warn("What is said of a job cannot be written down", error, event.job_id);
+      this.#tasks.warn("Cannot write a job's event log", error, event.job_id);
     }
   }
 
@@ -107,7 +107,7 @@ export class HeldJobs {
     this.#held.delete(jobId);
     if (events === undefined || events.unwritten.length === 0) return;
     this.#late.set(jobId, events);
-    this.#tasks.begin("The last words of a job are not written down", jobId, async () => {
+    this.#tasks.begin("Cannot save a job's final events", jobId, async () => {
       while (!isFlushed(events) && !this.#stopped.signal.aborted) {
         await pause(FLUSH_EVERY_MS, this.#stopped.signal);
       }

@@ -58,7 +58,7 @@ export class JobExamination {
     try {
       return await preparation.objectionTo(client, question);
     } catch (error) {
-      tasks.warn("A job's files cannot be looked for", error, question.job_id);
+      tasks.warn("Cannot search for a job's files", error, question.job_id);
       return { code: "unsuitable", reason: "The worker cannot look for the job's files now" };
     }
   }

@@ -88,12 +88,12 @@ export class JobGpu {
       case "free":
         return undefined;
       case "unclear":
-        return `The worker's GPU may still be held by ${jobId}: ${release.why}; ` +
-          "see nvidia-smi on that machine";
+        return `The worker's GPU may still be in use by ${jobId}: ${release.why}; check nvidia-smi ` +
+          "on the worker";
       case "held": {
         const pids = release.pids.join(", ");
-        return `Process ${pids} of ${jobId} still holds the worker's GPU with ` +
-          `${release.memoryUsedMb} MB used; end it on that machine with kill -9`;
+        return `Process ${pids} of ${jobId} is still using the worker's GPU ` +
+          `(${release.memoryUsedMb} MB in use); stop it on the worker with kill -9`;
       }
       default:
         return release satisfies never;

@@ -236,7 +236,7 @@ export class JobService {
     this.#leftovers.stop();
     this.#store.giveUpWriting();
     await this.#bench.stop(how);
-    this.#sessions.end("The worker stops");
+    this.#sessions.end("The worker is stopping");
     this.#store.endReplays();
     await this.#tasks.done();
     await this.#cleaning;
@@ -296,7 +296,7 @@ export class JobService {
   #examine(asked: Asked<JobInquiry>): void {
     const { client, linkId, question } = asked;
     const link = this.#sessions.link(linkId);
-    this.#tasks.begin("A job's files cannot be looked for", question.job_id, async () => {
+    this.#tasks.begin("Cannot search for a job's files", question.job_id, async () => {
       const bytes = question.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
       await this.#cleaner.measureIfBelow(bytes);
       const refused = await this.#examination.objectionTo(client, question);

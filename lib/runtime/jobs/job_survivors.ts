@@ -39,7 +39,7 @@ export async function findLeftJobs(
       left.push(await leftJobIn(folder, clock, gpus));
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
-      log.write("warning", `A job of an earlier life cannot be read: ${why}`, {
+      log.write("warning", `Cannot read a job from before the restart: ${why}`, {
         job_id: folder.jobId,
       });
       unreadable.push({ folder, why });
@@ -62,7 +62,7 @@ async function leftJobIn(
   const owner = await folder.owner();
   const spec = await folder.spec();
   if (owner === undefined || spec === undefined) {
-    throw new Error("Expected job.json and spec.json, got a folder without");
+    throw new Error("The job's folder is missing job.json or spec.json");
   }
   const order = { owner, spec };
   if (plan === undefined) return { ...known, startedAt: undefined, order };

@@ -14,26 +14,30 @@ export type Leaving =
 /** What those who follow the job are told. */
 export function noticeOf(leaving: Leaving): string {
   if (leaving.job === "stays") {
-    return "The worker stops and leaves this job running; follow it again when the worker is back";
+    return "The worker is stopping, but this job keeps running. " +
+      "Follow it again after the worker restarts.";
   }
-  if (leaving.drainMs === Infinity) return "The worker is to stop: this job comes to its end first";
-  return `The worker is to stop: this job may go on for ${formatDuration(leaving.drainMs)}, ` +
-    "and is ended then";
+  if (leaving.drainMs === Infinity) return "The worker will stop after this job finishes";
+  return `The worker is shutting down and will stop this job in ${
+    formatDuration(leaving.drainMs)
+  } ` +
+    "if it has not finished";
 }
 
 /** What whoever stops the worker is told. `jobIds` are the jobs that it has. */
 export function leavingText(leaving: Leaving, jobIds: readonly JobId[]): string {
-  if (jobIds.length === 0) return "The worker leaves its room";
+  if (jobIds.length === 0) return "The worker is leaving the room";
   const jobs = jobIds.join(", ");
   const [runs, it, itIs, job] = jobIds.length === 1
     ? ["runs", "it", "it is", "job"]
     : ["run", "them", "they are", "jobs"];
   if (leaving.job === "stays") {
-    return `The worker leaves, and ${jobs} ${runs} on: started again, the worker takes ${it} up`;
+    return `The worker is exiting while ${jobs} still ${runs}. Restart the worker to reattach to ${it}.`;
   }
-  if (leaving.drainMs === 0) return `The worker leaves, and ends ${jobs}`;
+  if (leaving.drainMs === 0) return `The worker is exiting and stopping ${jobs}`;
   const patience = leaving.drainMs === Infinity
-    ? `until ${itIs} done, however long that takes`
-    : `for ${formatDuration(leaving.drainMs)} at most`;
-  return `The worker takes no more jobs and waits for ${jobs}, ${patience}; a second Ctrl-C ends the ${job} now`;
+    ? `until ${itIs} done`
+    : `for up to ${formatDuration(leaving.drainMs)}`;
+  return `The worker no longer accepts jobs and will wait for ${jobs} ${patience}. ` +
+    `Press Ctrl-C again to stop the ${job} now.`;
 }

@@ -76,8 +76,8 @@ export class LeftoverWatch {
   async watchUnreadable({ folder: { jobId, run }, why }: UnreadableJob): Promise<void> {
     const look = async () => {
       if (await run.isSupervised()) {
-        return `Process ${await pidOf(run)} still trains ${jobId}, which this worker cannot read ` +
-          `(${why}); end it on that machine with kill -TERM, or wait for its end`;
+        return `Process ${await pidOf(run)} is still running ${jobId}, which this worker cannot ` +
+          `read (${why}); wait for it, or stop it on the worker with kill -TERM`;
       }
       return await this.#guarded(jobId, async () => {
         // A supervisor that was killed may have left its trainer.
@@ -101,12 +101,12 @@ export class LeftoverWatch {
     const { log, leftoverLookMs = LOOK_MS } = this.#options;
     log.write("error", reason, { job_id: jobId });
     this.#happened({ type: "obstructed", by: jobId, reason, ...(slots.length > 0 && { slots }) });
-    this.#tasks.begin("What a job has left cannot be watched", jobId, async () => {
+    this.#tasks.begin("Cannot monitor a job's remaining processes", jobId, async () => {
       do {
         await pause(leftoverLookMs, this.#stopped.signal);
         if (this.#stopped.signal.aborted) return;
       } while (await look() !== undefined);
-      log.write("info", "Nothing is left of the job", { job_id: jobId });
+      log.write("info", "The job's remaining processes have exited", { job_id: jobId });
       this.#happened({ type: "cleared", by: jobId });
     });
   }
@@ -116,7 +116,7 @@ export class LeftoverWatch {
     try {
       return await work();
     } catch (error) {
-      this.#tasks.warn("What a job has left cannot be looked at", error, jobId);
+      this.#tasks.warn("Cannot check a job's remaining processes", error, jobId);
       return undefined;
     }
   }
@@ -137,8 +137,8 @@ export class LeftoverWatch {
     if (!await isGroupGone(pid)) {
       const pids = await membersOf(pid);
       const who = pids.length === 0 ? `Processes of group ${pid}` : `Process ${pids.join(", ")}`;
-      return `${who} of ${jobId} outlives SIGKILL and may still hold the GPU; ` +
-        `see ps -g ${pid} on that machine`;
+      return `${who} of ${jobId} survived SIGKILL and may still be using the GPU; check ps -g ` +
+        `${pid} on the worker`;
     }
     const { gpus = [] } = this.#options;
     const plan = await run.plan();

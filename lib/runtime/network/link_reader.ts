@@ -8,9 +8,8 @@ import type { PeerLink } from "../../rtc/peer_link.ts";
 import { KEPT_AWAY_MS, LinkBudget } from "./link_budget.ts";
 import { type SpokenLink, tellPeer } from "./link_speech.ts";
 
-const TOO_MUCH = `This machine has asked for more than a worker can bear, and is kept away for ${
-  formatDuration(KEPT_AWAY_MS)
-}`;
+const TOO_MUCH = "This computer sent too many requests to the worker and is blocked for " +
+  `${formatDuration(KEPT_AWAY_MS)}`;
 
 /** What is heard on all links of one worker. */
 export class LinkReader {
@@ -52,7 +51,7 @@ export class LinkReader {
     if (!this.#budget.affords(hello, type, text.length)) link.close(TOO_MUCH);
     else if (heard.is === "message") return heard.message;
     else if (heard.is === "nonsense") {
-      link.close(`Expected a message of the protocol: ${heard.reason}`);
+      link.close(`Invalid message: ${heard.reason}`);
     } else {
       this.#unknown();
       const { type: asked, requestId: request_id } = heard;

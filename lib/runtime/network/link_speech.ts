@@ -16,7 +16,7 @@ export type SpokenLink = Pick<PeerLink, "hello" | "bufferedBytes" | "sendMessage
 export function tellPeer(link: SpokenLink, message: LinkMessage): boolean {
   if (link.hello === undefined) return false;
   if (link.bufferedBytes > BUFFERED_BYTES_MAX) {
-    link.close("The other end reads too slowly");
+    link.close("The peer is receiving data too slowly");
     return false;
   }
   try {

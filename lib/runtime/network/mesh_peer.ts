@@ -236,7 +236,7 @@ export class MeshPeer {
   /** Leaves in order: first the mesh, the server last. */
   async leave(): Promise<void> {
     this.#runner.stop();
-    await this.#hub.close("The worker stops");
+    await this.#hub.close("The worker is stopping");
     await this.#signaling.stop();
   }
 
@@ -265,13 +265,13 @@ export class MeshPeer {
   #serverLost(reason: string, next: string): void {
     const { log, room, handlers } = this.#options;
     const facts = { event: "server_lost", next };
-    log.write("warning", `The signaling server is out of reach: ${reason}`, facts);
+    log.write("warning", `Cannot reach the signaling server: ${reason}`, facts);
     this.#runner.push({ type: "server_lost" });
     if (this.#wasRegistered || ++this.#failedAttempts < FIRST_ATTEMPTS_MAX) return;
     handlers.failed(
       new Failure(
         "server_unreachable",
-        `Expected a signaling server at ${room.server}, got: ${reason}; ${next}`,
+        `Cannot connect to the signaling server at ${room.server}: ${reason}; ${next}`,
       ),
     );
   }
@@ -287,7 +287,7 @@ export class MeshPeer {
   #refused(code: RefusalCode, message: string): void {
     if (code === "REPLACED") return this.#runner.push({ type: "replaced" });
     const facts = { event: "server_refused", code };
-    this.#options.log.write("error", `The server does not let us in: ${message}`, facts);
+    this.#options.log.write("error", `The server denied access: ${message}`, facts);
     this.#options.handlers.failed(registrationFailure(code, message));
   }
 }

@@ -102,7 +102,7 @@ export class MeshRunner {
         return this.#tellSubscriber(effect.linkId, textOf(effect.message, texts));
       case "tell_server":
         if (!tellServer(effect.message)) {
-          log.write("debug", `Not told to the server: ${effect.message.type}`);
+          log.write("debug", `Not sent to the server: ${effect.message.type}`);
         }
         return;
       case "dial":
@@ -157,7 +157,7 @@ export class MeshRunner {
   #tellSubscriber(linkId: LinkId, text: string): void {
     const link = this.#surroundings.link(linkId);
     if (link !== undefined && link.bufferedBytes > SUBSCRIBER_BUFFERED_BYTES_MAX) {
-      return link.close("The client that watches reads too slowly");
+      return link.close("The watching client is receiving updates too slowly");
     }
     this.#say(linkId, text);
   }

@@ -39,7 +39,7 @@ const FRAME_BYTES_MAX = 2 * 1024 * 1024;
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 
 /** What to do about a server that is not there. */
-const NEXT_STEP = "check the address and that `sleap-rtc signal` runs there";
+const NEXT_STEP = "check the address and that `sleap-rtc signal` is running there";
 
 /** Who registers where, and who hears of it. */
 export interface SignalClientOptions extends Registrant {
@@ -100,7 +100,7 @@ export class SignalClient {
     if (!this.#registered || socket === undefined) return false;
     if (move === undefined && socket.readyState !== socket.OPEN) return false;
     if ((move?.heldBytes ?? socket.bufferedAmount) > BUFFERED_BYTES_MAX) {
-      this.#lose(socket, "The server reads too slowly");
+      this.#lose(socket, "The server is receiving data too slowly");
       return false;
     }
     this.#frames++;
@@ -178,7 +178,7 @@ export class SignalClient {
     this.#frames++;
     const decoded = decodeJson(typeof data === "string" ? data : "", fromServerSchema);
     if (!decoded.ok) {
-      this.#options.log.write("warning", `The server sent what is no message: ${decoded.reason}`);
+      this.#options.log.write("warning", `The server sent an invalid message: ${decoded.reason}`);
       return;
     }
     const message = decoded.value;
@@ -196,7 +196,9 @@ export class SignalClient {
         this.#move = undefined;
         return this.#watch(socket, this.#silenceMs);
       case "registered_auth":
-        if (this.#move !== undefined) return this.#lose(socket, "the next server is in no cluster");
+        if (this.#move !== undefined) {
+          return this.#lose(socket, "the next server is not part of a cluster");
+        }
         this.#registered = true;
         this.#wasIn = true;
         this.#attempts = 0;
@@ -230,7 +232,7 @@ export class SignalClient {
 
   /** Registers again at once, as nobody in particular. */
   #comeAnew(socket: ServerSocket): void {
-    const text = "The server does not know this installation's sign-in any more; going on without";
+    const text = "The server no longer accepts this computer's sign-in; continuing without it";
     this.#options.log.write("warning", text);
     this.#registration.withdrawSignIn();
     this.#socket = undefined;
@@ -250,7 +252,7 @@ export class SignalClient {
   #watch(socket: ServerSocket, silenceMs: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
-      () => this.#lose(socket, `the server was silent for ${silenceMs} ms`),
+      () => this.#lose(socket, `the server did not respond for ${silenceMs} ms`),
       silenceMs,
     );
   }

@@ -70,7 +70,7 @@ export class DialBack implements Disposable {
       this.#held.defer(timers.set(LISTEN_MS, () => this.#held.dispose()));
       say(port.invitation(this.#link.id));
     } catch (error) {
-      log.write("info", `The worker cannot connect to this machine: ${reasonOf(error)}`);
+      log.write("info", `The worker cannot connect to this computer: ${reasonOf(error)}`);
     }
   }
 }

@@ -78,8 +78,8 @@ export class DirectPort implements Disposable {
     } catch (cause) {
       throw new Failure(
         "no_place",
-        `Expected to listen on port ${options.port}, got: ${reasonOf(cause)}; give another ` +
-          "--direct-port, or --no-direct",
+        `Cannot listen on port ${options.port}: ${reasonOf(cause)}. ` +
+          "Choose another --direct-port, or use --no-direct.",
         { cause },
       );
     }

@@ -25,6 +25,6 @@ export function certificateDigest(cert: string): Sha256 {
 }
 
 function digestIn(text: string): Sha256 {
-  if (!isSha256(text)) throw new Error(`Expected a digest of 32 bytes, got ${text}`);
+  if (!isSha256(text)) throw new Error(`The certificate digest ${text} is not 32 bytes long`);
   return text;
 }

@@ -47,7 +47,7 @@ class RelayedLink implements Link {
       else if (Buffer.isBuffer(data)) this.#life.received(data);
     });
     socket.on("close", (code, reason) => {
-      this.#life.end(reason.toString() || `The server ended the link: ${failure || code}`);
+      this.#life.end(reason.toString() || `The server closed the connection: ${failure || code}`);
     });
   }
 

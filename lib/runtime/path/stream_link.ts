@@ -145,7 +145,7 @@ class StreamLink implements Link {
         this.#life.drained();
       }
     } catch (error) {
-      this.#life.end(`The connection broke: ${reasonOf(error)}`);
+      this.#life.end(`The connection was lost: ${reasonOf(error)}`);
       this.#close();
     }
     this.#isWriting = false;
@@ -159,15 +159,17 @@ class StreamLink implements Link {
       while (await readFully(connection, length) === LENGTH_BYTES) {
         const bytes = new DataView(length.buffer).getUint32(0);
         if (bytes === 0 || bytes > FRAME_BYTES_MAX) {
-          return this.#life.end(`Expected a frame of 1 to ${FRAME_BYTES_MAX} bytes, got ${bytes}`);
+          return this.#life.end(
+            `Invalid frame size: ${bytes} bytes (allowed: 1 to ${FRAME_BYTES_MAX})`,
+          );
         }
         const frame = new Uint8Array(bytes);
         if (await readFully(connection, frame) < bytes) break;
         this.#life.received(frame);
       }
-      this.#life.end("The other end closed the link");
+      this.#life.end("The peer closed the connection");
     } catch (error) {
-      this.#life.end(`The connection broke: ${reasonOf(error)}`);
+      this.#life.end(`The connection was lost: ${reasonOf(error)}`);
     }
   }
 

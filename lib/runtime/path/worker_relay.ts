@@ -114,7 +114,7 @@ class RelayedLink implements Link {
         link.sendData(stream, 0, next);
       }
     } catch (error) {
-      return this.lose(`The worker in between is lost: ${reasonOf(error)}`);
+      return this.lose(`Lost the relaying worker: ${reasonOf(error)}`);
     }
     if (this.#life.phase === "closed") this.#leave();
   }
@@ -162,8 +162,7 @@ export class WorkerRelay {
           return say(link, { type: "mesh_undeliverable", link_id, to_peer_id });
         }
         const asker = link.hello?.peer_id;
-        const what =
-          `Carries a link between ${asker} and ${to_peer_id}, which do not reach each other`;
+        const what = `Relaying between ${asker} and ${to_peer_id}, which cannot connect directly`;
         return log.write("info", what, { event: "link_carried", from_peer_id: asker, to_peer_id });
       }
       case "link_relayed":
@@ -172,7 +171,7 @@ export class WorkerRelay {
         return this.#ends.get(link)?.get(message.stream)?.allow(message.credit_bytes);
       case "relay_ended":
         this.#carrier.ended(link, message.stream);
-        return this.#forget(link, message.stream)?.lose("The other end closed the link");
+        return this.#forget(link, message.stream)?.lose("The peer closed the connection");
       default:
         return message satisfies never;
     }
@@ -190,7 +189,7 @@ export class WorkerRelay {
     this.#carrier.lost(link);
     const ends = this.#ends.get(link) ?? new Map<number, RelayedLink>();
     this.#ends.delete(link);
-    for (const end of ends.values()) end.lose("The worker that carried the link is lost");
+    for (const end of ends.values()) end.lose("Lost the worker that was relaying the connection");
   }
 
   #by(link: PeerLink, relayed: Extract<RelayMessage, { type: "link_relayed" }>): LinkBackend {

@@ -26,7 +26,8 @@ export interface PoolRunnerOptions extends Omit<PoolSettings, "scheduler"> {
 
 /** The manager that makes a pool of a worker without a GPU. */
 export class PoolRunner implements WorkerManager {
-  readonly refusal = "This is a pool: it starts workers for jobs that wait, and runs none itself";
+  readonly refusal =
+    "This is a pool: it starts workers for queued jobs and does not run jobs itself";
   readonly #options: PoolRunnerOptions;
   readonly #pool: Pool;
 
@@ -99,7 +100,7 @@ export class PoolRunner implements WorkerManager {
         await this.#step(await this.#ask({ type: "cancel", id }), worker);
       } else if (state === "running") {
         const { log, scheduler } = this.#options;
-        log.write("info", `${scheduler.name} job ${id} runs on until its worker is idle`);
+        log.write("info", `${scheduler.name} job ${id} keeps running until its worker is idle`);
       }
     }
   }

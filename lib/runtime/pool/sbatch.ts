@@ -4,12 +4,12 @@ import { SLOTS_MAX } from "../../base/limits.ts";
 
 /** Options that would hide a job from its pool or change what it runs, and what to do instead. */
 const RESERVED: readonly (readonly [RegExp, string])[] = [
-  [/^(-t|--time(-min)?(=|$))/, "give the pool's own --time, before `--`"],
-  [/^(-J|--job-name)/, "give the pool's own --name, before `--`"],
-  [/^(-[oe]|--(output|error))/, "the workers' logs are in the pool's --folder"],
-  [/^(-a|--array)/, "--max says how many workers there are"],
-  [/^(-M|--clusters?(=|$))/, "run the pool on a login node of that cluster"],
-  [/^(-[WQ]|--(wait|wrap|quiet|test-only)(=|$))/, "leave it out"],
+  [/^(-t|--time(-min)?(=|$))/, "Use the pool's --time option, before `--`"],
+  [/^(-J|--job-name)/, "Use the pool's --name option, before `--`"],
+  [/^(-[oe]|--(output|error))/, "The workers' logs are saved in the pool's --folder"],
+  [/^(-a|--array)/, "Use --max to set the number of workers"],
+  [/^(-M|--clusters?(=|$))/, "Run the pool on a login node of that cluster"],
+  [/^(-[WQ]|--(wait|wrap|quiet|test-only)(=|$))/, "Remove it"],
 ];
 
 /** Why a pool cannot pass `options` on; `undefined` if it can. */
@@ -18,9 +18,9 @@ export function sbatchOptionFault(options: readonly string[]): string | undefine
     const isValue = /^(-\w|--[\w-]+)$/.test(options[at - 1] ?? "");
     const advice = word.startsWith("-") || isValue
       ? RESERVED.find(([pattern]) => pattern.test(word))?.[1]
-      : "the pool writes the batch script itself";
+      : "The pool writes the batch script itself";
     if (advice === undefined) continue;
-    return `Expected sbatch options that choose a partition and resources, got \`${word}\`; ${advice}`;
+    return `Cannot pass \`${word}\` to sbatch. ${advice}.`;
   }
   return undefined;
 }

@@ -52,7 +52,7 @@ export class Slurm implements Scheduler {
     const { output } = await this.#sbatch(seat, "--parsable");
     const id = /^(\d+)(;\S+)?$/m.exec(output)?.[1];
     if (id !== undefined) return id;
-    throw new SchedulerError(`Expected a job id from sbatch, got \`${output.trim()}\``);
+    throw new SchedulerError(`sbatch printed \`${output.trim()}\` instead of a job ID`);
   }
 
   async list(): Promise<readonly Allocation[]> {
@@ -100,8 +100,8 @@ export class Slurm implements Scheduler {
     const remarks = decoder.decode(stderr).trim().split(/\s*\n\s*/).join("; ");
     if (code === 0) return { output: decoder.decode(stdout), remarks };
     const end = signal === "SIGKILL"
-      ? `did not answer in ${formatDuration(COMMAND_MS)}`
-      : `ended with exit code ${code}`;
+      ? `did not respond within ${formatDuration(COMMAND_MS)}`
+      : `exited with code ${code}`;
     throw new SchedulerError(remarks || `${program} ${end}`);
   }
 

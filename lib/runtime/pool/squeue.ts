@@ -42,7 +42,7 @@ export function parseSqueue(text: string, jobNames: readonly string[]): Allocati
     const [, id, name = "", code = "", start = "", why = ""] = LINE.exec(line.trim()) ?? [];
     const seat = jobNames.indexOf(name) + 1;
     if (id === undefined || seat === 0) {
-      throw new SchedulerError(`Expected a job of the pool from squeue, got \`${line}\``);
+      throw new SchedulerError(`Cannot parse the squeue output \`${line}\``);
     }
     const state = STATES[code] ?? "running";
     if (state !== "pending") return { id, seat, state, reason: code };

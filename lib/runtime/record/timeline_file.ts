@@ -93,7 +93,7 @@ export class TimelineFile implements AsyncDisposable {
   }
 
   #warn(reason: unknown): void {
-    if (!this.#hasFailed) this.#log.write("warning", `Cannot keep ${this.#path}: ${reason}`);
+    if (!this.#hasFailed) this.#log.write("warning", `Cannot save ${this.#path}: ${reason}`);
     this.#hasFailed = true;
   }
 }

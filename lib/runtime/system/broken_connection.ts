@@ -14,7 +14,7 @@ export function guardAgainstBrokenConnections(log: Log): Disposable {
       reason instanceof Deno.errors.ConnectionReset;
     if (!isBroken) return;
     event.preventDefault();
-    log.write("debug", `A connection broke under a write: ${reason.message}`);
+    log.write("debug", `A connection was lost while sending: ${reason.message}`);
   };
   globalThis.addEventListener("unhandledrejection", absorb);
   return {

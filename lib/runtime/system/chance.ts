@@ -39,6 +39,6 @@ export function newLinkId(): LinkId {
 }
 
 function named<Name extends string>(text: string, form: (text: string) => text is Name): Name {
-  if (!form(text)) throw new Error(`Expected a well-formed name, made ${text}`);
+  if (!form(text)) throw new Error(`Generated an invalid name: ${text}`);
   return text;
 }

@@ -18,7 +18,7 @@ export interface DiskWords {
 }
 
 /** Of a worker's disk, to the client that sends it files. */
-const SENDING: DiskWords = { kind: "job_refused", next: "send again" };
+const SENDING: DiskWords = { kind: "job_refused", next: "try again" };
 
 /** Bytes that may still be written by us on the disk of `folder`, which need not be there yet. */
 export async function freeBytes(folder: string): Promise<number> {
@@ -38,15 +38,15 @@ export async function nameDiskFault(
   words: DiskWords = SENDING,
 ): Promise<unknown> {
   const place = words.folder ?? folder;
-  const kept = `${words.next}: what has arrived is kept`;
+  const kept = `${words.next} (the transfer will resume where it stopped)`;
   if (isFullDisk(error)) {
     const free = diskAmount(await freeBytes(folder));
-    const message = `The disk of ${place} is full: ${free} are free; make room on it and ${kept}`;
+    const message = `The disk for ${place} is full (${free} free); free some space and ${kept}`;
     return new Failure(words.kind, message, { cause: error });
   }
   if (!isClosedDisk(error)) return error;
   const reason = error instanceof Error ? error.message : String(error);
-  const message = `Nothing can be written to ${place}: ${reason}; see to its disk and ${kept}`;
+  const message = `Cannot write to ${place}: ${reason}; check the disk and ${kept}`;
   return new Failure(words.kind, message, { cause: error });
 }
 
@@ -61,12 +61,11 @@ export async function requireRoom(
 ): Promise<void> {
   const free = await freeBytes(folder);
   if (bytes === 0 || free >= bytes + reserveBytes) return;
-  const reserve = reserveBytes === 0 ? "" : `, and ${diskAmount(reserveBytes)} to spare`;
+  const reserve = reserveBytes === 0 ? "" : ` plus ${diskAmount(reserveBytes)} in reserve`;
   throw new Failure(
     words.kind,
-    `Expected ${diskAmount(bytes)} on the disk of ${words.folder ?? folder}${reserve}, got ${
-      diskAmount(free)
-    }; make room on it and ${words.next}`,
+    `Not enough disk space for ${words.folder ?? folder}: ${diskAmount(bytes)}${reserve} ` +
+      `needed, ${diskAmount(free)} free; free some space and ${words.next}`,
   );
 }
 

@@ -57,7 +57,7 @@ export async function startFault(path: string, error: unknown): Promise<string> 
   const isMissing = error instanceof Deno.errors.NotFound;
   const [interpreter] = isMissing && existsSync(path) ? await firstWords(path) : [];
   if (interpreter !== undefined && !existsSync(interpreter)) {
-    return `${path} is run by ${interpreter}, as its first line says, and that is not there; install it again`;
+    return `${path} needs the interpreter ${interpreter}, which does not exist; reinstall the program`;
   }
   return error instanceof Error ? error.message : String(error);
 }

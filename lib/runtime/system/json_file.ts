@@ -23,5 +23,5 @@ export async function readJsonFile<T>(
   }
   const decoded = decodeJson(text, schema);
   if (decoded.ok) return decoded.value;
-  throw new Error(`Expected ${expected}: ${decoded.reason}`);
+  throw new Error(`Cannot read ${expected}: ${decoded.reason}`);
 }

@@ -32,7 +32,7 @@ export function keepOpenFiles(): void {
     for (const file of left) {
       // It may have been closed meanwhile.
       if (libc.symbols.fcntl(file, SET_FLAGS, CLOSE_ON_START) === 0 || !isPassedOn(file)) continue;
-      throw new Error(`Expected to keep open file ${file} from a job, got refused`);
+      throw new Error(`Cannot prevent jobs from inheriting file descriptor ${file}`);
     }
   } finally {
     libc.close();

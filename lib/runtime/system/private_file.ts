@@ -24,6 +24,7 @@ export async function warnIfShared(
   const mode = await modeForOthers(path);
   if (mode === undefined) return;
   warn(
-    `Others on this machine can read ${secret} in ${path} (mode ${mode}); run: chmod 600 ${path}`,
+    `Other users of this computer can read ${secret} in ${path} (mode ${mode}). ` +
+      `To fix this, run: chmod 600 ${path}`,
   );
 }

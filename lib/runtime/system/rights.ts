@@ -22,7 +22,7 @@ export async function giveUpRights(): Promise<void> {
 /** Logs what this process may do, as the runtime has it. */
 export async function logRights(log: Log): Promise<void> {
   const [run, ffi] = await Promise.all(GIVEN_UP.map((name) => Deno.permissions.query({ name })));
-  log.write("debug", "What this process may do", {
+  log.write("debug", "Permissions of this process", {
     run_programs: run?.state === "granted",
     load_native_code: ffi?.state === "granted",
   });

@@ -225,14 +225,16 @@ export async function settled(folder: RunFolder): Promise<RunEnd> {
 /** Ends what a supervisor has left behind. Gives why the run is lost. */
 async function endOrphans(folder: RunFolder): Promise<string> {
   const trainer = await folder.trainer() ?? await folder.supervisor();
-  if (trainer === undefined) return "The worker ended before the trainer began";
+  if (trainer === undefined) return "The worker stopped before the trainer started";
   if (trainer.boot_id !== null && trainer.boot_id !== await bootId()) {
-    return "The machine was started anew while it ran";
+    return "The worker's computer restarted during the job";
   }
-  const why = "Somebody killed the trainer's supervisor";
+  const why = "The trainer's supervisor process was killed";
   if (!await isStillIts(trainer)) return why;
   signalGroup(trainer.pid, "SIGKILL");
-  return await isGroupGone(trainer.pid) ? why : `${why}; group ${trainer.pid} outlives SIGKILL`;
+  return await isGroupGone(trainer.pid)
+    ? why
+    : `${why}; process group ${trainer.pid} survived SIGKILL`;
 }
 
 function inherited(names: readonly string[]): Record<string, string> {

@@ -66,7 +66,7 @@ export class JournalFollower {
         printedLineSchema,
       );
       if (!decoded.ok) {
-        throw new Error(`Expected a line of a supervisor's journal: ${decoded.reason}`);
+        throw new Error(`Invalid line in the supervisor's journal: ${decoded.reason}`);
       }
       rest = rest.subarray(end + 1);
       // Counted before it is told: who hears it writes down how far we are.
@@ -75,7 +75,7 @@ export class JournalFollower {
     }
     if (rest.length > LINE_BYTES_MAX) {
       throw new Error(
-        `Expected lines of at most ${LINE_BYTES_MAX} bytes in a supervisor's journal`,
+        `A line in the supervisor's journal is longer than ${LINE_BYTES_MAX} bytes`,
       );
     }
     this.#rest = rest;

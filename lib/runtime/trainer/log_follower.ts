@@ -69,7 +69,7 @@ export class LogFollower {
   #take(row: EpochRow): void {
     this.#seen++;
     if (this.#seen === ROWS_MAX + 1) {
-      const reason = `The trainer's logs have more than ${ROWS_MAX} rows; no more are told`;
+      const reason = `The trainer's logs have more than ${ROWS_MAX} rows; later rows are not shown`;
       this.#handlers.unreadable(reason);
     }
     if (this.#seen > ROWS_MAX || this.#seen <= this.#told) return;
@@ -139,7 +139,7 @@ class OneLog {
     ) {
       this.#bytes += length;
       if (this.#bytes > LOG_BYTES_MAX) {
-        throw new Error(`Expected at most ${LOG_BYTES_MAX} bytes, got more`);
+        throw new Error(`The log is larger than ${LOG_BYTES_MAX} bytes`);
       }
       const text = this.#decoder.decode(buffer.subarray(0, length), { stream: true });
       this.#tell(this.#parser.push(text));
@@ -172,7 +172,7 @@ function openFile(path: string): number | undefined {
   try {
     // It may lead to what the trainer itself must not see, such as another job's log.
     if ([dirname(path), path].some((each) => lstatSync(each).isSymbolicLink())) {
-      throw new Error(`Expected a file at ${path}, got a link`);
+      throw new Error(`${path} is a symlink, not a regular file`);
     }
     file = openSync(path, AS_IT_IS);
   } catch (error) {

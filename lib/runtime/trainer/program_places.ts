@@ -133,7 +133,7 @@ async function pythonPlaces(python: string, environment: ProcessVariables): Prom
     }).output();
     const places = decodeJson(new TextDecoder().decode(stdout), placesSchema);
     if (places.ok) return places.value;
-    throw new Error(`Expected ${python} to name its folders, got none: ${places.reason}`);
+    throw new Error(`Cannot get the installation folders of ${python}: ${places.reason}`);
   } finally {
     clearTimeout(timer);
   }

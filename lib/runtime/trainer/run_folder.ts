@@ -213,6 +213,6 @@ export class RunFolder {
   /** @throws {Error} Where the file has something else in it. */
   async #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const path = join(this.path, name);
-    return await readJsonFile(path, schema, `${path} as a worker or supervisor writes it`);
+    return await readJsonFile(path, schema, `the run file ${path}`);
   }
 }

@@ -66,7 +66,9 @@ export class Sandbox {
     env: (name: string) => string | undefined,
     options: SandboxOptions,
   ): Promise<Sandbox> {
-    if (Deno.build.os !== "linux") throw new Error("there is no sandbox for this system");
+    if (Deno.build.os !== "linux") {
+      throw new Error("the sandbox is not supported on this operating system");
+    }
     const bubblewrap = await findExecutable(PROGRAM, env);
     if (bubblewrap === undefined) {
       throw new Error(`${PROGRAM} is not installed; install the package bubblewrap`);
@@ -141,8 +143,8 @@ export class Sandbox {
       if (success) return;
       const complaint = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
       throw new Error(
-        `${complaint || `${PROGRAM} does not come to an end`}; ` +
-          "let it make user namespaces, as docs/worker_deployment.md says",
+        `${complaint || `${PROGRAM} timed out`}; allow it to create user namespaces (see ` +
+          "docs/worker_deployment.md)",
       );
     } finally {
       clearTimeout(timer);

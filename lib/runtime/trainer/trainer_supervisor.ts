@@ -73,7 +73,7 @@ export async function superviseTrainer(
   if (await folder.end() !== undefined) return;
   await folder.writeProcess("supervisor", await processIdentityOf(Deno.pid));
   const plan = await folder.plan();
-  if (plan === undefined) throw new Error(`Expected a plan in ${folder.path}, got none`);
+  if (plan === undefined) throw new Error(`No run plan found in ${folder.path}`);
   await folder.writeEnd(await run(plan, folder, { asked, stopLimitMs }));
 }
 
@@ -86,7 +86,7 @@ async function run(
   try {
     trainer = new SupervisedTrainer(plan, folder, stopLimitMs);
   } catch (error) {
-    const reason = `The trainer cannot be started: ${await startFault(plan.executable, error)}`;
+    const reason = `Cannot start the trainer: ${await startFault(plan.executable, error)}`;
     return { type: "broken", reason };
   }
   try {
@@ -94,7 +94,7 @@ async function run(
     return await trainer.end(asked);
   } catch (error) {
     signalGroup(trainer.pid, "SIGKILL");
-    return { type: "broken", reason: `The trainer cannot be watched: ${messageOf(error)}` };
+    return { type: "broken", reason: `Cannot monitor the trainer: ${messageOf(error)}` };
   } finally {
     trainer.close();
   }

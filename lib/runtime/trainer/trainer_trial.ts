@@ -86,21 +86,23 @@ async function tryIn(folder: string, options: TrialOptions): Promise<TrialResult
   const plan = runPlanOf(stagesCommand(stages, "", options.executables), folder, 0);
   const files = { programs: [], inputs: [], outputs: [folder] };
   const run = await runOnce(await options.sandbox?.confine(plan, files) ?? plan, options);
-  if (run.isLate) return fails("it does not come to an end");
+  if (run.isLate) return fails("the self-test timed out");
   // What it does after it has learnt, such as to judge itself on four pictures, may fail.
   const isWell = run.isWell ||
     job.lacking((await describeFolder(output)).files) === undefined;
   const { complaint, device } = run;
   if (!run.isStarted) return fails(complaint);
   if (!isWell) {
-    const fault = complaint === "" ? "it ends without a word" : machineFaultOf(complaint);
+    const fault = complaint === ""
+      ? "it exited without an error message"
+      : machineFaultOf(complaint);
     if (fault !== undefined) return fails(fault);
   }
   if (!options.hasGpu || device !== "cpu") {
     return { state: "works", device, ...(isWell ? {} : { complaint }) };
   }
   return fails(
-    "its PyTorch does not see the GPU and would train on the processor; install the one for this " +
+    "PyTorch cannot find the GPU and would train on the CPU; install the build for this " +
       'driver: `uv tool install --reinstall --torch-backend auto "sleap[nn]"`',
   );
 }

@@ -96,8 +96,8 @@ export class TrainerWatch {
 
   async #attempt(ended: AbortSignal): Promise<TrialResult> {
     const { attempt, runner, version, clock, log, againMs = AGAIN_MS } = this.#options;
-    const name = `${runner} ${version ?? "of an unknown version"}`;
-    log.write("info", `Trying ${name} with a short training`);
+    const name = `${runner} ${version ?? "(unknown version)"}`;
+    log.write("info", `Running a short training self-test with ${name}`);
     const since = clock.now();
     let result: TrialResult;
     try {
@@ -109,18 +109,20 @@ export class TrainerWatch {
     const event = { event: "trainer_tried", took_ms: Math.round(clock.now() - since) };
     if (result.state === "works" && result.complaint !== undefined) {
       const complaint = result.complaint.slice(0, FAULT_LENGTH_MAX);
-      const next = "jobs are taken all the same, since others may go well";
-      log.write("warning", `${name} failed in a short training: ${complaint}; ${next}`, event);
+      const next = "the worker still accepts jobs, because they may not be affected";
+      log.write("warning", `${name} failed its self-test: ${complaint}; ${next}`, event);
       return result;
     }
     if (result.state === "works") {
       const on = result.device === undefined ? "" : `, on ${result.device}`;
-      log.write("info", `${name} trains here${on}`, event);
+      log.write("info", `${name} passed its self-test${on}`, event);
       return result;
     }
     const reason = result.reason.slice(0, FAULT_LENGTH_MAX);
-    const next = `the worker takes no job for it, and tries again in ${formatDuration(againMs)}`;
-    log.write("error", `${name} cannot train here: ${reason}; ${next}`, event);
+    const next = `the worker rejects jobs that need it and will test again in ${
+      formatDuration(againMs)
+    }`;
+    log.write("error", `${name} cannot train on this computer: ${reason}; ${next}`, event);
     return { state: "fails", reason };
   }
 }

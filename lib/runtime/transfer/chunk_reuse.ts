@@ -70,7 +70,7 @@ export class ChunkReuse {
    * @throws {RangeError} Where they cannot be, or were not asked for.
    */
   hear(index: number, chunks: readonly Chunk[]): boolean {
-    if (this.#search === undefined) throw new RangeError("Expected no chunks, got some");
+    if (this.#search === undefined) throw new RangeError("Received chunks that were not requested");
     this.#search.hear(index, chunks);
     return this.#search.isTold;
   }

@@ -79,7 +79,7 @@ export function crc32OfBytes(bytes: Uint8Array): string {
 
 /** A digest as a name. */
 export function sha256Of(hex: string): Sha256 {
-  if (!isSha256(hex)) throw new Error(`Expected 64 hexadecimal digits, got ${hex}`);
+  if (!isSha256(hex)) throw new Error(`The digest ${hex} is not 64 hexadecimal digits`);
   return hex;
 }
 
@@ -110,7 +110,7 @@ export async function describeFolder(
       continue;
     }
     if (keys.has(nameKey(path))) {
-      leftOut(path, "another file's name differs in its letters' case alone");
+      leftOut(path, "another file has the same name except for upper and lower case");
       continue;
     }
     const place = join(folder, path);
@@ -120,7 +120,7 @@ export async function describeFolder(
     const entry = isSmallEnough ? { path, ...await digestFile(place, beat) } : undefined;
     const entryBytes = utf8Length(`${JSON.stringify(entry)},`);
     if (entry === undefined || listBytes + entryBytes > MANIFEST_BYTES_MAX) {
-      leftOut(path, "there are too many files, or too large ones");
+      leftOut(path, "there are too many files, or they are too large");
     } else {
       files.push(entry);
       keys.add(nameKey(path));

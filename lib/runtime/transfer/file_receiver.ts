@@ -119,7 +119,7 @@ export class FileReceiver {
     try {
       this.#account.arrive(bytes.length);
       if (this.#undigested !== undefined) {
-        throw new Error(`Expected the digest of block ${this.#undigested.block}, got data`);
+        throw new Error(`Received data instead of the digest of block ${this.#undigested.block}`);
       }
       const block = this.#assembly.take(index, offset, bytes);
       if (block === undefined) return this.#credit(false);
@@ -136,7 +136,7 @@ export class FileReceiver {
     const { job_id, purpose } = this.#transfer;
     if (this.#over || message.job_id !== job_id || message.purpose !== purpose) return;
     if (message.type === "transfer_failed") {
-      return this.end(new Error(`The sender gave up: ${message.reason}`));
+      return this.end(new Error(`The sender stopped the transfer: ${message.reason}`));
     }
     try {
       if (message.type === "transfer_chunks") this.#hearChunks(message);
@@ -181,7 +181,7 @@ export class FileReceiver {
     const { index, block, digest } = message;
     const sent = this.#undigested ?? this.#assembly.skip(index, block);
     if (sent.index !== index || sent.block !== block) {
-      throw new Error(`Expected the digest of block ${sent.block}, got that of block ${block}`);
+      throw new Error(`Received the digest of block ${block} instead of block ${sent.block}`);
     }
     this.#undigested = undefined;
     this.#land(sent, digest);
@@ -272,7 +272,7 @@ export class FileReceiver {
     const reason = message.slice(0, 1_000);
     tellPeer(this.#link, { type: "transfer_failed", ...this.#transfer, reason });
     if (error instanceof Failure) return this.end(error);
-    this.end(new Error(`The files cannot be received: ${message}`, { cause: error }));
+    this.end(new Error(`Cannot receive the files: ${message}`, { cause: error }));
   }
 
   #settle(tell: () => void): void {

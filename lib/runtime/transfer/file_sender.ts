@@ -107,7 +107,7 @@ export class FileSender {
       case "transfer_done":
         return this.#end(() => this.#outcome.resolve());
       case "transfer_failed":
-        return this.end(new Error(`The receiver gave up: ${message.reason}`));
+        return this.end(new Error(`The receiver stopped the transfer: ${message.reason}`));
       case "transfer_offer":
       case "transfer_chunks":
       case "transfer_block":
@@ -130,7 +130,7 @@ export class FileSender {
       if (first + count > blocks || this.#blocksWanted > this.#blocksMax) {
         const wanted = `blocks ${first} to ${first + count - 1} of file ${index}`;
         return this.#fail(
-          new Error(`Expected wants of ${files.length} files' blocks, got ${wanted}`),
+          new Error(`Invalid request for ${wanted} in a transfer of ${files.length} files`),
         );
       }
       for (let block = first; block < first + count; block++) {
@@ -138,7 +138,11 @@ export class FileSender {
         const bytes = pieces === undefined ? blockBytes : bytesOfPieces(pieces, blockBytes);
         if (bytes === undefined) {
           const wanted = `${JSON.stringify(pieces)} of ${blockBytes}`;
-          return this.#fail(new Error(`Expected pieces of a block in their order, got ${wanted}`));
+          return this.#fail(
+            new Error(
+              `The requested pieces of a block are out of order or out of range: ${wanted}`,
+            ),
+          );
         }
         this.#bytesWanted += bytes;
       }
@@ -158,7 +162,7 @@ export class FileSender {
   #wantChunks(indexes: readonly number[]): void {
     // Once: each time costs us a look at every byte.
     if (this.#areChunksWanted) {
-      return this.#fail(new Error("Expected one question for chunks, got another"));
+      return this.#fail(new Error("The chunk list was requested twice"));
     }
     this.#areChunksWanted = true;
     this.#then(async () => {
@@ -169,7 +173,7 @@ export class FileSender {
   async #tellChunks(index: number): Promise<void> {
     const { manifest, jobId: job_id, purpose, pathOf } = this.#options;
     const file = manifest.files[index];
-    if (file === undefined) throw new Error(`Expected a file of the manifest, got ${index}`);
+    if (file === undefined) throw new Error(`File ${index} is not in the manifest`);
     let bytes = 0;
     for await (const chunks of chunksOf(pathOf(index))) {
       if (this.#over) return;
@@ -243,7 +247,7 @@ export class FileSender {
     const { jobId: job_id, purpose } = this.#options;
     const reason = error instanceof Error ? error.message : String(error);
     this.#say({ type: "transfer_failed", job_id, purpose, reason: reason.slice(0, 1_000) });
-    this.end(new Error(`The files cannot be sent: ${reason}`, { cause: error }));
+    this.end(new Error(`Cannot send the files: ${reason}`, { cause: error }));
   }
 
   #end(tell: () => void): void {
@@ -274,5 +278,5 @@ function bytesOfPieces(
 }
 
 function becameShorter(path: string): Error {
-  return new Error(`${path} became shorter while it was sent`);
+  return new Error(`${path} became shorter during the transfer`);
 }

@@ -49,7 +49,7 @@ export class ThreadedDigest implements AsyncDisposable {
     for (let toldBytes = 0;; await this.#reported.promise) {
       const report = this.#report;
       if ("failure" in report) {
-        throw new Error(`Expected to read ${this.path}, got: ${report.failure}`);
+        throw new Error(`Cannot read ${this.path}: ${report.failure}`);
       }
       const { bytes, hex = "" } = report;
       beat(bytes - toldBytes);
@@ -60,7 +60,7 @@ export class ThreadedDigest implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#thread.terminate();
-    this.#hear({ failure: "its digest is not needed any more" });
+    this.#hear({ failure: "its digest is no longer needed" });
   }
 
   #hear(report: DigestReport): void {

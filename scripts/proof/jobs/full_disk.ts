@@ -88,9 +88,9 @@ async function fillUp({ folder, leave, options: { rtc, signal } }: Ground) {
   await Deno.writeFile(others, new Uint8Array(OTHERS_BYTES));
   const full = await lab.ended("receiver", link, LIMIT_MS);
   assert.equal(full["event"], "failed", "The file was there before the disk was full");
-  assert.match(String(full["reason"]), /The disk of .*parts is full: .* are free; make room on it/);
+  assert.match(String(full["reason"]), /The disk for .*parts is full \(.* free\); free some space/);
   const told = await lab.ended("sender", link, LIMIT_MS);
-  assert.match(String(told["reason"]), /The disk of .* is full/);
+  assert.match(String(told["reason"]), /The disk for .* is full/);
   await Deno.remove(others);
   const next = await lab.meet({ word: "meet" });
   const end = await lab.ended("receiver", next, LIMIT_MS);

@@ -16,7 +16,7 @@ export async function provePending(lab: PoolLab): Promise<Line> {
   const pool = await lab.pool({}, "--begin=now+1hour");
   const args = ["labels.pkg.slp", "--config=centroid.yaml", "--time=9h", "--no-failover"];
   const { stderr } = (await lab.exit(lab.run("train", ...args), 6)).text;
-  match(stderr, /slurm gives a job at most 7h 34m/);
+  match(stderr, /slurm limits jobs to 7h 34m/);
   // The same training may wait if it can resume.
   const why = await whyOnce(
     lab,
@@ -46,8 +46,9 @@ export async function proveOvernight(lab: PoolLab): Promise<Line> {
   const first = await lab.pool();
   const train = lab.train();
   const jobId = String((await lab.event(train, "started"))["job_id"]);
-  const [timeLeft = ""] = /Time left.*/.exec((await lab.exit(lab.run("discover"))).text.stdout) ??
-    [];
+  const [timeLeft = ""] =
+    /Minimum time left.*/.exec((await lab.exit(lab.run("discover"))).text.stdout) ??
+      [];
   match(timeLeft, /slurm-1 7h/);
   await train.end();
   first.signal("SIGKILL");

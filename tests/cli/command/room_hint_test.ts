@@ -11,8 +11,8 @@ const isWindows = Deno.build.os === "windows";
 Deno.test("a next step has the flags by which this command found the room, and no other", () => {
   const given = { json: false, server: undefined, inviteFile: "lab.invite", output: "run" };
   equal(
-    withRoomFlags(`End it: sleap-rtc cancel ${JOB}`, given),
-    `End it: sleap-rtc cancel ${JOB} --invite-file lab.invite`,
+    withRoomFlags(`To cancel it: sleap-rtc cancel ${JOB}`, given),
+    `To cancel it: sleap-rtc cancel ${JOB} --invite-file lab.invite`,
   );
   equal(
     withRoomFlags("got x; `sleap-rtc jobs` lists them", given),
@@ -52,5 +52,5 @@ Deno.test("a file's name stays one word", () => {
 Deno.test("the hints in errors have them, too", async () => {
   const io = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
   equal(await enter(["follow", "jab-1", "--invite-file", "lab.invite"], io), 2);
-  match(io.errLines.join("\n"), /`sleap-rtc jobs --invite-file lab\.invite` lists them/);
+  match(io.errLines.join("\n"), /`sleap-rtc jobs --invite-file lab\.invite` to list them/);
 });

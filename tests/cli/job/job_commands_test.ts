@@ -43,7 +43,7 @@ for (const command of ["follow", "cancel", "stop", "results"]) {
   Deno.test(`${command}: what is no job is refused, and the next step named`, async () => {
     const io = fakeIo({ env: { SLEAP_RTC_HOME: "no-such-folder" } });
     equal(await enter([command, "jab-1"], io), 2);
-    match(io.errLines.join("\n"), /Expected a job such as .*got `jab-1`; `sleap-rtc jobs`/);
+    match(io.errLines.join("\n"), /Job `jab-1` not found.*`sleap-rtc jobs`/);
   });
 }
 
@@ -59,15 +59,15 @@ Deno.test("a job is also called by its run's name, where that is one job's, or o
   equal(jobOfRun("fly", of("done", "running", "done")), ids[1]);
   throws(
     () => jobOfRun("fly", of("done", "done")),
-    /one job called `fly`, got 2; .*job-11111111 \(done\), job-2/,
+    /2 jobs are named `fly`.*job-11111111 \(done\), job-2/,
   );
-  throws(() => jobOfRun("fly", of("running", "running")), /got 2/);
-  throws(() => jobOfRun("bee", of("done")), /Expected a job such as .*got `bee`; `sleap-rtc jobs`/);
+  throws(() => jobOfRun("fly", of("running", "running")), /2 jobs are named/);
+  throws(() => jobOfRun("bee", of("done")), /Job `bee` not found.*`sleap-rtc jobs`/);
 });
 
 Deno.test("without a name, the job that was sent last is meant", () => {
   equal(lastJob([{ job_id: JOB }, { job_id: named("job-11111111", isJobId) }]), JOB);
-  throws(() => lastJob([]), /none was sent from here; `sleap-rtc jobs`/);
+  throws(() => lastJob([]), /none was submitted from this computer\. Run `sleap-rtc jobs`/);
 });
 
 /** One test file alone may load the native addon: `tests/rtc/webrtc_test.ts` says why. */
@@ -84,7 +84,7 @@ Deno.test("follow and results: a folder with something in it is refused before t
         });
         const args = [command, JOB, "--output", output, ...WERIFT];
         equal(await enter(args, io), 2, io.errLines.join());
-        match(io.errLines.join("\n"), /Expected a new or empty folder .*give another --output/);
+        match(io.errLines.join("\n"), /Choose a new or empty folder with --output/);
       }
     }
   } finally {
@@ -124,7 +124,7 @@ Deno.test("follow and results: what is home already is told, without a worker, w
     }
     deepEqual(await run("results", JOB), {
       exitCode: 0,
-      out: `Fetched before: 1 file of ${JOB} from gpu-a, results in ${results}`,
+      out: `Already downloaded 1 file of ${JOB} from gpu-a, results in ${results}`,
     });
     for (const command of ["follow", "results"]) {
       const { event, job } = JSON.parse((await run(command, JOB, "--json")).out);
@@ -170,11 +170,11 @@ Deno.test("whoever ends an upload in its middle is told that it goes on from the
     detachment.tell(error, false, io);
     return io.errLines.join("\n");
   };
-  match(hints(5, "SIGINT"), /^The worker keeps what has arrived for a day: run the same/);
-  match(hints(5, new Failure("worker_lost", "x")), /^The worker keeps what has arrived/);
+  match(hints(5, "SIGINT"), /^The worker keeps the partial upload for one day\. Run the same/);
+  match(hints(5, new Failure("worker_lost", "x")), /^The worker keeps the partial upload/);
   equal(hints(0, "SIGINT"), "");
   equal(hints(5, new Failure("job_refused", "x")), "");
-  match(hints(5, "SIGINT", [STARTED]), /^The job goes on without this command/);
+  match(hints(5, "SIGINT", [STARTED]), /^The job is still running/);
 });
 
 Deno.test("who comes back to a job and does not get there is not told that it goes on", () => {

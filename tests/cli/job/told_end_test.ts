@@ -84,7 +84,7 @@ Deno.test("a training that has diverged is told what to do", async () => {
 Deno.test("predictions are told by their animals, and those without any by what helps", async () => {
   const found = await told({}, { frames: [0, 0, 1] });
   deepEqual(found.outLines, ["Done: job-12345678 on gpu, 3 animals in 2 frames"]);
-  match(found.errLines.join(), /^Look at them in SLEAP: sleap label \S+predictions\.slp$/);
+  match(found.errLines.join(), /^To view them in SLEAP: sleap label \S+predictions\.slp$/);
   const nothing = await told({}, { frames: [] });
   deepEqual(nothing.outLines, ["Done: job-12345678 on gpu, no animals found"]);
   match(nothing.errLines.join(), /more epochs, .* lower --peak-threshold/);
@@ -99,7 +99,7 @@ Deno.test("programs are told the numbers, and no advice", async () => {
 Deno.test("predictions that cannot be read are said to be so", async () => {
   const { outLines, errLines } = await told({}, { text: "frames" });
   equal(outLines[0], "Done: job-12345678 on gpu");
-  match(errLines.join(), /^Expected to count the animals in .*predictions\.slp, got: /);
+  match(errLines.join(), /^Cannot count the animals in .*predictions\.slp: /);
 });
 
 Deno.test("a run that Weights & Biases has not seen comes with the command that sends it", async () => {

@@ -49,7 +49,7 @@ async function offered(taking: Promise<GpuSetup>): Promise<string[]> {
 test("a machine without a driver says so and works", [], async (take, notes) => {
   deepEqual(await offered(take([], { config: STATED })), ["- 9 A5000"]);
   deepEqual(await offered(take([])), ["- 0 -"]);
-  match(notes.join(), /^No GPU: .*There is no program nvidia-smi$/);
+  match(notes.join(), /^No GPU: .*nvidia-smi was not found$/);
   await rejects(take([0]), {
     exitCode: 2,
     message: /Cannot find GPU 0: .*--gpu-memory SIZE instead/,

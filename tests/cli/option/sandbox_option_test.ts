@@ -26,7 +26,7 @@ Deno.test("a worker without a sandbox says what jobs can read, and what to do", 
   deepEqual(await said("/no-such", "off"), [`${open}: the sandbox is off (--sandbox)`]);
   const todo = Deno.build.os === "linux"
     ? "bwrap is not installed; install the package bubblewrap"
-    : "there is no sandbox for this system";
+    : "the sandbox is not supported on this operating system";
   for (const choice of [undefined, "auto"]) {
     deepEqual(await said("/no-such", choice), [`${open}: ${todo}`]);
   }
@@ -45,7 +45,7 @@ Deno.test({
       await Deno.writeTextFile(join(folder, "bwrap"), script, { mode: 0o755 });
       match(
         (await said(folder)).join(),
-        /keys: bwrap: setting up uid map.* denied; let it make user/,
+        /keys: bwrap: setting up uid map.* denied; allow it to create user/,
       );
     }),
 });

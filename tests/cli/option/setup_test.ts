@@ -68,8 +68,10 @@ Deno.test({
       };
       deepEqual(await warningsAt(0o600), []);
       deepEqual(await warningsAt(0o644), [
-        `Others on this machine can read the secret of --token-file in ${token} (mode 644); run: chmod 600 ${token}`,
-        `Others on this machine can read token in ${config} (mode 644); run: chmod 600 ${config}`,
+        `Other users of this computer can read the secret of --token-file in ${token} (mode ` +
+        `644). To fix this, run: chmod 600 ${token}`,
+        `Other users of this computer can read token in ${config} (mode 644). ` +
+        `To fix this, run: chmod 600 ${config}`,
       ]);
       await Deno.writeTextFile(config, 'server = "http://x:1"\n');
       equal((await warningsAt(0o640)).length, 1, "a file without a secret is for everybody");

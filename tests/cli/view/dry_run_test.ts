@@ -15,27 +15,30 @@ const queueStatus = { position: 2, waiting: 2, turnAt: undefined, obstacles: [] 
 const busy = [answer("w1", "is busy"), answer("w2", "is busy")];
 const cases: [string, DryRun, string[], boolean][] = [
   [
-    "one that would run it",
+    "one that can run this job",
     { answers: [answer("w1", "is busy"), answer("w2")], chosen: peerIdSchema.parse("w2") },
-    ["w1: is busy", "w2: would run it", "w2 would be chosen; nothing was sent"],
+    ["w1: is busy", "w2: can run this job", "w2 would be chosen; nothing was uploaded"],
     true,
   ],
   [
     "all busy",
     { answers: busy, chosen: undefined, queueStatus },
-    ["w1 and w2: is busy", "It would wait for a worker, 2nd of 2 in line; nothing was sent"],
+    [
+      "w1 and w2: is busy",
+      "The job would wait for a worker, 2nd of 2 in line; nothing was uploaded",
+    ],
     true,
   ],
   [
     "all busy, for a job that may not wait",
     { answers: busy, chosen: undefined },
-    ["w1 and w2: is busy", "No worker can run this job now; nothing was sent"],
+    ["w1 and w2: is busy", "No worker can run this job now; nothing was uploaded"],
     false,
   ],
   [
     "no workers",
     { answers: [], chosen: undefined },
-    ["The room has no workers; nothing was sent"],
+    ["The room has no workers; nothing was uploaded"],
     false,
   ],
 ];

@@ -44,10 +44,10 @@ Deno.test("GPUs are told with the way they were found by, and what hides them", 
     why: [],
   } as const;
   deepEqual(gpuLines(inventory), [
-    "GPUs      3, by NVML; CUDA_VISIBLE_DEVICES=0,2 shows 2 of 3",
+    "GPUs      3, detected by NVML; CUDA_VISIBLE_DEVICES=0,2 shows 2 of 3",
     "GPU 0     RTX A5000�: 24564 MB, 1200 used, 23364 free, 35 % busy, in use by 11, 12",
     "          GPU-aa, driver 550.54, CUDA 12.4",
-    "GPU 1     Tesla T4, hidden: 24564 MB, 1200 used, 23364 free, users not told",
+    "GPU 1     Tesla T4, hidden: 24564 MB, 1200 used, 23364 free, processes unknown",
     "          GPU-bb, driver 550.54",
     "GPU 2     GPU is lost",
   ]);
@@ -82,7 +82,7 @@ Deno.test("a machine without a GPU, and one whose driver fails, are told apart",
     "          no program",
   ]);
   deepEqual(gpuLines({ state: "failed", why: ["it hangs"] }), [
-    "GPUs      not known",
+    "GPUs      unknown",
     "          it hangs",
   ]);
   deepEqual(gpuFacts({ state: "none", why: ["x"] }), {

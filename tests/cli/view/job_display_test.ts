@@ -22,7 +22,7 @@ Deno.test("live, the upload has a bar with rate and remaining time", () => {
   deepEqual(liveLines(viewAfter(6), { columns: 100, rows: 24, isColored: false }, 0), [
     "job      job-12345678",
     "worker   gpu-a (24 GB, A5000�, 1 of 3 available)",
-    "link     direct, same network, open after 45ms",
+    "link     direct, same network, connected in 45ms",
     "upload   ██████████████░░░░░░░░░░ 60 %  1.2 MB of 2.0 MB  6.0 MB/s  133ms left",
   ]);
 });
@@ -102,8 +102,8 @@ Deno.test("inputs that take long to read are told, until a worker is asked", () 
 
 Deno.test("a transfer that had nothing to move says so, and once", () => {
   const cases: ["uploaded" | "downloaded", string, string, string][] = [
-    ["uploaded", "upload   ", "Uploaded", "nothing to send, the worker has it all"],
-    ["downloaded", "results  ", "Downloaded", "nothing to fetch, it is all here"],
+    ["uploaded", "upload   ", "Uploaded", "nothing to upload, the worker already has the files"],
+    ["downloaded", "results  ", "Downloaded", "nothing to download, the files are already here"],
   ];
   for (const [type, label, plain, text] of cases) {
     const empty: SubmissionEvent = { type, bytes: 0, bytesMax: 0 };
@@ -154,7 +154,7 @@ Deno.test("live, the training has a bar, losses, a plot and the last line of out
   const lines = liveLines(viewAfter(12), { columns: 100, rows: 24, isColored: false }, 0);
   match(
     lines[4] ?? "",
-    /^training █{16}░{8} 66 % {2}2 of 3 epochs {2}200ms an epoch {2}200ms left$/,
+    /^training █{16}░{8} 66 % {2}2 of 3 epochs {2}200ms per epoch {2}200ms left$/,
   );
   equal(lines[5], "loss     train 0.2500  validation 0.2000  best 0.2000 after epoch 2");
   match(lines[6] ?? "", /^ +0\.5000 ┼/);
@@ -227,5 +227,5 @@ Deno.test("a silent worker is named, and a lost one is reported once, however of
   for (const leftMs of [9_000, 8_000]) {
     screen.watch({ type: "worker_lost", worker, reason: "", leftMs });
   }
-  match(io.outLines.join("\n"), /^gpu-a does not answer.*doctor gpu-a`\nLost the link.*$/);
+  match(io.outLines.join("\n"), /^gpu-a is not responding.*doctor gpu-a`\nLost the connection.*$/);
 });

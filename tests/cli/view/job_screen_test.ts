@@ -12,7 +12,7 @@ Deno.test("line by line, a submission reads as a story", () => {
   const io = show({});
   deepEqual(io.outLines, [
     "Chose gpu-a (24 GB, A5000�, 1 of 3 available)",
-    "Linked: direct, same network, open after 45ms",
+    "Linked: direct, same network, connected in 45ms",
     "Reserved for job-12345678",
     "Uploaded 1.2 MB of 2.0 MB (60 %)",
     "Uploaded 2.0 MB of 2.0 MB (100 %)",
@@ -97,7 +97,7 @@ Deno.test("of several models it is said which one trains, and each has losses of
 });
 
 Deno.test("what the worker says of itself is told to everybody", () => {
-  const text = "[The worker is to stop: this job comes to its end first]";
+  const text = "[The worker will stop after this job finishes]";
   const event = { type: "output", stream: "stderr", text, isOfWorker: true } as const;
   for (const isTerminal of [false, true]) {
     const io = fakeIo({ isTerminal });
@@ -132,7 +132,7 @@ Deno.test("what the trainer said last is told when it has failed", () => {
     return io.errLines;
   };
   const lines = Array.from({ length: 20 }, (_, index) => `  line ${index + 11}`);
-  const told = ["The last lines of the trainer:", ...lines];
+  const told = ["Last lines of the trainer's output:", ...lines];
   deepEqual(fail({}), told);
   deepEqual(fail({ isTerminal: true }), told);
   deepEqual(fail({ isVerbose: true }), []);

@@ -6,19 +6,19 @@ import type { LinkedEvent } from "../../../lib/client/job/event.ts";
 import { peer } from "../../mesh/peers.ts";
 
 const cases: [LinkedEvent["path"], LinkedEvent["backend"], string][] = [
-  ["machine", "native", "direct, same machine, open after 5ms"],
-  ["host", "native", "direct, same network, open after 5ms"],
-  ["srflx", "native", "direct, over the internet, open after 5ms"],
+  ["machine", "native", "direct, same computer, connected in 5ms"],
+  ["host", "native", "direct, same network, connected in 5ms"],
+  ["srflx", "native", "direct, over the internet, connected in 5ms"],
   [
     "relay",
     "native",
-    "by a relay, open after 5ms; in the worker's own network, or by its VPN, it is faster",
+    "through a relay, connected in 5ms; transfers are faster on the worker's network or VPN",
   ],
-  ["unknown", "native", "direct, open after 5ms"],
+  ["unknown", "native", "direct, connected in 5ms"],
   [
     "host",
     "werift",
-    "direct, same network, open after 5ms; by werift, which is slower than the native library",
+    "direct, same network, connected in 5ms; using werift, which is slower than the native library",
   ],
 ];
 for (const [path, backend, text] of cases) {
@@ -30,6 +30,6 @@ for (const [path, backend, text] of cases) {
 Deno.test("who waits for a link is told where the reason is to be had", () => {
   equal(
     linkingText(peer("gpu-box-aaaaaaaaaaaaaaaaaaaa")),
-    "no way to gpu-box yet, still trying; why, says `sleap-rtc doctor gpu-box`",
+    "still trying to connect to gpu-box; to diagnose, run `sleap-rtc doctor gpu-box`",
   );
 });

@@ -44,7 +44,7 @@ Deno.test("live, after the last frame it is said what the tracker does, and for 
   const lines = liveLines(viewOf([started(), predicted(4), predicted(12)]), SCREEN, 3 * MINUTE);
   match(
     lines.at(-1) ?? "",
-    /100 % {2}12 of 12 frames {2}writing the file, and the identities in it, for 3m$/,
+    /100 % {2}12 of 12 frames {2}finishing the tracks and writing the file, for 3m$/,
   );
 });
 
@@ -64,9 +64,9 @@ Deno.test("line by line, a tracker that is silent is told of until it ends", () 
   deepEqual(io.outLines, [
     "Started",
     "Predicted on 12 of 12 frames (100 %)",
-    "Now it is writing the file, and the identities in it; with many frames this takes long",
-    "Still writing the file, and the identities in it, for 10m",
-    "Still writing the file, and the identities in it, for 20m",
+    "Now finishing the tracks and writing the file; this can be slow for long videos",
+    "Still finishing the tracks and writing the file, for 10m",
+    "Still finishing the tracks and writing the file, for 20m",
     "Predicted in 21m",
   ]);
   screen.close();

@@ -93,7 +93,7 @@ Deno.test("a trainer that does not work is told with its reason", () => {
     ],
   });
   const lines = workerLines(list, ADMIN, { columns: 100, isColored: false });
-  equal(lines.at(-1), `gpu-a: sleap-nn cannot train there: ${fault}`);
+  equal(lines.at(-1), `gpu-a: sleap-nn failed its self-test: ${fault}`);
   match(lines.join("\n"), /^1 of 3 workers, 0 available, /m);
 });
 
@@ -113,8 +113,8 @@ Deno.test("a GPU that others use, or that failed, is told beside the status", ()
     [{ gpu_in_use_by_others: false }, true, "available"],
     [{ gpu_in_use_by_others: true, gpu_fault: "GPU is lost" }, true, "available (GPU failed)"],
     [{ gpu_in_use_by_others: true }, false, "available (silent)"],
-    [{ is_trying_trainer: true }, true, "available (trying its trainer)"],
-    [{ trainer_fault: "No module named 'torch'" }, true, "available (trainer fails)"],
+    [{ is_trying_trainer: true }, true, "available (self-test running)"],
+    [{ trainer_fault: "No module named 'torch'" }, true, "available (trainer failed)"],
   ];
   for (const [properties, alive, wanted] of statuses) {
     const list = listOf({
@@ -152,7 +152,7 @@ Deno.test("versions are shown where one is not ours", () => {
   equal(mixed.at(-1), `Versions differ: this program is ${SOFTWARE_VERSION}`);
   equal(
     shown(SOFTWARE_VERSION, "99.1.0").at(-1),
-    `Versions differ: this program is ${SOFTWARE_VERSION}, the server 99.1.0`,
+    `Versions differ: this program is ${SOFTWARE_VERSION}, the server is 99.1.0`,
   );
 });
 
@@ -185,13 +185,13 @@ Deno.test("an empty list has a footer that says so, and a stale one a warning", 
   });
   deepEqual(workerLines(empty, { via: "server", tookMs: 12 }, { columns: 80, isColored: false }), [
     "0 of 2 workers, 0 available, no admin, answered by server in 12.0 ms",
-    "Stale: the workers have had no admin at the server for 1m 1s",
+    "Stale: no admin worker has been connected to the server for 1m 1s",
   ]);
   const [, byAdmin] = workerLines(empty, { via: "admin", tookMs: 12 }, {
     columns: 80,
     isColored: false,
   });
-  equal(byAdmin, "Stale: the worker that answered has been cut off from the others for 1m 1s");
+  equal(byAdmin, "Stale: the worker that answered has been disconnected from the others for 1m 1s");
 });
 
 Deno.test("what a worker says of itself cannot move the cursor", () => {

@@ -77,19 +77,19 @@ function show(
 
 Deno.test("elsewhere than on a terminal, each change is a line", () => {
   deepEqual(show().outLines, [
-    "12:03:04 watching gpu-a (native link, 32 ms)",
+    "12:03:04 watching gpu-a (native connection, 32 ms)",
     "12:03:04 admin is gpu-a (term 2)",
     "12:03:04 gpu-a available",
     "12:03:04 gpu-b available",
-    "12:03:05 gpu-b available → busy (job-12345678 of laptop)",
+    "12:03:05 gpu-b available → busy (job-12345678 from laptop)",
     "12:03:06 lost gpu-a, looking for another worker: silent",
-    "12:03:06 stale: no news of the room for 3.2s",
-    "12:03:06 gpu-a does not respond [stale for 3.2s]",
+    "12:03:06 stale: no updates from the room for 3.2s",
+    "12:03:06 gpu-a is not responding [stale for 3.2s]",
     "12:03:07 admin is gpu-b (term 3)",
     "12:03:07 up to date again",
     "12:03:07 gpu-b busy → available",
     "12:03:07 gpu-a left",
-    "12:03:08 gpu-b has changed its description",
+    "12:03:08 gpu-b has updated its properties",
     "12:03:08 gpu-c available, silent",
   ]);
 });
@@ -97,7 +97,7 @@ Deno.test("elsewhere than on a terminal, each change is a line", () => {
 Deno.test("filters leave out what nobody asked for", () => {
   const lines = show({ filters: { status: "busy" } }).outLines;
   deepEqual(lines.filter((line) => / gpu-b .*→/.test(line)), [
-    "12:03:05 gpu-b available → busy (job-12345678 of laptop)",
+    "12:03:05 gpu-b available → busy (job-12345678 from laptop)",
     "12:03:07 gpu-b busy → available",
   ]);
   ok(!lines.some((line) => /^[\d:]+ gpu-[ac] /.test(line)));
@@ -143,7 +143,7 @@ Deno.test("on a terminal the table changes in place, and the last changes stand 
   match(io.drawn[1] ?? "", /gpu-b +busy +16 GB +- +job-12345678/);
   const last = io.drawn.at(-1) ?? "";
   match(last, /gpu-c +available \(silent\)/);
-  match(last, /admin gpu-b, answered by own replica of gpu-a in 0\.0 ms/);
+  match(last, /admin gpu-b, answered by the local copy on gpu-a in 0\.0 ms/);
   equal(last.match(/12:03:0\d/g)?.length, 5);
   for (const text of io.drawn) ok(text.split("\n").length <= 24, text);
 });

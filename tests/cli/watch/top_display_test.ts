@@ -53,15 +53,15 @@ Deno.test("a room that is cut off, lost or not found yet says so, and since when
   const head = (view: Parameters<typeof fullRoom>[0]) => topLines(fullRoom(view), page(120));
   equal(
     head({ list: stale })[1],
-    "Stale for 1m 5s: gpu-a is cut off from the others, or silent",
+    "Stale for 1m 5s: gpu-a is disconnected from the other workers or not responding",
   );
   deepEqual(head({ list: stale, trouble: "it is\u0007 gone" }).slice(1, 3), [
     "Looking for another worker: it is� gone",
     "Stale for 1m 5s",
   ]);
   deepEqual(head({ watched: undefined, trouble: undefined }), ["Looking for a worker"]);
-  deepEqual(head({ watched: undefined, trouble: "there is none" }), [
-    "Looking for a worker: there is none",
+  deepEqual(head({ watched: undefined, trouble: "none is online" }), [
+    "Looking for a worker: none is online",
   ]);
 });
 

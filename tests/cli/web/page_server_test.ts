@@ -50,7 +50,7 @@ Deno.test("the address on a browser's command line works once", async () => {
 
 Deno.test("a port that is taken is named, with what to do", async () => {
   await using server = new PageServer(FILES, 0);
-  throws(() => new PageServer(FILES, Number(new URL(server.url).port)), /choose another --port/);
+  throws(() => new PageServer(FILES, Number(new URL(server.url).port)), /Choose another --port/);
 });
 
 Deno.test("a slow reader skips to the latest model", async () => {

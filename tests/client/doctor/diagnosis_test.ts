@@ -61,7 +61,7 @@ Deno.test("doctor: an invite that is not of the room", () =>
   SignalingLab.with(async ({ room }) => {
     const findings = await diagnosed({ ...room, token: "a".repeat(26) });
     deepEqual(parts(findings), ["ok server", "error room"]);
-    match(findings[1]?.says ?? "", /Expected the token of a room that exists/);
+    match(findings[1]?.says ?? "", /does not exist, has expired, or has a different token/);
   }));
 
 Deno.test("doctor: a room without workers", () =>
@@ -79,10 +79,10 @@ Deno.test("doctor: a server whose WebSocket something stops", async () => {
   );
   const url = `http://127.0.0.1:${server.addr.port}`;
   const roomId = "aaaaaaaaaaaa";
-  if (!isRoomId(roomId)) throw new Error(`Expected a room id, got ${roomId}`);
+  if (!isRoomId(roomId)) throw new Error(`Invalid room ID: ${roomId}`);
   const findings = await diagnosed({ server: url, roomId, token: "a".repeat(26), secret: "s" });
   deepEqual(parts(findings), ["ok server", "error server"]);
-  match(findings[1]?.says ?? "", /answers, and opens no WebSocket/);
+  match(findings[1]?.says ?? "", /responds, but the WebSocket connection failed/);
 });
 
 Deno.test("doctor: a worker that only the server reaches, and one that is not there", () =>
@@ -91,12 +91,12 @@ Deno.test("doctor: a worker that only the server reaches, and one that is not th
       const findings = await diagnosed(room, { worker: "gpu" });
       const all = ["ok worker", "ok relay", "warning direct", "warning webrtc", "error disk"];
       deepEqual(parts(findings).slice(3), all);
-      match(findings[4]?.says ?? "", /through the server, there and back in .*, .* [kM]?B\/s$/);
+      match(findings[4]?.says ?? "", /through the server, round trip .*, .* [kM]?B\/s$/);
       ok(Number(findings[4]?.figures?.["mb_per_s"]) > 0);
-      match(findings[5]?.says ?? "", /gpu opens no port for direct transfers/);
+      match(findings[5]?.says ?? "", /gpu has no open port for direct transfers/);
       const other = await diagnosed(room, { worker: "tub" });
       deepEqual(parts(other).slice(3), ["error workers"]);
-      match(other[3]?.says ?? "", /called `tub`, got none: the room has gpu/);
+      match(other[3]?.says ?? "", /`tub` not found\. Workers in this room: gpu/);
     }, {
       disksAsked: (link) => tellPeer(link, { type: "disk_report", free_bytes: 0, mounts: [] }),
     })
@@ -111,10 +111,10 @@ Deno.test("doctor: a port of a worker that leads nowhere, or that lets nobody in
     await withWorker(room, async () => {
       const look = { worker: "gpu", last: "direct", openMs: 2_000 } as const;
       const strange = (await diagnosed(room, look)).at(-1);
-      match(strange?.says ?? "", /Port \d+ of gpu answers, and lets no link in/);
+      match(strange?.says ?? "", /Port \d+ on gpu is open, but the connection failed/);
       port.invitation = (linkId) => ({ ...invitation(linkId), addresses: ["255.255.255.255"] });
       const away = (await diagnosed(room, look)).at(-1);
-      match(away?.says ?? "", /Port \d+ of gpu is out of reach \(255\.255\.255\.255\)/);
+      match(away?.says ?? "", /Cannot reach port \d+ on gpu \(255\.255\.255\.255\)/);
     }, { port });
   }));
 
@@ -137,7 +137,7 @@ Deno.test("doctor: a worker that nothing reaches", () =>
     withWorker(room, async () => {
       const findings = await diagnosed(room, { openMs: 500 });
       deepEqual(parts(findings).slice(4), ["error worker"]);
-      match(findings[4]?.says ?? "", /gpu answers neither through the server nor directly/);
+      match(findings[4]?.says ?? "", /Cannot reach gpu, directly or through the server/);
     })
   ));
 
@@ -153,7 +153,7 @@ Deno.test({
         const worker = await InProcessWorker.start(folder, "exit 1", signaling);
         const findings = await diagnosed(signaling.room, { last: "relay" });
         deepEqual(parts(findings).slice(4), ["warning relay"]);
-        match(findings[4]?.says ?? "", /The way through the server does not hold/);
+        match(findings[4]?.says ?? "", /The connection through the server failed/);
         await worker.stop();
       })
     ),

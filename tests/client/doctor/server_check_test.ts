@@ -42,7 +42,7 @@ const health = (aheadMs: number) => ({
 Deno.test("doctor: a name that nobody knows", async () => {
   assertFound(
     await findingsAt("http://lab.invalid:8080"),
-    ["error server", /Nobody knows an address of lab\.invalid; is the name right/],
+    ["error server", /Cannot find the host lab\.invalid \(DNS lookup failed\); check the name/],
   );
 });
 
@@ -52,7 +52,7 @@ Deno.test("doctor: a machine where nothing listens", async () => {
   listener.close();
   assertFound(
     await findingsAt(`http://127.0.0.1:${port}`),
-    ["error server", /nothing listens on port \d+; run `sleap-rtc signal` there/],
+    ["error server", /nothing is listening on port \d+; run `sleap-rtc signal` on that computer/],
   );
 });
 
@@ -60,7 +60,10 @@ Deno.test("doctor: something else at the server's address", () =>
   answering({ hello: "world" }, async (port) => {
     assertFound(
       await findingsAt(`http://127.0.0.1:${port}`),
-      ["error server", /Something else answers at .*; check the address in your invite/],
+      [
+        "error server",
+        /is not a sleap-rtc signaling server; check the address in your invite/,
+      ],
     );
   }));
 
@@ -73,7 +76,7 @@ Deno.test("doctor: a certificate that is not trusted, and one that is", () =>
     );
     assertFound(
       await findingsAt(server, AUTHORITY),
-      ["ok server", /answers in .* \(version 0\.0\.9, this is /],
+      ["ok server", /responded in .* \(version 0\.0\.9, this computer has /],
     );
     assertFound(
       await findingsAt(`http://localhost:${port}`),
@@ -86,7 +89,7 @@ Deno.test("doctor: a clock that is wrong", () =>
     assertFound(
       await findingsAt(`http://127.0.0.1:${port}`),
       ["ok server", /answers/],
-      ["warning clock", /clock is 2h ahead of the server's; set it/],
+      ["warning clock", /clock is 2h ahead of the server's; correct the clock/],
     );
   }));
 
@@ -94,7 +97,7 @@ Deno.test("doctor: an address that no packet reaches", async () => {
   // A socket may not connect to everybody at once: so the system says at once that there is no way.
   assertFound(
     await findingsAt("http://255.255.255.255:8080"),
-    ["error server", /does not answer on port 8080; is it running, and does each firewall/],
+    ["error server", /is not responding on port 8080; check that it is running and that firewalls/],
   );
 });
 
@@ -105,7 +108,7 @@ Deno.test("doctor: something that hangs up before it answers", async () => {
   })();
   assertFound(
     await findingsAt(`http://127.0.0.1:${listener.addr.port}`),
-    ["error server", /is reached, and then gives no answer; the server may hang/],
+    ["error server", /but received no response; check whether the server is frozen/],
   );
   listener.close();
   await hangingUp;
@@ -117,7 +120,10 @@ Deno.test("doctor: a proxy that is not there", async () => {
   try {
     assertFound(
       await findingsAt("http://lab.example.org:8080"),
-      ["error server", /The proxy is out of reach: Nobody knows .*; HTTPS_PROXY, HTTP_PROXY/],
+      [
+        "error server",
+        /Cannot reach the proxy: Cannot find the host .*; check that HTTPS_PROXY, HTTP_PROXY/,
+      ],
     );
   } finally {
     if (before === undefined) Deno.env.delete("HTTP_PROXY");

@@ -43,14 +43,17 @@ const at = (port: number) => ({ address: "203.0.113.7", port });
 Deno.test("doctor: a router that keeps one port for all, and one that does not", async () => {
   await withServers([at(4_000), at(4_000)], async ([one, other]) => {
     const found = await checkUdp([{ url: `stun:${one}` }, { url: `turn:${other}?transport=udp` }]);
-    match(found.says, /seen as 203\.0\.113\.7 and keeps one port for all: direct links can open/);
+    match(
+      found.says,
+      /public address 203\.0\.113\.7 and a fixed port, so direct connections can work/,
+    );
     deepEqual([found.is, found.figures], ["ok", { nat: "one_port" }]);
   });
   await withServers([at(4_000), at(4_001)], async (places) => {
     const found = await checkUdp(places.map((place) => ({ url: `stun:${place}` })));
     match(
       found.says,
-      /by a router that is seen as .*, and takes another port for each destination/,
+      /through a router with the public address .*, which uses a different port for each destination \(symmetric NAT\)/,
     );
     deepEqual([found.is, found.figures], ["warning", { nat: "port_each" }]);
   });
@@ -69,10 +72,13 @@ Deno.test("doctor: datagrams that come back, that do not, and nobody to ask", as
   const port = await StunPort.open({ hostname: "127.0.0.1", port: 0 }, { clock, log: SILENT_LOG });
   if (port === undefined) throw new Error("Expected a port");
   const servers = [{ url: `stun:127.0.0.1:${port.port}` }];
-  match((await checkUdp(servers)).says, /UDP reaches 127\.0\.0\.1, with no router/);
+  match((await checkUdp(servers)).says, /UDP reaches 127\.0\.0\.1 directly \(no NAT\)/);
   await port.close();
   const blocked = await checkUdp(servers);
   deepEqual(blocked.is, "warning");
-  match(blocked.says, /No datagram comes back from 127\.0\.0\.1, port \d+/);
-  match((await checkUdp([])).says, /Nobody says how other networks see this computer/);
+  match(blocked.says, /No UDP response from 127\.0\.0\.1, port \d+/);
+  match(
+    (await checkUdp([])).says,
+    /No STUN server is configured, so this computer's public address is unknown/,
+  );
 });

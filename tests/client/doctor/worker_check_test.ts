@@ -12,11 +12,14 @@ Deno.test("doctor: a worker that is well, that is silent, and whose GPU or train
   const told = having({ gpu_model: "RTX A5000", gpu_memory_mb: 24_000 });
   match(healthOf(view("gpu", told)).says, /gpu is available: RTX A5000, 24 GB of GPU memory/);
   const dead = healthOf(view("gpu", { alive: false, last_heard_ms: 180_000 }));
-  deepEqual([dead.is, dead.says], ["error", "gpu has given no sign of life for 3m"]);
+  deepEqual([dead.is, dead.says], ["error", "gpu has not responded for 3m"]);
   for (
     const [fault, says] of [
-      [{ gpu_fault: "fell off the bus" }, "The GPU of gpu fails: fell off the bus"],
-      [{ trainer_fault: "No module named 'torch'" }, /The trainer of gpu fails: No module named/],
+      [{ gpu_fault: "fell off the bus" }, "The GPU on gpu is not working: fell off the bus"],
+      [
+        { trainer_fault: "No module named 'torch'" },
+        /The trainer on gpu is not working: No module named/,
+      ],
     ] as const
   ) {
     const finding = healthOf(view("gpu", having(fault)));
@@ -33,10 +36,10 @@ Deno.test("doctor: a worker's disk that is full, nearly so, and not; mounts that
       .map(({ is, part, says }) => `${is} ${part}: ${says}`);
   };
   deepEqual(found(0), ["error disk: The disk of gpu is full"]);
-  deepEqual(found(1.5e9), ["warning disk: gpu has room for 2 GB of a job's files"]);
+  deepEqual(found(1.5e9), ["warning disk: gpu has 2 GB of free space for job files"]);
   deepEqual(found(8e11, null), [
-    "ok disk: gpu has room for 800 GB of a job's files",
-    "ok mounts: gpu reads videos under videos",
+    "ok disk: gpu has 800 GB of free space for job files",
+    "ok mounts: gpu can read videos in videos",
   ]);
-  deepEqual(found(8e11, "is gone").slice(1), ["warning mounts: The mount `videos` of gpu is gone"]);
+  deepEqual(found(8e11, "is gone").slice(1), ["warning mounts: The mount `videos` on gpu is gone"]);
 });

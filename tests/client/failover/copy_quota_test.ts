@@ -57,18 +57,18 @@ Deno.test("an input is free of the quota only if the mount really has it", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using at = await scene();
-  await rejects(at.inputs({ absent: VIDEO }, "absent"), /within 25 %/);
-  await rejects(at.inputs({ longer: noise(2_001) }), /within 25 %/);
-  await rejects(at.inputs({ different: noise(2_000, 2) }), /within 25 %/);
-  await rejects(at.inputs({ once: VIDEO, twice: VIDEO }), /within 25 %/);
+  await rejects(at.inputs({ absent: VIDEO }, "absent"), /within --inputs-max and 25 %/);
+  await rejects(at.inputs({ longer: noise(2_001) }), /within --inputs-max and 25 %/);
+  await rejects(at.inputs({ different: noise(2_000, 2) }), /within --inputs-max and 25 %/);
+  await rejects(at.inputs({ once: VIDEO, twice: VIDEO }), /within --inputs-max and 25 %/);
   await at.inputs({ video: VIDEO });
 });
 
 Deno.test("checkpoints beyond the quota are refused, and the last ones stay", async () => {
   await using at = await scene();
   await at.checkpoints({ "m.1.ckpt": noise(1_500) });
-  await rejects(at.checkpoints({ "m.2.ckpt": noise(1_500, 2) }), /within 50 %/);
-  await rejects(at.inputs({ small: noise(10) }), /within 25 %/);
+  await rejects(at.checkpoints({ "m.2.ckpt": noise(1_500, 2) }), /within --inputs-max and 50 %/);
+  await rejects(at.inputs({ small: noise(10) }), /within --inputs-max and 25 %/);
   equal(at.copy.resumption.epochs, 1);
 });
 
@@ -84,7 +84,7 @@ Deno.test("transfers at the same time share the quota, and each is within --inpu
   {
     using first = at.quota.reserve("inputs");
     await first.admit(600);
-    await rejects(at.inputs({ second: noise(600) }), /within 25 %/);
+    await rejects(at.inputs({ second: noise(600) }), /within --inputs-max and 25 %/);
   }
   await at.inputs({ second: noise(600) });
   using limited = new CopyQuota(at.copy.folder, 100).reserve("checkpoints");

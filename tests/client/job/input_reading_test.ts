@@ -53,5 +53,5 @@ Deno.test("inputs: nothing is read on for a job that nobody takes", async () => 
     manifest = reading.manifest;
     return Promise.resolve();
   });
-  await rejects(manifest, /not needed any more/);
+  await rejects(manifest, /no longer needed/);
 });

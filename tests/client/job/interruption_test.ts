@@ -80,7 +80,7 @@ test(
     const error = await endOf(submit(signaling, request));
     ok(error instanceof Failure, String(error));
     equal(error.kind, "worker_lost");
-    match(error.message, /may have begun there: sleap-rtc follow job-/);
+    match(error.message, /may have started\. To check: sleap-rtc follow job-/);
   },
 );
 
@@ -99,7 +99,7 @@ test(
     };
     const error = await endOf(submit(signaling, { ...request, reattachMs: 30_000 }));
     ok(error instanceof Failure, String(error));
-    match(error.message, /may have begun there: sleap-rtc follow job-/);
+    match(error.message, /may have started\. To check: sleap-rtc follow job-/);
   },
 );
 

@@ -192,7 +192,7 @@ test("a job of another room is not looked for in this one", LEARNS, async (scene
   records.save({ ...known, room_id: roomOf("elsewhere1") });
   const { kind, message } = await failureOf(endJob(scene.jobId, "cancel", scene.options));
   equal(kind, "no_worker");
-  match(message, /Expected the room elsewhere1, where job-/);
+  match(message, /job-\w+ was submitted to room elsewhere1/);
   equal(scene.worker.status, "busy");
 });
 
@@ -207,7 +207,7 @@ test("a stranger can do nothing with the job", LEARNS, async (scene) => {
   ) {
     const { kind, message } = await failureOf(attempt());
     equal(kind, "job_refused");
-    match(message, /no (such job|results of such a job) of this client/);
+    match(message, /not on this worker, or (it )?was submitted from another computer/);
   }
   equal(scene.worker.status, "busy");
 });
@@ -257,9 +257,9 @@ test("a cancel frees the worker, and whoever follows hears of it", LEARNS, async
   equal((await following).kind, "job_cancelled");
   await until("a free worker", () => worker.status === "available");
   const again = await failureOf(endJob(jobId, "cancel", scene.options));
-  match(again.message, /The job was cancelled already/);
+  match(again.message, /The job was already cancelled/);
   const late = await failureOf(fetchResults(jobId, join(scene.request.folder, "x"), scene.options));
-  match(late.message, /The job was cancelled already, and has no results/);
+  match(late.message, /The job was already cancelled and has no results/);
 });
 
 test(

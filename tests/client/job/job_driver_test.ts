@@ -42,7 +42,9 @@ class WorkerBackend implements LinkBackend {
 
   /** The worker's end of the last link. */
   get worker(): LinkEnd {
-    if (this.#worker === undefined) throw new Error("Expected a link to the worker, got none");
+    if (this.#worker === undefined) {
+      throw new Error("The demo client did not connect to the worker");
+    }
     return this.#worker;
   }
 
@@ -163,12 +165,12 @@ test(
     try {
       // Both at once: whichever fails first must be heard.
       await Promise.all([
-        rejects(sender.done, /gave up/),
+        rejects(sender.done, /stopped the transfer/),
         rejects(download, {
           kind: "no_place",
           message:
-            `Expected 50 kB on the disk of ${results.path}, got 16 kB; make room on it and ` +
-            `run \`sleap-rtc results ${JOB}\``,
+            `Not enough disk space for : 50 kB${results.path} needed, 16 kB free; free some ` +
+            `space and run \`sleap-rtc results ${JOB}\``,
         }),
       ]);
     } finally {
@@ -208,7 +210,7 @@ test("a worker that never offers results is given up in the end, and that is sai
   equal(end.cause.kind, "worker_lost");
   equal(
     end.cause.message,
-    "Expected the worker to offer the results within 300000 ms, got nothing",
+    "The worker did not offer the results within 300000 ms",
   );
   await rejects(Deno.stat(results.path), Deno.errors.NotFound);
   equal(timers.pending.size, 0);

@@ -84,7 +84,7 @@ Deno.test("job records: who was last sent what lies there, in that room", () =>
 Deno.test("job records: a file that is none is named, and not taken for a job", () =>
   withFolder(async (folder) => {
     await Deno.writeTextFile(join(folder, `${ONE}.json`), `{"version":2}`);
-    await rejects(new JobRecords(folder).find(ONE), /Expected a job's record in .*job-one11111/);
+    await rejects(new JobRecords(folder).find(ONE), /Cannot read the job record .*job-one11111/);
   }));
 
 Deno.test("job records: one that cannot be read does not hide the others", () =>
@@ -98,7 +98,7 @@ Deno.test("job records: one that cannot be read does not hide the others", () =>
     equal(unread.length, 1);
     match(
       unread.join(),
-      /Expected a job's record in .*job-two22222.*: a later version of sleap-rtc wrote it; update/,
+      /Cannot read the job record .*job-two22222.*: it was written by a newer version; update/,
     );
   }));
 

@@ -28,11 +28,11 @@ Deno.test("the place counts those whose clients are there, and each worker has i
   assert.deepEqual(
     queueStatus.obstacles.map(({ worker, kind, reason }) => `${worker} ${kind}: ${reason}`),
     [
-      "w1 busy: runs job-0000000z of laptop",
+      "w1 busy: is running job-0000000z from laptop",
       "w2 unfit: has 8000 MB of GPU memory",
-      "w3 away: does not respond",
-      "w4 unfit: takes no more jobs",
-      "w5 busy: is reserved for job-0000000y of ben",
+      "w3 away: is not responding",
+      "w4 unfit: is not accepting jobs",
+      "w5 busy: is reserved for job-0000000y from ben",
       "w6 free: is free",
     ],
   );
@@ -59,8 +59,8 @@ Deno.test("of a job that some workers refused, they say so", () => {
   const room = list([view("w1", serving("busy", "z")), view("w2")], [waiting("a")]);
   const { obstacles } = queueStatusOf(room, jobOf("a"), { ...ANY, workers: [peer_id] });
   assert.deepEqual(obstacles.map(({ kind, reason }) => `${kind}: ${reason}`), [
-    "busy: runs job-0000000z of laptop",
-    "unfit: would not run it",
+    "busy: is running job-0000000z from laptop",
+    "unfit: cannot run this job",
   ]);
 });
 
@@ -69,7 +69,11 @@ const rooms: [string, readonly WorkerView[], boolean][] = [
   ["one that fits is busy", [view("w1", { ...serving("busy", "z"), ...LARGE_ONE })], true],
   ["none is large enough", [view("w1", serving("busy", "z"))], false],
   ["one that fits is dead", [view("w1", { alive: false, ...LARGE_ONE })], false],
-  ["one that fits is in maintenance", [view("w1", { status: "maintenance", ...LARGE_ONE })], true],
+  [
+    "one that fits is under maintenance",
+    [view("w1", { status: "maintenance", ...LARGE_ONE })],
+    true,
+  ],
   ["one that fits drains", [view("w1", { status: "draining", ...LARGE_ONE })], false],
 ];
 for (const [what, workers, expected] of rooms) {

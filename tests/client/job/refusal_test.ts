@@ -16,7 +16,7 @@ const refusal = {
 } as const;
 const cases: [string, number | undefined, string][] = [
   ["that says no more", undefined, "gpu: The worker runs another job"],
-  ["that says when", 754_000, "gpu: The worker runs another job; ask again in 12m 34s"],
+  ["that says when", 754_000, "gpu: The worker runs another job; try again in 12m 34s"],
 ];
 for (const [what, retry_after_ms, message] of cases) {
   Deno.test(`a refusal ${what}, as a person reads it`, () => {

@@ -85,7 +85,7 @@ Deno.test("result folder: one that cannot be made is a failure with what to do",
     const error = await ResultFolder.prepare(join(folder, "file", "out"), JOB).catch((one) => one);
     ok(error instanceof Failure, String(error));
     equal(error.kind, "no_place");
-    match(error.message, /^Expected a place for the results at .*; give another --output$/);
+    match(error.message, /^Cannot create the results folder .*\. Choose another --output\.$/);
   }));
 
 function manifestOf(text: string, ...paths: string[]) {
@@ -109,7 +109,7 @@ for (
       await make(join(folder, "out"));
       await rejects(
         ResultFolder.prepare(join(folder, "out"), JOB),
-        /Expected a new or empty folder/,
+        /Choose a new or empty folder with --output/,
       );
       deepEqual(await names(folder), ["out"]);
     }));

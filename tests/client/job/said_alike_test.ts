@@ -14,8 +14,8 @@ const cases: [string, [string, string][], string[]][] = [
   ["one worker", [["w1", "is busy"]], ["w1 is busy"]],
   [
     "several, and one that says something else",
-    [["w1", "is busy"], ["w2", "does not respond"], ["w3", "is busy"], ["w4", "is busy"]],
-    ["w1, w3 and w4: each is busy", "w2 does not respond"],
+    [["w1", "is busy"], ["w2", "is not responding"], ["w3", "is busy"], ["w4", "is busy"]],
+    ["w1, w3 and w4: each is busy", "w2 is not responding"],
   ],
 ];
 for (const [what, pairs, sentences] of cases) {
@@ -41,6 +41,7 @@ Deno.test("ten workers that refuse a job for one reason refuse it in one sentenc
     }));
   equal(
     refusalOfAll(refusals).message,
-    "No worker takes the job: w0, w1, w2, w3, w4, w5, w6, w7, w8 and w9: The worker does not find a video",
+    "No worker accepted the job: w0, w1, w2, w3, w4, w5, w6, w7, w8 and w9: The worker does " +
+      "not find a video",
   );
 });

@@ -49,13 +49,13 @@ Deno.test("several GPUs: who waits is told why free ones stay idle", () => {
     is_present: true,
   }];
   const { obstacles } = queueStatusOf({ ...LIST, waiting }, jobOf("b"), ANY);
-  equal(obstacles[0]?.reason, "saves its free GPUs for job-0000000a, which needs 3");
+  equal(obstacles[0]?.reason, "is keeping its free GPUs for job-0000000a, which needs 3");
 });
 
 Deno.test("several GPUs: nobody waits for them beside a worker of an earlier version", () => {
   const old = { ...BOX, metadata: { tags: [], properties: { capabilities: ["queue"] } } };
   requireQueueFor([old], 1);
-  throws(() => requireQueueFor([old], 2), /box.* runs an earlier version; update it/);
+  throws(() => requireQueueFor([old], 2), /box.* runs an older version\. Update that worker/);
 });
 
 Deno.test("several GPUs: each has a row in the table", () => {

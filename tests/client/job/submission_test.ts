@@ -80,7 +80,7 @@ test("a package that changes while it is sent is refused by the worker", WRITES,
   const error = await endOf(submit(signaling, { ...request, watch }));
   ok(error instanceof Failure, String(error));
   equal(error.kind, "job_refused");
-  match(error.message, /Expected labels.pkg.slp with digest/);
+  match(error.message, /labels.pkg.slp changed or was corrupted/);
   await until("a free worker", () => worker.status === "available");
 });
 
@@ -100,7 +100,10 @@ test("a folder with something in it is refused before anything is sent", WRITES,
   const { signaling, worker, request } = scene;
   await Deno.mkdir(join(request.folder, "results"));
   await Deno.writeTextFile(join(request.folder, "results", "mine"), "");
-  match(String(await endOf(submit(signaling, request))), /Expected a new or empty folder/);
+  match(
+    String(await endOf(submit(signaling, request))),
+    /Choose a new or empty folder with --output/,
+  );
   deepEqual(worker.statuses, []);
 });
 
@@ -150,7 +153,10 @@ test(
     const failure = await endOf(submit(signaling, request));
     ok(failure instanceof Failure, String(failure));
     equal(failure.kind, "job_failed");
-    match(failure.message, /got .*labels\.pkg\.slp with external storage.* at video0\/video/);
+    match(
+      failure.message,
+      /The labels file .*labels\.pkg\.slp has external storage.* at video0\/video/,
+    );
     deepEqual(await leftovers(request.folder), []);
   },
 );
@@ -164,7 +170,7 @@ test(
     const failure = await endOf(submit(signaling, request));
     ok(failure instanceof Failure, String(failure));
     equal(failure.kind, "corrupt");
-    const [, folder = ""] = /not safe to open, and stay in (.*?): /.exec(failure.message) ?? [];
+    const [, folder = ""] = /not safe to open and were left in (.*?): /.exec(failure.message) ?? [];
     const files = (await describeFolder(folder)).files.map(({ path }) => path);
     deepEqual(files, ["best.ckpt", "predictions.slp"]);
     ok(!(await leftovers(request.folder)).includes("results"));

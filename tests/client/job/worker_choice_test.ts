@@ -52,7 +52,7 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     [worker("a", { status: "maintenance", ...properties({ is_trying_trainer: true }) })],
     WISH,
     [],
-    ["a is trying its trainer"],
+    ["a is running its self-test"],
   ],
   [
     "workers by their names, and by their ids where two have one",
@@ -64,10 +64,10 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     ["small, gpu-abcd and gpu-klmn: each has no runner other"],
   ],
   ["one in maintenance", [worker("a", { status: "maintenance" })], WISH, [], [
-    "a is in maintenance",
+    "a is under maintenance",
   ]],
   ["one that is draining", [worker("a", { status: "draining" })], WISH, [], ["a is draining"]],
-  ["one that is silent", [worker("a", { alive: false })], WISH, [], ["a does not respond"]],
+  ["one that is silent", [worker("a", { alive: false })], WISH, [], ["a is not responding"]],
   [
     "too little memory",
     [worker("a"), worker("b", properties({ gpu_memory_mb: 24_000 }))],
@@ -122,7 +122,7 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     ],
     WISH,
     ["b"],
-    ["a has a sleap-nn that cannot train there: No module named 'torch'"],
+    ["a failed its sleap-nn self-test: No module named 'torch'"],
   ],
   [
     "a trainer that fails, for who needs another",
@@ -135,15 +135,15 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     "a has 0 MB of GPU memory",
   ]],
   ["another runner", [worker("a", properties({ runners: ["demo"] }))], WISH, [], [
-    "a has no runner sleap-nn",
+    "a does not have the runner sleap-nn",
   ]],
   ["a runner that is not stated is asked for", [worker("a", properties({}))], WISH, ["a"], []],
   ["one that was asked for", [worker("a"), worker("b")], { ...WISH, worker: peerOf("b") }, ["b"], [
-    "a was not asked for",
+    "a was not requested",
   ]],
   ["one that was asked for and is not there", [worker("a")], { ...WISH, worker: peerOf("c") }, [], [
     "c is not in the room",
-    "a was not asked for",
+    "a was not requested",
   ]],
 ];
 for (const [what, workers, wish, chosen, objections] of cases) {

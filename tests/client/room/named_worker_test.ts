@@ -24,7 +24,7 @@ Deno.test("of two that have one name the living one is meant; of two living ones
   ok(refusal instanceof Failure);
   match(
     refusal.message,
-    /one worker called `small`, got 2: small-aaaaaaaaaaaaaaaaaaaa, small-bbbbbbbbbbbbbbbbbbbb; give/,
+    /2 workers are named `small`\. Use one of these IDs: small-a{20}, small-b{20}/,
   );
   equal(refusal.kind, "no_worker");
 });
@@ -44,7 +44,7 @@ Deno.test("a name that nobody has is refused with those that there are, asked tw
   const { signal } = new AbortController();
   await rejects(
     findNamedWorker("small", session, signal),
-    /Expected a worker called `small`, got none: the room has large/,
+    /Worker `small` not found\. Workers in this room: large/,
   );
   deepEqual(asked, [{}, {}]);
   equal(await findNamedWorker("small", session, signal), SMALL.peer_id);

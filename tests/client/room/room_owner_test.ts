@@ -63,7 +63,7 @@ test("an invite lets in as many machines as it says, and the same one again", as
   await until("a link by two invites", () => linked(gpu, 1) && linked(first, 1));
   const second = begin("ann", access);
   await until("a refusal", () => second.failures.length > 0);
-  match(second.failures[0]?.message ?? "", /got one that 1 machines? .* come by/);
+  match(second.failures[0]?.message ?? "", /has reached its limit of computers \(1\)/);
   await leave(first);
   const again = begin("ann", access, identity);
   await until("its way back", () => again.isRegistered);
@@ -82,7 +82,7 @@ test("whoever is put out loses every link at once, and does not come back", asyn
   deepEqual(peers, [identity.peerIdOf("ann")]);
   await until("the end of the link", () => linked(gpu, 0));
   await until("word of it", () => ann.failures.length > 0);
-  match(ann.failures[0]?.message ?? "", /got one that the room's owner has taken back/);
+  match(ann.failures[0]?.message ?? "", /invite was revoked/);
   const again = begin("other", access, identity);
   await until("a refusal", () => again.failures.length > 0);
   ok(linked(gpu, 0));
@@ -132,11 +132,11 @@ test("an invite whose time is over lets in nobody new", async ({ owner, begin })
   const expires_at = Math.floor(Date.now() / SECOND_MS) - 1;
   const late = begin("late", accessBy(await owner.invite({ ...ANN, expires_at })));
   await until("a refusal", () => late.failures.length > 0);
-  match(late.failures[0]?.message ?? "", /got one whose time is over; ask for a new one/);
+  match(late.failures[0]?.message ?? "", /invite has expired; ask the room's owner for a new one/);
 });
 
 test("a member is no owner", async ({ owner }) => {
   const member = new RoomOwner(accessBy(await owner.invite(ANN)), SIGNAL);
   await rejects(member.invite(ANN), /Expected the room's owner, got one of its members/);
-  await rejects(member.rotate(), /Expected the room's owner/);
+  await rejects(member.rotate(), /Only the room's owner/);
 });

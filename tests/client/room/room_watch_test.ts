@@ -210,7 +210,7 @@ Deno.test("a client that does not read is dropped", () =>
         "the end of the link",
         () => events.find(({ type }) => type === "lost"),
       );
-      assert.match(lost.type === "lost" ? lost.reason : "", /reads too slowly/);
+      assert.match(lost.type === "lost" ? lost.reason : "", /receiving updates too slowly/);
       await watch.close();
     })));
 
@@ -244,7 +244,10 @@ Deno.test("a client that speaks as a worker loses its link, and nothing else hap
       for (const message of forbidden) {
         await withLink(room, before.self, session, options, async (link, lost) => {
           tellPeer(link.link, message);
-          assert.match((await lost).message, new RegExp(`client may send, got ${message.type}`));
+          assert.match(
+            (await lost).message,
+            new RegExp(`${message.type} is not a message that a client may send`),
+          );
           await assert.rejects(link.discover({}), Failure);
         });
       }

@@ -209,7 +209,10 @@ Deno.test("client job: whoever asks for what only a later version knows hears wh
   } as const;
   equal(scene.take({ type: "heard", message }), "close, failed: protocol");
   const words = unknownFailure(peer("gpu-a-aaaaaaaaaaaaaaaaaaaa"), message).message;
-  equal(words, "Expected gpu-a to know job_cancel, got an earlier version; update it");
+  equal(
+    words,
+    "gpu-a runs an older version that does not support job_cancel; update sleap-rtc on that worker",
+  );
 });
 
 Deno.test("client job: a link that opens after its end is closed", () => {

@@ -123,7 +123,7 @@ function has<T extends object>(names: T, name: string): name is keyof T & string
 
 function questionId(number: number): RequestId {
   const id = `question-${number}`;
-  if (!isRequestId(id)) throw new Error(`Expected a request id, got ${id}`);
+  if (!isRequestId(id)) throw new Error(`Invalid request ID: ${id}`);
   return id;
 }
 

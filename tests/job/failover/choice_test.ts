@@ -67,6 +67,6 @@ Deno.test("the loss is said in epochs, and no more exactly than it is known", ()
   const text = (epochs: number, epochs_lost: number, is_exact: boolean) =>
     resumptionText(2, { epochs, epochs_lost, is_exact });
   equal(text(40, 1, true), "Run 2 resumes after epoch 40: 1 epoch lost");
-  equal(text(0, 3, false), "Run 2 starts over: at least 3 epochs lost");
+  equal(text(0, 3, false), "Run 2 restarts from the beginning: at least 3 epochs lost");
   equal(text(40, 0, false), "Run 2 resumes after epoch 40: any later work is lost");
 });

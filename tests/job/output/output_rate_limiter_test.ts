@@ -19,7 +19,7 @@ Deno.test("output rate limiter: a flood is cut, counted and told of when lines p
   // 16 KiB a second are 14 lines of 1,128 and the calm one.
   deepEqual(told, [...Array.from({ length: 14 }, () => line), "calm"]);
   const leftOut = 100_000 - passed - 14;
-  equal(notice, `[${leftOut} lines left out: the trainer prints too fast or too much]`);
+  equal(notice, `[${leftOut} lines omitted: too much trainer output]`);
   deepEqual(limiter.pass("calm", 2_000), ["calm"]);
 });
 
@@ -39,7 +39,7 @@ Deno.test("output rate limiter: of lines held back at the end, the last are told
   while (limiter.pass("y".repeat(4_000), 0).length > 0);
   for (let line = 2; line <= 60; line++) limiter.pass(`${line}`.padEnd(4_000), 0);
   const told = limiter.end().map((line) => line.trimEnd());
-  equal(told[0], "[10 lines left out: the trainer prints too fast or too much]");
+  equal(told[0], "[10 lines omitted: too much trainer output]");
   deepEqual(told.slice(1), Array.from({ length: 50 }, (_, index) => `${index + 11}`));
   deepEqual(limiter.end(), []);
   while (limiter.pass("y".repeat(4_000), 0).length > 0);

@@ -78,14 +78,22 @@ for (const [what, chunks, rows] of texts) {
 }
 
 const unreadable: [string, string[], string][] = [
-  ["no header", ["1,2,3\n"], 'Expected a header that starts with `epoch`, got "1,2,3"'],
-  ["too few cells", [HEADER, "1,2\n"], 'Expected 6 cells, got 2, got "1,2"'],
-  ["an epoch in words", [HEADER, "one,,,,,\n"], 'Expected a whole epoch from 0, got "one,,,,,"'],
-  ["half an epoch", [HEADER, "0.5,,,,,\n"], 'Expected a whole epoch from 0, got "0.5,,,,,"'],
+  ["no header", ["1,2,3\n"], 'The header does not start with `epoch`: "1,2,3"'],
+  ["too few cells", [HEADER, "1,2\n"], 'The row has 2 columns instead of 6: "1,2"'],
+  [
+    "an epoch in words",
+    [HEADER, "one,,,,,\n"],
+    'The epoch is not a whole number of 0 or more, got "one,,,,,"',
+  ],
+  [
+    "half an epoch",
+    [HEADER, "0.5,,,,,\n"],
+    'The epoch is not a whole number of 0 or more, got "0.5,,,,,"',
+  ],
   [
     "an endless line",
     [HEADER, ...Array.from({ length: 5 }, () => "1".repeat(LOG_LINE_LENGTH_MAX / 2)), "\n"],
-    "Expected a line of at most 65536 characters, got a longer one",
+    "The line is longer than 65536 characters",
   ],
 ];
 

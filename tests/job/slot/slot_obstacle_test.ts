@@ -54,7 +54,7 @@ Deno.test("slot: a job of an earlier life goes on with its number, its owner and
 Deno.test("slot: a job is adopted by a free slot alone", () => {
   const one = slot();
   one.step(RESERVE, 0);
-  throws(() => one.step({ ...ADOPTED, jobId: TWO }, 1), /Expected a free slot for job-two22222/);
+  throws(() => one.step({ ...ADOPTED, jobId: TWO }, 1), /The slot for job-two22222 is in use/);
 });
 
 const OBSTRUCTED: SlotInput = {
@@ -68,7 +68,7 @@ const STARTED: SlotInput[] = [RESERVE, COMPLETE, START];
 const MAINTAINED: SlotInput = { type: "obstructed", by: "maintenance", reason: "A new driver" };
 const RECOVERED: SlotInput = { type: "cleared", by: "maintenance" };
 const obstacles: [string, SlotInput[], SlotInput, string[]][] = [
-  ["a free slot is in maintenance", [], OBSTRUCTED, ["status maintenance -"]],
+  ["a free slot is under maintenance", [], OBSTRUCTED, ["status maintenance -"]],
   ["it refuses with the reason", [OBSTRUCTED], RESERVE, ["tell ada job_refused closed"]],
   ["it is available again", [OBSTRUCTED], CLEARED, ["status available -"]],
   ["the end of one of two obstacles does not free it", [OBSTRUCTED, TWICE], CLEARED, []],
@@ -84,7 +84,7 @@ const obstacles: [string, SlotInput[], SlotInput, string[]][] = [
     "status draining ada",
     "report 2 job_log",
   ]],
-  ["after it the slot is in maintenance", [...STARTED, MAINTAINED], DONE, [
+  ["after it the slot is under maintenance", [...STARTED, MAINTAINED], DONE, [
     "report 3 job_done",
     "status maintenance -",
   ]],

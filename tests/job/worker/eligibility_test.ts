@@ -91,9 +91,21 @@ for (const [what, spec, reason] of configs) {
 const cases: [string, Manifest, readonly string[], string | undefined, RegExp][] = [
   ["a job that fits", inputs("fly.pkg.slp", 7), ["demo"], undefined, /^$/],
   ["another runner", inputs("fly.pkg.slp", 7), ["sleap-nn"], "no_runner", /demo; it has sleap-nn$/],
-  ["no runner", inputs("fly.pkg.slp", 7), [], "no_runner", /it has none$/],
-  ["no package", inputs("other.slp", 7), ["demo"], "unsuitable", /is not among the inputs$/],
-  ["too much", inputs("fly.pkg.slp", 2 ** 40), ["demo"], "too_large", /have 1099511627776 bytes/],
+  ["no runner", inputs("fly.pkg.slp", 7), [], "no_runner", /\(available: none\)$/],
+  [
+    "no package",
+    inputs("other.slp", 7),
+    ["demo"],
+    "unsuitable",
+    /is missing from the job's inputs$/,
+  ],
+  [
+    "too much",
+    inputs("fly.pkg.slp", 2 ** 40),
+    ["demo"],
+    "too_large",
+    /too large: 1099511627776 bytes/,
+  ],
 ];
 for (const [what, manifest, runners, code, reason] of cases) {
   Deno.test(`eligibility: ${what}`, () => {

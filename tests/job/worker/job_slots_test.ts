@@ -37,7 +37,7 @@ Deno.test("job slots: a job for more GPUs than there are is refused for good", (
   const scene = new WorkerScene(3);
   scene.come(ADA, "ada");
   deepEqual(scene.inquire(ADA, { ...RESERVE, spec: { ...SPEC, gpus: 4 } }), [
-    "tell ada unsuitable: Expected a worker with 4 GPUs, got one with 3",
+    "tell ada unsuitable: The job needs 4 GPUs, but the worker has 3",
   ]);
 });
 

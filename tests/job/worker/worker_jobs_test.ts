@@ -17,8 +17,9 @@ const OFFER = {
   purpose: "inputs",
   manifest: INPUTS,
 } as const;
-const UNKNOWN = "unknown_job: The worker knows no such job of this client";
-const UNEXPECTED = "The worker expects the inputs of a job that it has leased, and no others";
+const UNKNOWN =
+  "unknown_job: The job is not on this worker, or was submitted from another computer";
+const UNEXPECTED = "The worker only accepts inputs for a reserved job";
 
 function printed(text: string): JobInput {
   return { type: "printed", jobId: ONE, stream: "stdout", text, told: NOTHING_TOLD };
@@ -72,7 +73,7 @@ const refusals: [string, (scene: WorkerScene) => string[], string[]][] = [
     "a runner that is not here, before the machine is looked at",
     (scene) =>
       scene.inquire(ADA, { ...RESERVE, spec: { ...SPEC, runner: "sleap-nn", config_content: "" } }),
-    ["tell ada no_runner: The worker has no runner sleap-nn; it has demo"],
+    ["tell ada no_runner: The worker does not have the runner sleap-nn (available: demo)"],
   ],
   [
     "a GPU that has failed",
@@ -82,7 +83,7 @@ const refusals: [string, (scene: WorkerScene) => string[], string[]][] = [
   [
     "a trainer that fails",
     (scene) => scene.inquire(ADA, RESERVE, { trainerFault: reason }),
-    ["tell ada no_runner: The worker's demo cannot train there: No"],
+    ["tell ada no_runner: demo failed its self-test on the worker: No"],
   ],
   [
     "what the machine lacks",
@@ -196,12 +197,15 @@ Deno.test("worker jobs: strangers learn nothing of a job, and cannot end it", ()
   scene.run();
   scene.come(BOB, "bob");
   deepEqual(scene.say(BOB, CANCEL), [
-    "tell bob unknown_job: The worker runs no such job of this client",
+    "tell bob unknown_job: The job is not running on this worker, or was submitted from " +
+    "another computer",
   ]);
   scene.say(BOB, FOLLOW);
   deepEqual(scene.lookedUp(recordOf()), [`tell bob ${UNKNOWN}`]);
   scene.say(BOB, FETCH);
-  const none = "tell bob failed: The worker has no results of such a job of this client";
+  const none =
+    "tell bob failed: The job's results are not on this worker, or it was submitted from " +
+    "another computer";
   deepEqual(scene.lookedUp(recordOf("job_done")), [none]);
   const unreadable = { state: "unreadable", owner: { client_id: ADA }, why: "spoilt" } as const;
   scene.say(BOB, FOLLOW);
@@ -219,7 +223,7 @@ Deno.test("worker jobs: what a job has written that failed can be fetched, if th
   deepEqual(scene.lookedUp(recordOf("job_failed")), ["list_results"]);
   deepEqual(scene.listed(), ["send_results ada"]);
   deepEqual(scene.listed({ files: [] }), [
-    "tell ada failed: The job has failed already, and its trainer has written no file",
+    "tell ada failed: The job has already failed, and its trainer wrote no files",
   ]);
 });
 

@@ -57,7 +57,7 @@ Deno.test("the admin's link comes first, then the server, then the others that h
   post.server.registered(null, 0, [peer("w2")]);
   assert.equal(post.ways("w2"), "w9 server w8");
   post.links.reported(peer("w9"), [peer("w3")]);
-  assert.equal(post.ways("w2"), "server w8", "the admin has no link to it");
+  assert.equal(post.ways("w2"), "server w8", "the admin is not connected to it");
   post.links.introduced(peer("w9"), peer("w2"));
   assert.equal(post.ways("w2"), "w9 server w8");
   assert.equal(post.ways("w9"), "w8", "nobody introduces itself");
@@ -80,7 +80,7 @@ Deno.test("an offer makes a link, a second one replaces it, a repeated one does 
   assert.deepEqual(post.said(), []);
   post.router.receive(peer("w0"), link("l2"), OFFER, BY_SERVER);
   assert.deepEqual(post.said(), [
-    { type: "drop", linkId: "l1", reason: "The other side began a new attempt" },
+    { type: "drop", linkId: "l1", reason: "The peer started a new connection attempt" },
     answer("l2"),
     deliver("l2"),
   ]);
@@ -169,7 +169,7 @@ Deno.test("a dial without any way left is dropped", () => {
   post.links.close(peer("w9"), link("tow9"));
   post.router.send(dial.linkId, OFFER);
   assert.deepEqual(post.said(), [
-    { type: "drop", linkId: dial.linkId, reason: "No way is left to reach w2" },
+    { type: "drop", linkId: dial.linkId, reason: "No remaining route to w2" },
   ]);
 });
 

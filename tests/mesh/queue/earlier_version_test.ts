@@ -27,7 +27,7 @@ Deno.test("nobody begins to wait while a worker would not know of it, and the re
   subject.meets("w2", EARLIER);
   subject.take({ type: "watched", ...visit, heads: [] });
   const [reason] = wait();
-  assert.match(reason ?? "", /know who waits, got w2 of an earlier version; update it$/);
+  assert.match(reason ?? "", /w2 runs an older version that does not support the queue; update/);
   assert.deepEqual(subject.view.waiting, []);
   // It is updated, and begins its next life.
   subject.loses("w2");

@@ -212,9 +212,9 @@ Deno.test("nobody withdraws or takes another's request, and one key may not fill
   room.joins("anna", "a", "w1");
   room.withdraws("ben", "a", "w2");
   assert.equal(room.rows, "w1: a waits 1");
-  assert.match(room.joins("ben", "a", "w1") ?? "", /another client's/);
+  assert.match(room.joins("ben", "a", "w1") ?? "", /submitted from another computer/);
   for (let index = 0; index < REQUESTS_PER_KEY_MAX; index++) room.joins("ben", `b${index}`, "w1");
-  assert.match(room.joins("ben", "c", "w1") ?? "", /16 of your requests wait already/);
+  assert.match(room.joins("ben", "c", "w1") ?? "", /You already have 16 queued jobs/);
   assert.equal(room.joins("carl", "d", "w1"), undefined);
 });
 
@@ -223,5 +223,5 @@ Deno.test("what is over cannot wait again", () => {
   room.joins("anna", "a", "w1");
   room.dead.add("w1");
   room.withdraws("anna", "a", "w2");
-  assert.match(room.joins("anna", "a", "w3") ?? "", /waits no more/);
+  assert.match(room.joins("anna", "a", "w3") ?? "", /no longer queued/);
 });

@@ -92,7 +92,7 @@ Deno.test("nobody writes another's rows, long ones, or anything else beside them
     ["a long row of another kind", forged({ action: "set", key: "moon/evil/a", value: long })],
   ];
   for (const [what, change] of refusals) {
-    assert.match(victim.merge([change]).refused.join(), /its own entry only/, what);
+    assert.match(victim.merge([change]).refused.join(), /author's own entry/, what);
     assert.deepEqual(victim.heads, heads, what);
   }
   // What cannot be read is in the document, so that a later version may say more; nobody heeds it.

@@ -147,7 +147,7 @@ Deno.test("nobody jumps the queue", () => {
   assert.match(asks(held, "ben", "b") ?? "", /held for job-0000000a/);
   assert.match(
     asks(held, "newcomer", "n") ?? "",
-    /held for job-0000000a.*2 requests wait before you/,
+    /reserved for job-0000000a.*2 jobs are ahead of yours/,
   );
   assert.match(asks(held, "newcomer", "a") ?? "", /held/);
   const unfit = new SlotHold();

@@ -92,10 +92,10 @@ Deno.test("what proves no lie puts nobody out", () => {
   const [first, second] = [honest.write("available"), honest.write("busy")];
   const [one, other] = proofOf("evil");
   const flaws: Record<string, [Equivocation, RegExp]> = {
-    "two changes, one after the other": [[first, second], /one number/],
-    "one change twice": [[first, first], /one number/],
-    "the first words of two lives": [[first, later.write("busy")], /one number/],
-    "changes of two workers": [[first, one], /one author/],
+    "two changes, one after the other": [[first, second], /same sequence number/],
+    "one change twice": [[first, first], /same sequence number/],
+    "the first words of two lives": [[first, later.write("busy")], /same sequence number/],
+    "changes of two workers": [[first, one], /same author/],
     "a change by another's hand": [[first, { ...other, author: peer("w1") }], /signature/],
     "a spoilt signature": [[one, { ...other, signature: "AAAA" }], /signature/],
     "another life's actor": [[one, { ...other, incarnation: 2 }], /actor/],
@@ -113,7 +113,7 @@ Deno.test("proofs have a limit, beyond which one key differs in what it says of 
   using reader = replica("w1");
   for (let index = 0; index < LIARS_MAX; index++) reader.state.convict(proofOf(`evil${index}`));
   const { refused, lies } = reader.state.convict(proofOf("late"));
-  assert.match(refused.join(), /fewer workers that lie/);
+  assert.match(refused.join(), /Too many workers have sent conflicting changes/);
   assert.deepEqual(lies, []);
   assert.equal(reader.state.proofs.length, LIARS_MAX);
 });

@@ -68,7 +68,10 @@ Deno.test("a senseless change among others costs only itself and those that buil
   assert.ok(first && second && third);
   const { applied, refused } = reader.state.merge([first, second, senseless, third]);
   assert.deepEqual(applied, [first, second, third]);
-  assert.match(refused.join(), /^Expected a change that applies, got a senseless one from evil$/);
+  assert.match(
+    refused.join(),
+    /^Rejected a change from evil: the registry requires a change that can be applied$/,
+  );
   assert.deepEqual(sizeOf(reader.state), { changes: 3, waiting: 0 });
   assert.deepEqual(reader.state.lackedBy([]), [first, second, third]);
 });
@@ -99,7 +102,7 @@ Deno.test("what is not its author's is refused, and leaves the state as it was",
     ["oversized", { ...good, change: "A".repeat(48 * 1024) }, /at most 32768 bytes/],
     ["no change", signed("evil", new Uint8Array(3)), /uncompressed/],
     ["a document", signed("evil", compressed), /uncompressed/],
-    ["another's entry", forge("evil", set(genesis, "w1", "gone")), /own entry only, got one on w1/],
+    ["another's entry", forge("evil", set(genesis, "w1", "gone")), /own entry, not on w1/],
     [
       "deletes another's entry",
       forge("evil", {
@@ -107,7 +110,7 @@ Deno.test("what is not its author's is refused, and leaves the state as it was",
         ...atBirth(),
         ops: [{ action: "del", obj: genesis, key: "w1", pred: [`2@${actorOf("w1")}`] }],
       }),
-      /own entry only/,
+      /author's own entry/,
     ],
     ["inside another's entry", forge("evil", set(`2@${actorOf("w1")}`, "status", "busy")), /own/],
     ["a term that is none", forge("evil", set("_root", "admin_term", "w1")), /own/],
@@ -120,7 +123,7 @@ Deno.test("what is not its author's is refused, and leaves the state as it was",
         ...atBirth(),
         ...senselessDraft,
       }),
-      /senseless/,
+      /a change that can be applied/,
     ],
   ];
   for (const [name, change, reason] of refusals) {
@@ -160,7 +163,7 @@ Deno.test("a signed change replaces nothing of another's, and leaves room for th
   }));
   const evilRow = queueKey("evil", job);
   const lies: Record<string, [ForgedChange["ops"], RegExp, number?]> = {
-    "an entry": [[{ ...ownEntry, pred: [idOf("w1")] }], /its own/],
+    "an entry": [[{ ...ownEntry, pred: [idOf("w1")] }], /their own values/],
     "a field of an entry": [
       [{ ...ownEntry, pred: [] }, {
         action: "set",
@@ -169,14 +172,14 @@ Deno.test("a signed change replaces nothing of another's, and leaves room for th
         value: "x",
         pred: [idOf("status")],
       }],
-      /its own/,
+      /their own values/,
     ],
     "a row of the queue": [[{
       action: "del",
       obj: "_root",
       key: evilRow,
       pred: [idOf(queueKey("w1", job))],
-    }], /its own/],
+    }], /their own values/],
     "a row, by naming itself admin": [
       [{
         action: "set",
@@ -185,7 +188,7 @@ Deno.test("a signed change replaces nothing of another's, and leaves room for th
         value: 2,
         pred: [idOf(queueKey("w1", job))],
       }],
-      /its own/,
+      /their own values/,
     ],
     "all workers": [[{
       action: "set",
@@ -193,15 +196,15 @@ Deno.test("a signed change replaces nothing of another's, and leaves room for th
       key: "admin_term",
       value: 2,
       pred: ["1@00"],
-    }], /its own/],
-    "the last number": [[{ ...ownEntry, pred: [] }], /operations from \d+ on/, 2 ** 32 - 2],
-    "a number that was used": [[{ ...ownEntry, pred: [] }], /operations from \d+ on/, 1],
+    }], /their own values/],
+    "the last number": [[{ ...ownEntry, pred: [] }], /operations that start at \d+/, 2 ** 32 - 2],
+    "a number that was used": [[{ ...ownEntry, pred: [] }], /operations that start at \d+/, 1],
     "a text": [[{ ...ownEntry, pred: [] }, {
       action: "makeText",
       obj: own,
       key: "status",
       pred: [],
-    }], /made of/],
+    }], /a supported operation/],
     "maps without end": [[{ ...ownEntry, pred: [] }, ...nest], /levels/],
   };
   for (const [name, [ops, reason, startOp = here.startOp]] of Object.entries(lies)) {
@@ -242,7 +245,7 @@ Deno.test("nobody builds on what another wrote", () => {
   const deps = [facts?.hash ?? ""];
   const startOp = victim.state.size.operations + 1;
   const { refused } = victim.state.merge([forge("evil", { ...EMPTY, deps, startOp })]);
-  assert.match(refused.join(), /build on its own changes only from evil/);
+  assert.match(refused.join(), /from evil: .* the author's own changes only/);
 });
 
 Deno.test("at most 256 changes wait for others", () => {

@@ -80,6 +80,6 @@ Deno.test("a snapshot that is refused drops nothing", () => {
   using reader = replica("w2");
   reader.state.merge([evil.write("busy")]);
   const snapshot = forge("evil", { ...EMPTY, ...atBirth(), ...senselessDraft, message: "1" }, 2);
-  assert.match(reader.state.merge([snapshot]).refused.join(), /senseless/);
+  assert.match(reader.state.merge([snapshot]).refused.join(), /a change that can be applied/);
   assert.deepEqual(reader.state.heads, evil.state.heads);
 });

@@ -9,11 +9,11 @@ Deno.test("the durations of production hold together", () => {
 
 Deno.test("durations that cannot work are refused", () => {
   const table = [
-    [{ heartbeatMs: 0 }, /heartbeatMs above 0/],
-    [{ quietMs: 1_999 }, /quietMs of at least two heartbeats/],
-    [{ deadVoterGraceMs: 5_499 }, /deadVoterGraceMs of at least 5500/],
-    [{ dialMs: [] }, /at least one dialMs/],
-    [{ dialsInFlightMax: 0 }, /dialsInFlightMax of at least 1/],
+    [{ heartbeatMs: 0 }, /heartbeatMs must be above 0/],
+    [{ quietMs: 1_999 }, /quietMs must be at least two heartbeats/],
+    [{ deadVoterGraceMs: 5_499 }, /deadVoterGraceMs must be at least 5500/],
+    [{ dialMs: [] }, /dialMs must not be empty/],
+    [{ dialsInFlightMax: 0 }, /dialsInFlightMax must be at least 1/],
   ] as const;
   for (const [change, reason] of table) {
     assert.throws(() => validateTiming({ ...MESH_TIMING, ...change }), reason);

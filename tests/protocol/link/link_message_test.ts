@@ -41,6 +41,9 @@ Deno.test("nobody says what is for others to say", () => {
   ];
   for (const [read, type] of wrong) {
     const heard = read(JSON.stringify({ type }));
-    match(heard.is === "nonsense" ? heard.reason : "", new RegExp(`may send.*, got ${type}$`));
+    match(
+      heard.is === "nonsense" ? heard.reason : "",
+      new RegExp(`^${type} is not a message that .* may send`),
+    );
   }
 });

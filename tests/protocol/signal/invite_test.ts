@@ -7,7 +7,7 @@ import { decodeInvite, encodeInvite, type Invite } from "../../../lib/protocol/s
 import { isRoomId } from "../../../lib/base/id.ts";
 
 function room(id: string) {
-  if (!isRoomId(id)) throw new Error(`Expected a room id, got ${id}`);
+  if (!isRoomId(id)) throw new Error(`Invalid room ID: ${id}`);
   return id;
 }
 

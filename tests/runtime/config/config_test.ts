@@ -194,8 +194,8 @@ Deno.test("mounts and maps are read of the file, and a label is used once", () =
   const mount = { label: "lab", path: "/a" };
   const wrong: [unknown, RegExp][] = [
     [[mount, { ...mount, path: "/b" }], /worker\.mounts.*a different label/],
-    [[{ ...mount, label: "c" }], /label of 2 to 32/],
-    [[{ ...mount, label: "../x" }], /label of 2 to 32/],
+    [[{ ...mount, label: "c" }], /label must be 2 to 32/],
+    [[{ ...mount, label: "../x" }], /label must be 2 to 32/],
     ["lab=/mnt", /worker\.mounts must be a list/],
   ];
   for (const [value, message] of wrong) {

@@ -69,7 +69,7 @@ Deno.test("the demo trainer learns the sample package, and writes its log and mo
     const [first, last] = [rows[1], rows.at(-1)];
     ok((last?.trainLoss ?? NaN) < 0.1 * (first?.trainLoss ?? NaN), "train_loss");
     ok((last?.valLoss ?? NaN) < 0.1 * (rows[0]?.valLoss ?? NaN), "val_loss on frames it never saw");
-    match(out[0] ?? "", /^Learning 3 keypoints from 36 labelled animals, judging by 4 others$/);
+    match(out[0] ?? "", /^Learning 3 keypoints from 36 labelled animals, validating on 4 others$/);
     match(out[1] ?? "", /^Epoch 1\/20 train_loss=0\.\d+ val_loss=0\.\d+$/);
     match(out.at(-1) ?? "", /^Wrote best_model\.json of epoch \d+, val_loss=/);
   }));
@@ -127,9 +127,9 @@ Deno.test("abandoned, the trainer ends at once and leaves no model", () =>
   }));
 
 const mistakes: [Partial<DemoTrainerOptions>, RegExp][] = [
-  [{ epochs: 0 }, /^Expected the epochs to be a whole number from 1 to 10000, got 0$/],
+  [{ epochs: 0 }, /^The number of epochs must be a whole number from 1 to 10000, not 0$/],
   [{ batchSize: 1.5 }, /batch size/],
-  [{ learningRate: NaN }, /learning rate .* got NaN/],
+  [{ learningRate: NaN }, /learning rate .* not NaN/],
   [{ seed: -1 }, /seed/],
   [{ epochDelayMs: -1 }, /epoch delay/],
 ];
@@ -147,7 +147,7 @@ Deno.test("the trainer refuses what is no package, and writes nothing", () =>
     await Deno.writeTextFile(folder.package, "no package");
     const { code, err, files } = await train({ ...folder, ...OPTIONS });
     deepEqual([code, files], [1, []]);
-    match(err.join("\n"), /got a plain text; export a training package/);
+    match(err.join("\n"), /it is a text file\. Export a training package/);
   }));
 
 Deno.test({
@@ -159,7 +159,7 @@ Deno.test({
       equal(code, 0);
       match(
         out[0] ?? "",
-        /there is only one frame: val_loss flatters; Frames show several animals/,
+        /there is only one frame \(val_loss will be too low\); Frames show several animals/,
       );
       ok((rows.at(-1)?.trainLoss ?? NaN) < 0.5 * (rows[1]?.trainLoss ?? NaN));
     }),

@@ -44,8 +44,11 @@ async function scene() {
 
 Deno.test("a run is copied by nobody but its owner and its keeper", async () => {
   await using at = await scene();
-  await rejects(at.ask(BOB, { type: "copy_watch", job_id: ONE }), /no such run/);
-  await rejects(at.ask(BOB, { type: "copy_fetch", job_id: ONE, files: "inputs" }), /no such run/);
+  await rejects(at.ask(BOB, { type: "copy_watch", job_id: ONE }), /The run is not on this worker/);
+  await rejects(
+    at.ask(BOB, { type: "copy_fetch", job_id: ONE, files: "inputs" }),
+    /The run is not on this worker/,
+  );
   const order = { type: "copy_order", job_id: ONE, spec: MOVING_SPEC, inputs: INPUTS };
   deepEqual(await at.ask(OWNER, { type: "copy_watch", job_id: ONE }), order);
 });
@@ -77,7 +80,7 @@ Deno.test("a link in the place of a checkpoint is not offered", {
   await using at = await scene();
   const { folder, shelf } = at.run;
   await Deno.symlink(join(folder.path, "spec.json"), join(folder.checkpoints, "m.1.ckpt"));
-  await rejects(shelf.refresh(), /to be a file/);
+  await rejects(shelf.refresh(), /must be a file/);
   await shelf.refresh();
   deepEqual(shelf.names, []);
 });

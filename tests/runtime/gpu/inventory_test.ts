@@ -45,7 +45,7 @@ function testWithLibrary(what: string, body: (folder: string, library: string) =
 test("a machine without a driver says what it lacks", async (folder) => {
   const libraries = [join(folder, "none.so")];
   const found = await facts(await takeInventory({ libraries, ...environment(folder) }));
-  match(found.why, /^NVML cannot be loaded: .*none\.so: .*; There is no program nvidia-smi$/);
+  match(found.why, /^NVML cannot be loaded: .*none\.so: .*; nvidia-smi was not found$/);
 });
 
 test("without the library the program is asked", async (folder) => {
@@ -57,7 +57,7 @@ test("without the library the program is asked", async (folder) => {
     gpus: [0],
     visible: [0],
     by: undefined,
-    why: `NVML is not made for ${Deno.build.os}`,
+    why: `NVML is not available on ${Deno.build.os}`,
   });
   const hidden = environment(folder, { CUDA_VISIBLE_DEVICES: "" });
   deepEqual(await facts(await takeInventory({ libraries: [], ...hidden })), {
@@ -71,14 +71,14 @@ test("a program that shows no GPU means that there is none", async (folder) => {
   await stubSmi(folder, "echo 'No devices were found'; exit 6");
   const inventory = await takeInventory({ libraries: [], ...environment(folder) });
   equal(inventory.state, "none");
-  match((await facts(inventory)).why, /nvidia-smi shows no GPU/);
+  match((await facts(inventory)).why, /nvidia-smi found no GPU/);
 });
 
 test("a driver of which nothing answers is not taken for no driver", async (folder) => {
   const options = { libraries: [], ...environment(folder), answerMsMax: 200 };
   const cases: [string, RegExp][] = [
-    ["echo 'NVIDIA-SMI has failed'", /Expected a line of index,uuid/],
-    ["sleep 600", /within 0\.2 s, got no answer/],
+    ["echo 'NVIDIA-SMI has failed'", /Cannot read index,uuid/],
+    ["sleep 600", /did not respond within 0\.2 s/],
   ];
   for (const [script, why] of cases) {
     await stubSmi(folder, script);
@@ -118,6 +118,6 @@ testWithLibrary("both failing are both told", async (folder, library) => {
     const options = { libraries: [library], ...environment(folder) };
     const { state, why } = await takeInventory(options);
     equal(state, "failed");
-    match(why.join("; "), /NVML cannot begin: .*code 18.*exit code 12: broken/);
+    match(why.join("; "), /NVML cannot begin: .*code 18.*exited with code 12: broken/);
   });
 });

@@ -38,9 +38,9 @@ Deno.test("nvidia-smi: lines become facts", () => {
 Deno.test("nvidia-smi: a GPU that failed says so", () => {
   const cases: [string, string | undefined, RegExp][] = [
     ["2, GPU-c, 550, [GPU is lost], 0, 0, 0, T4", "GPU-c", /GPU is lost/],
-    ["2, [Unknown Error], 550, 100, 0, 100, 0, T4", undefined, /\[Unknown Error\] of its UUID/],
-    ["2, GPU-c, 550, 100, -3, 100, 0, T4", "GPU-c", /says 100 of its memory/],
-    ["2, GPU-c, 550, [N/A], [N/A], [N/A], [N/A], GB10", "GPU-c", /\[N\/A\] of its memory/],
+    ["2, [Unknown Error], 550, 100, 0, 100, 0, T4", undefined, /the UUID as \[Unknown Error\]/],
+    ["2, GPU-c, 550, 100, -3, 100, 0, T4", "GPU-c", /reports the memory as 100/],
+    ["2, GPU-c, 550, [N/A], [N/A], [N/A], [N/A], GB10", "GPU-c", /the memory as \[N\/A\]/],
   ];
   for (const [line, uuid, reason] of cases) {
     const [gpu] = parseGpus(line);
@@ -59,7 +59,7 @@ Deno.test("nvidia-smi: malformed output is refused", () => {
       "\u0000\u0001",
       `${A5000}\n<html>`,
     ]
-  ) throws(() => parseGpus(text), /Expected a line of index,uuid,.* from nvidia-smi, got "/, text);
+  ) throws(() => parseGpus(text), /Cannot read index,uuid,.* from the nvidia-smi output "/, text);
 });
 
 Deno.test("nvidia-smi: processes belong to their GPU, or cannot be told", () => {
@@ -87,7 +87,7 @@ test("it is asked for GPUs and processes, and for one GPU by its UUID", async (f
     state: "failed",
     index: 3,
     uuid: "GPU-gone",
-    reason: "The GPU is gone",
+    reason: "The GPU is no longer detected",
   });
   const questions = (await Deno.readTextFile(asked)).trim().split("\n");
   ok(questions.every((question) => question.endsWith("--format=csv,noheader,nounits")));
@@ -98,13 +98,13 @@ test("it is asked for GPUs and processes, and for one GPU by its UUID", async (f
 
 test("a failure is told with its exit code and first line", async (folder) => {
   const path = await stubSmi(folder, 'echo "couldn\'t communicate with the driver"; exit 9');
-  await rejects(new NvidiaSmi(path).list(), /got exit code 9: couldn't communicate with the/);
+  await rejects(new NvidiaSmi(path).list(), /exited with code 9: couldn't communicate with the/);
   await stubSmi(folder, "echo 'No devices were found'; exit 6");
   deepEqual(await new NvidiaSmi(path).list(), []);
   await stubSmi(folder, "yes | head -c 2000000");
-  await rejects(new NvidiaSmi(path).list(), /Expected at most 262144 characters/);
+  await rejects(new NvidiaSmi(path).list(), /printed more than 262144 characters/);
   const missing = new NvidiaSmi(join(folder, "none"));
-  await rejects(missing.list(), /Expected to run .*none, got: /);
+  await rejects(missing.list(), /Cannot run .*none: /);
 });
 
 test("one that hangs is ended in time, with what it started", async (folder) => {
@@ -113,7 +113,7 @@ test("one that hangs is ended in time, with what it started", async (folder) => 
   const path = await stubSmi(folder, `(trap '' TERM; echo $$ > ${pidFile}; sleep 600) & wait`);
   await rejects(
     new NvidiaSmi(path, { answerMsMax: 300 }).list(),
-    /to answer within 0\.3 s, got no answer/,
+    /did not respond within 0\.3 s/,
   );
   const pid = Number(await Deno.readTextFile(pidFile));
   await until("the whole group to end", () => !isAlive(pid));

@@ -83,7 +83,11 @@ test("one GPU is asked again by its UUID, until it is gone", { COUNT: "2" }, asy
     equal(after.state === "well" && after.memoryUsedMb, 9_000);
   });
   await withVariables({ COUNT: "1" }, async () => {
-    deepEqual(await source.read(gpu), { state: "failed", ...gpu, reason: "The GPU is gone" });
+    deepEqual(await source.read(gpu), {
+      state: "failed",
+      ...gpu,
+      reason: "The GPU is no longer detected",
+    });
   });
   await source.close();
 });
@@ -94,7 +98,7 @@ test(
   async (library) => {
     const told = (await list(library)).map((gpu) => gpu.state === "failed" ? gpu.reason : gpu.uuid);
     deepEqual(told, [
-      "NVML cannot tell the index: GPU is lost (code 15)",
+      "NVML cannot read the index: GPU is lost (code 15)",
       "NVML cannot find a GPU: Insufficient Permissions (code 4)",
       "GPU-cccc-2",
     ]);
@@ -118,7 +122,7 @@ test(
   { COUNT: "1", HANG_MS: "300" },
   async (library) => {
     const source = await open(library, 50);
-    const hangs = /Expected NVML to tell the memory within 0\.05 s, got no answer/;
+    const hangs = /NVML did not read the memory usage within 0\.05 s; the driver may be frozen/;
     await rejects(source.list(), hangs);
     await rejects(source.read({ index: 0, uuid: "GPU-aaaa-0" }), hangs);
     // The call comes back at last: then the source answers again and can be closed.

@@ -21,8 +21,8 @@ Deno.test("disk look: mounts that can be read, that are empty and that are gone"
       .report();
     deepEqual(told, [
       { label: "full", fault: null },
-      { label: "empty", fault: "is empty, as where its disk is not mounted" },
-      { label: "gone", fault: "is gone" },
+      { label: "empty", fault: "is empty; its disk may not be mounted" },
+      { label: "gone", fault: "no longer exists" },
     ]);
   }));
 
@@ -36,7 +36,7 @@ Deno.test("disk look: a mount whose disk hangs is looked at once, however many a
     const mounts = { labels: ["videos"], faultOf };
     const look = new DiskLook({ folder, mounts, spareableBytes: () => 0, lookMs: 1 });
     for (const { mounts } of [await look.report(), await look.report()]) {
-      deepEqual(mounts, [{ label: "videos", fault: "does not answer: its disk hangs" }]);
+      deepEqual(mounts, [{ label: "videos", fault: "is not responding" }]);
     }
     deepEqual(looks, 1);
   }));

@@ -31,7 +31,7 @@ for (const way of WAYS_OUT) {
     withLabels(async (reader, path) => {
       await Deno.writeFile(path, labelsLeadingOut(way));
       const refusal =
-        /Expected labels in one file, got .* at (video0\/video|\/); save it again in SLEAP/;
+        /The labels file .* at (video0\/video|\/), which is not supported; save it again in SLEAP/;
       await rejects(reader.requireWhole([path]), refusal);
       await rejects(reader.listVideos([path]), refusal);
       await rejects(reader.countPredictions(path), refusal);
@@ -50,7 +50,7 @@ Deno.test("a way out is found however deep it lies, and beneath a group that has
     await reader.requireWhole([path]);
     file.create_external_link("/etc/other.h5", "/x", "a/b/out");
     file.close();
-    await rejects(reader.requireWhole([path]), /with a link to another at a\/b\/(up\/b\/)*out/);
+    await rejects(reader.requireWhole([path]), /has a link to another file at a\/b\/(up\/b\/)*out/);
   }));
 
 Deno.test("after a refusal the next labels are read as if nothing had been", () =>
@@ -63,13 +63,17 @@ Deno.test("after a refusal the next labels are read as if nothing had been", () 
 
 /** Small files that stand for more than there is, and how that is refused. */
 const bombs: [string, RegExp, (file: File) => void][] = [
-  ["texts that unpack to gigabytes", /Expected texts of at most 268435456 bytes/, (file) => {
-    const options = { shape: [1], maxshape: [null], chunks: [1], dtype: "S1000000" };
-    const name = "provenance_json";
-    file.create_dataset({ name, data: ["{}"], ...options });
-    grow(file.get(name), [4_000]);
-  }],
-  ["more texts than videos", /Expected at most 5000 texts/, (file) => {
+  [
+    "texts that unpack to gigabytes",
+    /The text in .* is too large: .*\(maximum 268435456\)/,
+    (file) => {
+      const options = { shape: [1], maxshape: [null], chunks: [1], dtype: "S1000000" };
+      const name = "provenance_json";
+      file.create_dataset({ name, data: ["{}"], ...options });
+      grow(file.get(name), [4_000]);
+    },
+  ],
+  ["more texts than videos", /at most 5000 strings/, (file) => {
     const options = { shape: [1], maxshape: [null], chunks: [1], dtype: "S2" };
     const name = "provenance_json";
     file.create_dataset({ name, data: ["{}"], ...options });
@@ -97,7 +101,7 @@ Deno.test("rows that are wider than their numbers do not overwrite the memory be
       table.create_dataset({ name, data: new Int32Array(2_000_000), shape: [2, 1_000_000] });
     }
     file.close();
-    await rejects(reader.countPredictions(path), /Expected numbers called instance_type/);
+    await rejects(reader.countPredictions(path), /no numeric column instance_type/);
   }));
 
 Deno.test("labels that lead HDF5 round in circles are refused in time", () =>
@@ -129,7 +133,7 @@ Deno.test("labels with some bytes changed are read or refused in words", () =>
         answers++;
       } catch (error) {
         ok(error instanceof LabelsRefused, String(error));
-        match(error.message, /^Expected [^\n]+$/);
+        match(error.message, /^[^\n]*(labels|HDF5)[^\n]+$/);
       }
     }
     ok(answers > 0 && answers < 12, `${answers} answers`);

@@ -17,7 +17,7 @@ async function look(path: string): Promise<void> {
 
 for (const path of ["HEAD", "fly/HEAD", ".git", "fly/.GIT/config"]) {
   Deno.test(`results that Git takes for a repository are not put in place: ${path}`, async () => {
-    await rejects(look(path), /not safe to open, .* Expected no Git repository, got /);
+    await rejects(look(path), /not safe to open .* they contain a Git repository/);
   });
 }
 

@@ -132,9 +132,9 @@ test("a mount that is reached by a link is a mount", async (_table, folder) => {
 
 test("a mount must be a folder, by its absolute path", async (_table, folder) => {
   const wrong: [path: string, message: RegExp][] = [
-    ["lab", /Expected the absolute path of a folder for the mount lab, got lab$/],
-    [join(folder, "nowhere"), /Expected a folder at .*nowhere .*, got nothing that can be read/],
-    [join(folder, "secret", "clip.mp4"), /Expected a folder at .*clip\.mp4 .*, got a file;/],
+    ["lab", /The mount lab needs an absolute path, not lab$/],
+    [join(folder, "nowhere"), /nowhere is missing or unreadable/],
+    [join(folder, "secret", "clip.mp4"), /clip\.mp4 is a file, not a folder;/],
   ];
   for (const [path, message] of wrong) {
     await rejects(MountTable.open([{ label: "lab", path }]), message);

@@ -51,6 +51,6 @@ Deno.test("a package with a damaged picture is refused when it is read", () =>
     await rejects(readSamples(path, { size: 8 }), {
       name: "PackageRefused",
       reason: "picture_unreadable",
-      message: /a picture of frame 1 that cannot be decoded/,
+      message: /the image for frame 1 cannot be decoded/,
     });
   }));

@@ -52,9 +52,9 @@ Deno.test("a file without predictions is refused", () =>
   withFolder(async (folder) => {
     const path = join(folder, "predictions.slp");
     await writeTables(path, { videos: [], tables: {} });
-    await rejects(countPredictions(path), /Expected predictions of SLEAP/);
+    await rejects(countPredictions(path), /is not a SLEAP predictions file/);
     await Deno.writeTextFile(path, "frames");
-    await rejects(countPredictions(path), /Expected predictions of SLEAP/);
+    await rejects(countPredictions(path), /is not a SLEAP predictions file/);
   }));
 
 Deno.test({

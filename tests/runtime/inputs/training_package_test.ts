@@ -38,13 +38,18 @@ function superblock(total: number): Uint8Array {
 }
 
 const contents: [string, Uint8Array, RefusalReason, RegExp][] = [
-  ["empty", new Uint8Array(), "empty", /got an empty file/],
-  ["a ZIP archive", bytesOf("PK\x03\x04rest"), "not_hdf5", /got a ZIP archive/],
-  ["JSON", bytesOf('{"version": 1}'), "not_hdf5", /got a JSON text/],
-  ["an MP4 video", bytesOf("\0\0\0\x18ftypmp42"), "not_hdf5", /got an MP4 video/],
-  ["a text", bytesOf("hello\n"), "not_hdf5", /got a plain text/],
-  ["bytes without a name", bytesOf("\x01\x02\xfe"), "not_hdf5", /a kind that is not HDF5/],
-  ["cut short", superblock(5_000), "incomplete", /got only 96 of its 5000 bytes; copy/],
+  ["empty", new Uint8Array(), "empty", /the file is empty/],
+  ["a ZIP archive", bytesOf("PK\x03\x04rest"), "not_hdf5", /it is a ZIP archive/],
+  ["JSON", bytesOf('{"version": 1}'), "not_hdf5", /it is a JSON file/],
+  ["an MP4 video", bytesOf("\0\0\0\x18ftypmp42"), "not_hdf5", /it is an MP4 video/],
+  ["a text", bytesOf("hello\n"), "not_hdf5", /it is a text file/],
+  ["bytes without a name", bytesOf("\x01\x02\xfe"), "not_hdf5", /it is not an HDF5 file/],
+  [
+    "cut short",
+    superblock(5_000),
+    "incomplete",
+    /the file is incomplete \(96 of 5000 bytes\)\. Copy/,
+  ],
 ];
 
 for (const [what, bytes, reason, message] of contents) {
@@ -106,13 +111,13 @@ Deno.test("HDF5 without SLEAP labels is refused", () =>
     file.close();
     const refusal = await refusalOf(path);
     equal(refusal.reason, "not_sleap");
-    match(refusal.message, /got an HDF5 file without SLEAP labels; export a training package/);
+    match(refusal.message, /it is an HDF5 file without SLEAP labels\. Export a training package/);
   }));
 
 const wrong: [string, string, Record<string, number>, RegExp][] = [
-  ["a name that is none of a package", "sample.slp", {}, /ends in \.pkg\.slp/],
-  ["no frame", "sample.pkg.slp", { frames: 0 }, /Expected frames to be .* from 1 to 1000, got 0/],
-  ["a tiny picture", "sample.pkg.slp", { width: 8 }, /Expected width/],
+  ["a name that is none of a package", "sample.slp", {}, /must end in \.pkg\.slp/],
+  ["no frame", "sample.pkg.slp", { frames: 0 }, /frames must be .* from 1 to 1000, not 0/],
+  ["a tiny picture", "sample.pkg.slp", { width: 8 }, /width must be/],
 ];
 for (const [what, name, options, message] of wrong) {
   Deno.test(`a sample package is not made: ${what}`, () =>
@@ -132,7 +137,7 @@ const real: [string, RefusalReason, RegExp][] = [
   [
     "predictions.slp",
     "no_labels",
-    /100 predicted frames and no labelled one; label/,
+    /it has 100 predicted frames but no labelled frames\. Label/,
   ],
   ["flies.mp4", "not_hdf5", /an MP4 video/],
 ];

@@ -35,8 +35,8 @@ test("a newer link of a client takes the place of the older", WRITES, async (lab
   first.end.onMessage = () => {};
   const cut = await first.upload(ONE);
   const second = await lab.client();
-  await rejects(cut.done, /The link closed/);
-  match(first.end.closedBecause ?? "", /A newer link of the same client is open/);
+  await rejects(cut.done, /The connection closed/);
+  match(first.end.closedBecause ?? "", /The same client opened a newer connection/);
   await (await second.upload(ONE)).done;
   second.start(ONE);
   await second.next("job_done");
@@ -65,9 +65,9 @@ test("other files than were reserved for are refused", WRITES, async (lab) => {
   await client.next("job_lease");
   const manifest = { files: [] };
   client.end.say({ type: "transfer_offer", job_id: ONE, purpose: "inputs", manifest });
-  match((await client.next("transfer_failed")).reason, /the inputs of a job that it has leased/);
+  match((await client.next("transfer_failed")).reason, /only accepts inputs for a reserved job/);
   client.end.say({ type: "transfer_offer", job_id: TWO, purpose: "results", manifest });
-  match((await client.next("transfer_failed")).reason, /the inputs of a job that it has leased/);
+  match((await client.next("transfer_failed")).reason, /only accepts inputs for a reserved job/);
 });
 
 test(

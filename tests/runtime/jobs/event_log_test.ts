@@ -83,9 +83,9 @@ Deno.test("event log: what the end of the machine has cut off or spoilt is mende
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
     // A version that wrote it in place, on a full disk.
     Deno.writeTextFileSync(join(folder, "verdict.json"), "");
-    await rejects(new EventLog(folder).verdict(), /as a worker writes it/);
+    await rejects(new EventLog(folder).verdict(), /Cannot read the worker file/);
     deepEqual((await new EventLog(folder).recover()).verdict, verdict(3));
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
     Deno.writeTextFileSync(path, "weights\n");
-    await rejects(new EventLog(folder).recover(), /Expected events in .*, got something else/);
+    await rejects(new EventLog(folder).recover(), /The event log in .* is damaged/);
   }));

@@ -81,7 +81,10 @@ Deno.test("event replays: a log that is none is told of, and its link is closed"
   withFolder(async (folder) => {
     const { client, worker } = await linkedPeers();
     const all = await missed(folder, `${linesUpTo(1)}weights\n`);
-    await rejects(new EventReplays().begin(worker.link, all), /Expected an event a line/);
-    match(worker.closedBecause ?? "", /What was said of the job cannot be read/);
+    await rejects(
+      new EventReplays().begin(worker.link, all),
+      /Invalid line in the job's event log/,
+    );
+    match(worker.closedBecause ?? "", /Cannot read the job's event log/);
     equal(client.heard.length, 0);
   }));

@@ -26,10 +26,10 @@ test("a job id that is taken gives nobody another's files", WRITES, async (lab) 
 
   const bob = await lab.client(OTHER);
   bob.end.say({ type: "job_fetch", job_id: ONE });
-  match((await bob.next("transfer_failed")).reason, /no results of such a job of this client/);
+  match((await bob.next("transfer_failed")).reason, /results are not on this worker/);
   await bob.reserve(ONE);
   await bob.next("job_lease");
-  await rejects((await bob.upload(ONE)).done, /got one that is taken/);
+  await rejects((await bob.upload(ONE)).done, /job ID is already in use/);
   bob.start(ONE);
   equal((await bob.next("job_refused")).code, "unsuitable");
   bob.end.say({ type: "job_release", job_id: ONE });
@@ -55,7 +55,7 @@ test("a folder that cannot be made fails the upload and not the worker", WRITES,
   const client = await lab.client();
   await client.reserve(ONE);
   await client.next("job_lease");
-  await rejects((await client.upload(ONE)).done, /The receiver gave up/);
+  await rejects((await client.upload(ONE)).done, /The receiver stopped the transfer/);
   client.end.say({ type: "job_release", job_id: ONE });
   await until("the end of the lease", () => lab.statuses.at(-1) === "available");
 });
@@ -81,7 +81,7 @@ test(
     const client = await lab.client();
     await client.run(ONE);
     await client.next("job_done");
-    ok(lab.warnings.some((warning) => /cannot be written down/.test(warning)));
+    ok(lab.warnings.some((warning) => /Cannot write a job's event log/.test(warning)));
   },
 );
 

@@ -40,7 +40,7 @@ Deno.test("job folder: a job id that is taken is refused, and the job that has i
     const other = { ...SPEC, run_name: "b" };
     await rejects(
       new JobFolder(folder, job).create(other, { client_id: BOB }, INPUTS),
-      /got one that is taken/,
+      /job ID is already in use/,
     );
     // That of its own client, too, once it has run.
     first.events.note({
@@ -52,7 +52,7 @@ Deno.test("job folder: a job id that is taken is refused, and the job that has i
     });
     await rejects(
       new JobFolder(folder, job).create(other, { client_id: ADA }, INPUTS),
-      /got one that is taken/,
+      /job ID is already in use/,
     );
     equal(await Deno.readTextFile(join(first.output, "model.json")), "mine");
   }));

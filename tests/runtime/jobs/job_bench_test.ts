@@ -35,7 +35,7 @@ test(
     again.end.say({ type: "job_fetch", job_id: ONE });
     match(
       (await again.next("transfer_failed")).reason,
-      /The job was cancelled already, and has no results/,
+      /The job was already cancelled and has no results/,
     );
   },
 );
@@ -75,14 +75,14 @@ test(
     await client.run(ONE);
     const { exit_code, reason } = await client.next("job_failed");
     equal(exit_code, 7);
-    equal(reason, "The trainer ended with exit code 7; its last complaint: CUDA out of memory");
+    equal(reason, "The trainer exited with code 7. Last error: CUDA out of memory");
   },
 );
 
 test("a trainer that writes nothing has no results", "echo well", async (lab) => {
   const client = await lab.client();
   await client.run(ONE);
-  match((await client.next("job_failed")).reason, /ended well but wrote no file/);
+  match((await client.next("job_failed")).reason, /finished but wrote no file/);
 });
 
 test(
@@ -91,7 +91,7 @@ test(
   async (lab) => {
     const client = await lab.client();
     await client.run(ONE);
-    match((await client.next("job_failed")).reason, /ended well but wrote no model \(best\.ckpt\)/);
+    match((await client.next("job_failed")).reason, /finished but wrote no model \(best\.ckpt\)/);
   },
 );
 
@@ -103,7 +103,7 @@ test(
     await client.run(ONE);
     match(
       (await client.next("job_log")).text,
-      /^\[1 of the trainer's files cannot be sent .*: "viz epoch 1: val.png" \(it has one of </,
+      /^\[1 of the trainer's files cannot be downloaded .*: "viz epoch 1: val.png" \(it has one of </,
     );
     const { results } = await client.next("job_done");
     deepEqual(results.files.map(({ path }) => path), ["best.ckpt"]);
@@ -122,7 +122,7 @@ test(
     );
     ok(texts.length > 100 && texts.length < 20_000, `${texts.length} lines`);
     // How many lines come after the last of these depends on when the flood ends.
-    const cut = /^\[\d+ lines left out: the trainer prints too fast or too much\]$/;
+    const cut = /^\[\d+ lines omitted: too much trainer output\]$/;
     ok(texts.some((text) => cut.test(text)), "Nobody is told that lines are missing");
     equal(texts.at(-1), "y", "The last lines are told all the same");
   },

@@ -81,7 +81,7 @@ gpuTest(
     driver.pids = [pid];
     client.endJob("job_cancel", ONE);
     const { reason } = await client.next("job_cancelled");
-    match(reason ?? "", new RegExp(`^Process ${pid} of ${ONE} still holds the worker's GPU`));
+    match(reason ?? "", new RegExp(`^Process ${pid} of ${ONE} is still using the worker's GPU`));
     equal(lab.statuses.at(-1), "maintenance");
     await client.reserve(TWO);
     const refused = await client.next("job_refused");
@@ -105,7 +105,10 @@ gpuTest(
     equal(lab.statuses.at(-1), "maintenance");
     await client.reserve(TWO);
     const { reason } = await client.next("job_refused");
-    match(reason, /held by job-aaaaaaaa: 9000 MB are used, by process 999999999 .*, 100 MB were/);
+    match(
+      reason,
+      /in use by job-aaaaaaaa: 9000 MB in use, by process 999999999 .*, compared with 100 MB/,
+    );
     await lab.nextLife();
     equal(lab.statuses.at(-1), "maintenance", "Another life of the worker forgets it");
     driver.pids = [];

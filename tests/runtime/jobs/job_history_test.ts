@@ -121,14 +121,17 @@ test(
     const client = await lab.client();
     await client.run(ONE);
     client.end.say({ type: "job_fetch", job_id: ONE });
-    match((await client.next("transfer_failed")).reason, /^The job still runs: .*sleap-rtc follow/);
+    match(
+      (await client.next("transfer_failed")).reason,
+      /^The job is still running\. .*sleap-rtc follow/,
+    );
     client.end.heard.length = 0;
     client.endJob("job_cancel", ONE);
     await client.next("job_cancelled");
     client.end.say({ type: "job_fetch", job_id: ONE });
     match(
       (await client.next("transfer_failed")).reason,
-      /^The job was cancelled already, and has no/,
+      /^The job was already cancelled and has no/,
     );
   },
 );
@@ -139,5 +142,5 @@ test("where a training failed before it wrote a file, that is said", "exit 1", a
   await client.next("job_failed");
   client.end.say({ type: "job_fetch", job_id: ONE });
   const { reason } = await client.next("transfer_failed");
-  equal(reason, "The job has failed already, and its trainer has written no file");
+  equal(reason, "The job has already failed, and its trainer wrote no files");
 });

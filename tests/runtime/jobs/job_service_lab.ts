@@ -27,7 +27,7 @@ import { supervisorEnded } from "../supervisor_end.ts";
 export const REQUEST: RequestId = requestOf("r1");
 
 function requestOf(text: string): RequestId {
-  if (!isRequestId(text)) throw new Error(`Expected a request id, got ${text}`);
+  if (!isRequestId(text)) throw new Error(`Invalid request ID: ${text}`);
   return text;
 }
 
@@ -65,8 +65,8 @@ export class LabClient {
     };
     end.onData = (index, offset, bytes) => this.#receiver?.data(index, offset, bytes);
     end.onClosed = () => {
-      this.#sender?.end(new Error("The link closed"));
-      this.#receiver?.end(new Error("The link closed"));
+      this.#sender?.end(new Error("The connection closed"));
+      this.#receiver?.end(new Error("The connection closed"));
     };
   }
 

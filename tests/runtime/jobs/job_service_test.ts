@@ -55,7 +55,7 @@ test("words and bytes out of place do no harm", WRITES, async (lab) => {
   client.end.say({ type: "job_lease", request_id: REQUEST, job_id: ONE, lease_ms: 1 });
   client.end.say({ type: "job_alive" });
   await client.next("job_alive");
-  deepEqual(lab.warnings, ["A client sent job_lease, which workers say"]);
+  deepEqual(lab.warnings, ["A client sent job_lease, which only workers may send"]);
   await client.run(ONE);
   await client.next("job_done");
 });
@@ -73,7 +73,7 @@ test("whoever is put out of the room has no job here any more", WAITS, async (la
   lab.service.putOut(({ pass }) => pass?.name === "ben");
   equal(lab.statuses.at(-1), "busy");
   lab.service.putOut(isAnn);
-  match((await ann.next("job_log")).text, /owner has put out whose job this is/);
+  match((await ann.next("job_log")).text, /who submitted this job was removed from the room/);
   await ann.next("job_cancelled");
   equal(lab.statuses.at(-1), "available");
 });
@@ -136,7 +136,7 @@ test(
     await client.reserve(ONE);
     const { code, reason } = await client.next("job_refused");
     equal(code, "no_runner");
-    equal(reason, "The worker's sleap-nn cannot train there: No module named 'torch'");
+    equal(reason, "sleap-nn failed its self-test on the worker: No module named 'torch'");
     fault = undefined;
     await client.reserve(ONE);
     await client.next("job_lease");

@@ -33,7 +33,10 @@ test(
     deepEqual(lab.statuses.slice(-1), ["busy"]);
     const bob = await lab.client(OTHER);
     await bob.reserve(TWO);
-    match((await bob.next("job_refused")).reason, /^The worker runs another job for .*epoch/);
+    match(
+      (await bob.next("job_refused")).reason,
+      /^The worker has been running another job for .*epoch/,
+    );
     const again = await lab.client(AGAIN);
     again.follow(ONE, 2);
     await Deno.writeTextFile(join(lab.jobFolder(ONE), "go"), "");
@@ -117,10 +120,10 @@ test("a job whose trainer and supervisor are gone is lost, once", TRAINS, async 
   await lab.nextLife();
   const again = await lab.client(AGAIN);
   again.follow(ONE, 4);
-  match((await again.next("job_lost")).reason, /killed the trainer's supervisor/);
+  match((await again.next("job_lost")).reason, /supervisor process was killed/);
   equal(lab.events(ONE).filter((type) => type === "job_lost").length, 1);
   again.endJob("job_cancel", ONE);
-  match((await again.next("job_refused")).reason, /is lost: nobody saw how it ended/);
+  match((await again.next("job_refused")).reason, /was lost/);
 });
 
 test("a job of an earlier life is cancelled and stopped like any other", TRAINS, async (lab) => {

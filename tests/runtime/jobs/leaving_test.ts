@@ -11,21 +11,23 @@ if (!isJobId(JOB)) throw new Error("Expected a job id");
 const cases: [Leaving, string][] = [
   [
     { job: "ends", drainMs: Infinity },
-    `The worker takes no more jobs and waits for ${JOB}, until it is done, however long that takes; a second Ctrl-C ends the job now`,
+    `The worker no longer accepts jobs and will wait for ${JOB} until it is done. ` +
+    "Press Ctrl-C again to stop the job now.",
   ],
   [
     { job: "ends", drainMs: 90 * MINUTE_MS },
-    `The worker takes no more jobs and waits for ${JOB}, for 1h 30m at most; a second Ctrl-C ends the job now`,
+    `The worker no longer accepts jobs and will wait for ${JOB} for up to 1h 30m. ` +
+    "Press Ctrl-C again to stop the job now.",
   ],
-  [{ job: "ends", drainMs: 0 }, `The worker leaves, and ends ${JOB}`],
+  [{ job: "ends", drainMs: 0 }, `The worker is exiting and stopping ${JOB}`],
   [
     { job: "stays" },
-    `The worker leaves, and ${JOB} runs on: started again, the worker takes it up`,
+    `The worker is exiting while ${JOB} still runs. Restart the worker to reattach to it.`,
   ],
 ];
 for (const [leaving, text] of cases) {
   Deno.test(`whoever stops a worker hears: ${text}`, () => {
     equal(leavingText(leaving, [JOB]), text);
-    equal(leavingText(leaving, []), "The worker leaves its room");
+    equal(leavingText(leaving, []), "The worker is leaving the room");
   });
 }

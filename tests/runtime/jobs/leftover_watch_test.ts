@@ -22,7 +22,10 @@ test(
     await again.reserve(TWO);
     const { code, reason } = await again.next("job_refused");
     equal(code, "closed");
-    match(reason, new RegExp(`^Process ${trainer?.pid} still trains ${ONE}, which this worker`));
+    match(
+      reason,
+      new RegExp(`^Process ${trainer?.pid} is still running ${ONE}, which this worker`),
+    );
     again.endJob("job_cancel", ONE);
     equal((await again.next("job_refused")).reason, reason);
     await Deno.writeTextFile(join(lab.jobFolder(ONE), "go"), "");
@@ -52,7 +55,7 @@ test(
     const again = await lab.client(AGAIN);
     await again.reserve(TWO);
     const { reason } = await again.next("job_refused");
-    match(reason, new RegExp(`^Process (\\d+, )*${pid}(, \\d+)* of ${ONE} outlives SIGKILL`));
+    match(reason, new RegExp(`^Process (\\d+, )*${pid}(, \\d+)* of ${ONE} survived SIGKILL`));
     Deno.kill(-pid, "SIGKILL");
     await until("a free worker", () => lab.statuses.at(-1) === "available");
   },

@@ -72,7 +72,7 @@ Deno.test("link hub: a link opens, speaks and closes, each told once and with it
     "one opened by client",
     "one said hello",
     "one sent 2 5 3",
-    'one closed client: Peer closed the link: "Enough"',
+    'one closed client: The peer closed the connection: "Enough"',
   ]);
   deepEqual(client.told, ["one opened by worker", "one closed worker: Enough"]);
   equal(client.hub.get(ONE), undefined);

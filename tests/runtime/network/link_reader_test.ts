@@ -62,7 +62,7 @@ for (const [what, text, times] of floods) {
       said++;
       reader.read(link, eve, text, readFromClient);
     }
-    match(reasons[0] ?? "", /kept away for 10m/);
+    match(reasons[0] ?? "", /blocked for 10m/);
     ok(reader.turnsAway(link, eve));
     equal(reader.turnsAway(link, helloOf("a")), false);
     equal(reader.read(link, helloOf("a"), ALIVE, readFromClient)?.type, "job_alive");
@@ -99,7 +99,7 @@ Deno.test("a flood of pieces of one byte is too much, and 50,000 tiny files or a
   deepEqual(reasons, []);
   let pieces = 0;
   while (pieces < 1_000_000 && reader.takesPiece(link, eve, 1)) pieces++;
-  match(reasons[0] ?? "", /kept away for 10m/);
+  match(reasons[0] ?? "", /blocked for 10m/);
   ok(reader.turnsAway(link, eve));
 });
 
@@ -122,7 +122,7 @@ Deno.test("what only another version knows is counted, and whoever asks for it i
 Deno.test("nonsense ends the link and keeps nobody away", () => {
   const { reasons, reader, link } = scene();
   equal(reader.read(link, helloOf("a"), '{"type":"job_start"}', readFromClient), undefined);
-  match(reasons[0] ?? "", /Expected a message of the protocol/);
+  match(reasons[0] ?? "", /Invalid message: /);
   equal(reader.turnsAway(link, helloOf("a")), false);
 });
 

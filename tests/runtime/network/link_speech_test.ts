@@ -32,5 +32,5 @@ Deno.test("link speech: a message that is too large closes its link, with the re
     false,
   );
   await settled();
-  match(client.closedBecause ?? "", /A message could not be sent: Expected a message of at most/);
+  match(client.closedBecause ?? "", /A message could not be sent: The message is too large/);
 });

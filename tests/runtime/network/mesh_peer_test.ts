@@ -23,7 +23,7 @@ Deno.test("mesh peer: of two processes that are one worker, the older falls sile
     await until("the end of the older", () => older.failures.length > 0);
     const [failure, ...more] = older.failures;
     deepEqual([failure?.kind, more], ["room_refused", []]);
-    match(failure?.message ?? "", /only process that is w1-.*; stop one of them.*--name/);
+    match(failure?.message ?? "", /also running as w1-.*\. Stop one of them.*--name/);
     await until("the newer's link", () => newer.peer.view.links.length === 1);
     const entry = () =>
       [...other.peer.view.entries.values()].find(({ incarnation }) => incarnation === 2);

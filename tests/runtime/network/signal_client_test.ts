@@ -130,7 +130,7 @@ Deno.test("signal client: a server that is doubted and silent is given up soon, 
     await Promise.all([peer.registered(), other.registered()]);
     for (const { client } of [peer, other]) client.doubt();
     await until("the end", () => peer.lost.length > 0);
-    deepEqual([peer.lost, other.lost], [["the server was silent for 3000 ms"], []]);
+    deepEqual([peer.lost, other.lost], [["the server did not respond for 3000 ms"], []]);
     await Promise.all([peer.client.stop(), other.client.stop()]);
   }));
 

@@ -95,7 +95,7 @@ Deno.test("direct port: a link moves there, and carries messages and data of any
     equal(ada.facts().path, "host");
     ada.close("Done");
     await until("both ends", () => closed.length === 2);
-    match(closed.join(), /Peer closed the link: "Done"/);
+    match(closed.join(), /The peer closed the connection: "Done"/);
   }));
 
 Deno.test("direct port: an address of this machine or of a private network is near, of others nobody knows", () => {
@@ -172,6 +172,6 @@ Deno.test("direct port: where nobody listens, there is no path; a port that is t
     equal(await dialPort({ ...told, addresses: HERE, port: 1 }), undefined);
     await rejects(
       DirectPort.open({ port: told.port, clock: systemClock, log: SILENT_LOG }),
-      /Expected to listen on port \d+, got: .*; give another --direct-port/,
+      /Cannot listen on port \d+: .*\. Choose another --direct-port/,
     );
   }));

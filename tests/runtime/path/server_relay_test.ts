@@ -58,6 +58,6 @@ Deno.test("relay: a client asks a worker by way of the server", () =>
     equal((await link.discover({})).total_count, 1);
     await worker.peer.leave();
     await until("its end", () => lost.length > 0);
-    match(lost[0] ?? "", /Peer closed the link: "The worker stops"/);
+    match(lost[0] ?? "", /The peer closed the connection: "The worker is stopping"/);
     await session.close();
   }));

@@ -168,9 +168,9 @@ Deno.test("worker relay: where the server carries no link, a worker does", () =>
     );
     const hasSaid = (words: RegExp) => () => said.some((message) => words.test(message));
     await until("a whole mesh", () => workers.every(({ peer }) => peer.view.links.length === 2));
-    equal(hasSaid(/^Carries a link between one-\w+ and two-\w+, which do not reach/)(), true);
+    equal(hasSaid(/^Relaying between one-\w+ and two-\w+, which cannot connect/)(), true);
     await workers[2]?.peer.leave();
-    const end = /^Link to two-\w+ closed: The worker that carried the link is lost/;
+    const end = /^Connection to two-\w+ closed: Lost the worker that was relaying the connection/;
     await until("its end with that worker", hasSaid(end));
     for (const { peer } of workers.slice(0, 2)) await peer.leave();
   }, { limits: { relayWaitingBytesMax: 1 } }));

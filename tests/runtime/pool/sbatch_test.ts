@@ -5,7 +5,7 @@ Deno.test("options that would take a job from its pool are refused", () => {
   for (
     const line of ["-t5", "--time=5", "-J x", "--array 1-4", "--wait", "-p gpu job.sh", "a.sh"]
   ) {
-    match(sbatchOptionFault(line.split(" ")) ?? "", /^Expected sbatch options/, line);
+    match(sbatchOptionFault(line.split(" ")) ?? "", /^Cannot pass `.*` to sbatch/, line);
   }
   const usual = "-p gpu -A lab --mem 8G --tmp=1G --exclusive --wait-all-nodes=1 -w node1";
   equal(sbatchOptionFault(usual.split(" ")), undefined);

@@ -9,5 +9,5 @@ Deno.test("a broken connection that nobody hears of is logged, and the process g
   using _guard = guardAgainstBrokenConnections({ write: (_level, text) => void said.push(text) });
   void Promise.reject(new Deno.errors.BrokenPipe("os error 32"));
   await until("a word of it", () => said.length > 0);
-  deepEqual(said, ["A connection broke under a write: os error 32"]);
+  deepEqual(said, ["A connection was lost while sending: os error 32"]);
 });

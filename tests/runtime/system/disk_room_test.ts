@@ -10,12 +10,12 @@ const words = { kind: "no_place", folder: "results", next: "run `again`" } as co
 const withCode = (code: string) => Object.assign(new Error("write failed"), { code });
 
 const faults: [what: string, error: Error, said: RegExp][] = [
-  ["a full disk", withCode("ENOSPC"), /^The disk of results is full: .* make room on it/],
-  ["a quota", new Error("Quota exceeded (os error 122)"), /^The disk of results is full/],
-  ["a full disk of Windows", new Error("No space (os error 112)"), /^The disk of results is full/],
-  ["a read-only disk", new Error("Read-only (os error 30)"), /^Nothing can be written to results/],
-  ["a disk that was taken out", withCode("ENOENT"), /^Nothing can be written to results/],
-  ["a disk that breaks", withCode("EIO"), /^Nothing can be written to results: write failed/],
+  ["a full disk", withCode("ENOSPC"), /^The disk for results is full .* free some space/],
+  ["a quota", new Error("Quota exceeded (os error 122)"), /^The disk for results is full/],
+  ["a full disk of Windows", new Error("No space (os error 112)"), /^The disk for results is full/],
+  ["a read-only disk", new Error("Read-only (os error 30)"), /^Cannot write to results/],
+  ["a disk that was taken out", withCode("ENOENT"), /^Cannot write to results/],
+  ["a disk that breaks", withCode("EIO"), /^Cannot write to results: write failed/],
 ];
 for (const [what, error, said] of faults) {
   Deno.test(`disk: ${what} is told with what to do, and that nothing is lost`, () =>
@@ -24,7 +24,7 @@ for (const [what, error, said] of faults) {
       ok(failure instanceof Failure);
       equal(failure.kind, "no_place");
       match(failure.message, said);
-      match(failure.message, /run `again`: what has arrived is kept$/);
+      match(failure.message, /run `again` \(the transfer will resume where it stopped\)$/);
     }));
 }
 

@@ -17,7 +17,7 @@ Deno.test("json file: what stands in it, nothing where there is none, and else a
     equal((await read())?.count, 3);
     for (const spoilt of ["", "{", '{"count":"3"}']) {
       await Deno.writeTextFile(path, spoilt);
-      await rejects(read(), /^Error: Expected a count: ./);
+      await rejects(read(), /^Error: Cannot read a count: ./);
     }
     await Deno.remove(path);
     await Deno.mkdir(path);

@@ -113,7 +113,7 @@ test("an executable that is not there is told of", async (folder) => {
   const trainer = await Trainer.start(folder, "", { inherit: [], set: {} }, executable);
   const end = await trainer.ended;
   equal(end?.type, "broken");
-  match(end?.type === "broken" ? end.reason : "", /cannot be started: .*no-such-trainer/);
+  match(end?.type === "broken" ? end.reason : "", /Cannot start the trainer: .*no-such-trainer/);
 });
 
 test("a handler that fails ends the trainer, and is thrown", async (folder) => {

@@ -51,13 +51,13 @@ Deno.test("journal follower: more than it reads at once is read the next time", 
   }));
 
 const spoilt: [string, string, RegExp][] = [
-  ["no JSON", "weights\n", /Expected a line of a supervisor's journal: Expected JSON/],
+  ["no JSON", "weights\n", /Invalid line in the supervisor's journal: Expected JSON/],
   [
     "another stream",
     '{"stream":"stdin","text":""}\n',
-    /Expected a line of a supervisor's journal: stream/,
+    /Invalid line in the supervisor's journal: stream/,
   ],
-  ["a line without an end", "y".repeat(2 * 1024 * 1024), /lines of at most 1048576 bytes/],
+  ["a line without an end", "y".repeat(2 * 1024 * 1024), /longer than 1048576 bytes/],
 ];
 for (const [what, text, message] of spoilt) {
   Deno.test(`journal follower: a journal with ${what} is refused`, () =>

@@ -104,7 +104,9 @@ Deno.test("log follower: rows that were told are not told again, and rows withou
     follower.end();
     deepEqual(epochs, [99_998, 99_999]);
     equal(follower.rows, 100_000);
-    deepEqual(complaints, ["The trainer's logs have more than 100000 rows; no more are told"]);
+    deepEqual(complaints, [
+      "The trainer's logs have more than 100000 rows; later rows are not shown",
+    ]);
   }));
 
 Deno.test("log follower: a log without end is left alone", () =>
@@ -116,6 +118,6 @@ Deno.test("log follower: a log without end is left alone", () =>
     const { follower, losses, complaints } = followed([[path]]);
     follower.read();
     deepEqual(losses, [0.9]);
-    match(complaints.at(-1) ?? "", /Expected at most \d+ bytes, got more/);
+    match(complaints.at(-1) ?? "", /The log is larger than \d+ bytes/);
     follower.end();
   }));

@@ -65,7 +65,7 @@ test("a supervisor that is killed loses the run, and its trainer ends", async (f
   const supervisor = await new RunFolder(join(folder, "run")).supervisor();
   Deno.kill(supervisor?.pid ?? 0, "SIGKILL");
   const end = await trainer.ended;
-  deepEqual(end, { type: "lost", reason: "Somebody killed the trainer's supervisor" });
+  deepEqual(end, { type: "lost", reason: "The trainer's supervisor process was killed" });
   equal(isAlive(Number(trainer.stdout[0])), false);
   const again = Trainer.adopt(folder, trainer.process.told);
   deepEqual(await again.ended, end);
@@ -148,7 +148,7 @@ test("an id that names another process by now is not taken for ours", async (fol
     await run.writeProcess("trainer", { ...now, boot_id: "another" });
     deepEqual(await Trainer.adopt(folder, { outputBytes: 0, rows: 0 }).ended, {
       type: "lost",
-      reason: "The machine was started anew while it ran",
+      reason: "The worker's computer restarted during the job",
     });
     equal(isAlive(bystander.pid), true);
   } finally {

@@ -21,7 +21,7 @@ const trainers: [what: string, script: string, hasGpu: boolean, wanted: RegExp][
     "its PyTorch does not see the GPU",
     "echo 'Training on cpu accelerator'",
     true,
-    /^fails its PyTorch does not see the GPU .*uv tool install/,
+    /^fails PyTorch cannot find the GPU .*uv tool install/,
   ],
   [
     "its PyTorch has nothing for the GPU",
@@ -35,7 +35,12 @@ const trainers: [what: string, script: string, hasGpu: boolean, wanted: RegExp][
     true,
     /^works undefined, ValueError: unknown key sigma$/,
   ],
-  ["it ends without a word", "exit 3", false, /^fails it ends without a word$/],
+  [
+    "it exited without an error message",
+    "exit 3",
+    false,
+    /^fails it exited without an error message$/,
+  ],
 ];
 for (const [what, script, hasGpu, wanted] of trainers) {
   Deno.test({
@@ -76,7 +81,7 @@ Deno.test({
       );
       const result = await tryTrainer(options);
       const reason = result.state === "fails" ? result.reason : "";
-      match(reason, /sleap-nn is run by .*python, as its first line says, and that is not there/);
+      match(reason, /sleap-nn needs the interpreter .*python, which does not exist/);
     }),
 });
 
@@ -88,7 +93,7 @@ Deno.test({
       const late = await trialOf(home, "sleep 60 & sleep 60", false);
       deepEqual(await tryTrainer({ ...late, limitMs: 100 }), {
         state: "fails",
-        reason: "it does not come to an end",
+        reason: "the self-test timed out",
       });
       const ended = new AbortController();
       const trial = tryTrainer({ ...late, ended: ended.signal });

@@ -39,10 +39,12 @@ Deno.test("a trainer that fails is tried again until it works, and each change i
     [undefined, { tried_runner: "sleap-nn", trainer_device: "cuda:0" }],
   ]);
   equal(trials, 3);
-  deepEqual(logged.filter((line) => !line.includes("Trying")), [
-    "error sleap-nn 0.3.5 cannot train here: No space left on device; the worker takes no job for it, and tries again in 1ms",
-    "error sleap-nn 0.3.5 cannot train here: No module named 'torch'; the worker takes no job for it, and tries again in 1ms",
-    "info sleap-nn 0.3.5 trains here, on cuda:0",
+  deepEqual(logged.filter((line) => !line.includes("Running")), [
+    "error sleap-nn 0.3.5 cannot train on this computer: No space left on device; the worker " +
+    "rejects jobs that need it and will test again in 1ms",
+    "error sleap-nn 0.3.5 cannot train on this computer: No module named 'torch'; the worker " +
+    "rejects jobs that need it and will test again in 1ms",
+    "info sleap-nn 0.3.5 passed its self-test, on cuda:0",
   ]);
 });
 
@@ -62,8 +64,8 @@ Deno.test("a trainer that complains of what may be the trial's fault gets jobs, 
   await told.promise;
   equal(watch.fault, undefined);
   deepEqual(logged.at(-1)?.split(";"), [
-    "warning sleap-nn 0.9 failed in a short training: ValueError: sigma",
-    " jobs are taken all the same, since others may go well",
+    "warning sleap-nn 0.9 failed its self-test: ValueError: sigma",
+    " the worker still accepts jobs, because they may not be affected",
   ]);
 });
 

@@ -51,5 +51,5 @@ Deno.test("the memory of a block is used again once it is released, and not befo
 });
 
 Deno.test("a piece that was not asked for is refused", () => {
-  throws(() => assemblyOf(3).take(0, 1, new Uint8Array(1)), /Expected byte 0 of file 0/);
+  throws(() => assemblyOf(3).take(0, 1, new Uint8Array(1)), /instead of byte 0 of file 0/);
 });

@@ -145,8 +145,8 @@ Deno.test("reuse: a sender that is wrong about its chunks sends more, and that i
   }));
 
 const nonsense: [string, (chunks: Chunk[]) => Chunk[], RegExp][] = [
-  ["too many bytes", (chunks) => [...chunks, ...chunks], /Expected chunks of 32768 bytes or more/],
-  ["tiny chunks", (chunks) => chunks.map(([crc]) => [crc, 1]), /got one of 1 that ends at 1/],
+  ["too many bytes", (chunks) => [...chunks, ...chunks], /minimum chunk size 32768/],
+  ["tiny chunks", (chunks) => chunks.map(([crc]) => [crc, 1]), /chunk of 1 bytes ending at byte 1/],
 ];
 for (const [what, change, message] of nonsense) {
   Deno.test(`reuse: a sender that tells of ${what} is refused`, () =>
@@ -154,7 +154,7 @@ for (const [what, change, message] of nonsense) {
       const transfer = await scene.send();
       lie(transfer, change);
       const [sent, received] = await outcome(transfer);
-      match(sent, /The receiver gave up: /);
+      match(sent, /The receiver stopped the transfer: /);
       match(received, message);
       equal(transfer.arrived(), 0);
     }));
@@ -168,7 +168,7 @@ Deno.test("reuse: what was copied before the link closed is there when it opens 
         return bytes;
       },
     });
-    deepEqual(await outcome(cut), ["The link closed", "The link closed"]);
+    deepEqual(await outcome(cut), ["The connection closed", "The connection closed"]);
     const parts = await names(join(scene.folder, "to", "parts"));
     equal(parts.length, 2, "a part, and its record");
     const arrived = await arrives(scene, await scene.send());
@@ -185,7 +185,7 @@ Deno.test("reuse: who gives up while copies are made leaves nothing open", () =>
       if (message.type === "transfer_block") transfer.receiver.giveUp("Enough");
     };
     const [sent, received] = await outcome(transfer);
-    match(sent, /The receiver gave up: Enough/);
+    match(sent, /The receiver stopped the transfer: Enough/);
     match(received, /Enough/);
     ok(await arrives(scene, await scene.send()) < EDIT_BYTES);
   }));

@@ -159,9 +159,9 @@ Deno.test("transfer: where the disk has no room, that is said in numbers before 
     const manifest = await describeFolder(from);
     const transfer = await begin(manifest, { from, to, receive: { reserveBytes: 1e18 } });
     const [sent, received] = await outcome(transfer);
-    match(received, /^Expected 2\.0 MB on the disk of .*files, and 1000000000000 MB/);
-    match(received, /to spare, got \d+(\.\d)? MB; make room on it and send again$/);
-    match(sent, /gave up: Expected 2\.0 MB/);
+    match(received, /^Not enough disk space for .*files: 2\.0 MB plus 1000000000000 MB/);
+    match(received, /in reserve needed, \d+(\.\d)? MB free; free some space and try again$/);
+    match(sent, /stopped the transfer: Not enough disk space .* 2\.0 MB/);
     equal(transfer.arrived(), 0);
     await rejects(transfer.receiver.done, { kind: "job_refused" });
   }));
@@ -192,8 +192,8 @@ Deno.test(
             },
           });
           const [sent, received] = await outcome(full);
-          match(received, /^The disk of .*parts is full: .* are free; make room on it/);
-          match(sent, /gave up: The disk of/);
+          match(received, /^The disk for .*parts is full \(.* free\); free some space/);
+          match(sent, /stopped the transfer: The disk for/);
           await Deno.remove(join(to, "of others"));
           const resumed = await begin(manifest, { from, to });
           deepEqual(await outcome(resumed), ["done", "done"]);

@@ -43,7 +43,7 @@ Deno.test({
       deepEqual(files.map(({ path }) => path), ["BEST.ckpt"]);
       deepEqual(leftOut, [
         ["a:b", "it names a drive"],
-        ["best.ckpt", "another file's name differs in its letters' case alone"],
+        ["best.ckpt", "another file has the same name except for upper and lower case"],
       ]);
     }),
 });

@@ -14,17 +14,17 @@ const hostile: [string, (ends: Transfer["ends"]) => void, RegExp][] = [
   [
     "data at a wrong offset",
     ({ client }) => client.link.sendData(0, 7, noise(1)),
-    /Expected byte 0 of file 0, a.bin, got byte 7 of file 0/,
+    /Received byte 7 of file 0 instead of byte 0 of file 0 \(a.bin\)/,
   ],
   [
     "data of a file that was not promised",
     ({ client }) => client.link.sendData(9, 0, noise(1)),
-    /got byte 0 of file 9/,
+    /Received byte 0 of file 9/,
   ],
   [
     "more data than was promised",
     ({ client }) => client.link.sendData(0, 0, noise(3_000)),
-    /Expected 2000 bytes of block 0 of a.bin/,
+    /Block 0 of a.bin has \d+ bytes instead of 2000/,
   ],
   [
     "a digest of no block",
@@ -37,7 +37,7 @@ const hostile: [string, (ends: Transfer["ends"]) => void, RegExp][] = [
         block: 0,
         digest: "0".repeat(8),
       }),
-    /Expected the digest of the block before it, got one of block 0 of file 0/,
+    /Received an out-of-order digest for block 0 of file 0/,
   ],
 ];
 for (const [what, attack, message] of hostile) {
@@ -86,7 +86,7 @@ Deno.test("receiver: a sender that does not wait for credit is cut off before me
       const place = { job_id: JOB, purpose: "inputs", index: 0, block } as const;
       receiver.receive({ type: "transfer_block", ...place, digest });
     }
-    await rejects(receiver.done, /Expected the sender to wait for credit/);
+    await rejects(receiver.done, /exceeded its flow-control credit/);
     await receiver.closed;
     ends.client.link.close("The test is over");
   }));

@@ -10,11 +10,17 @@ import { linkedPeers } from "../linked_peers.ts";
 import { JOB, noise, TRANSFER, write } from "./transfer_scene.ts";
 
 const senseless: [BlockRun, RegExp][] = [
-  [{ index: 7, first: 0, count: 1 }, /got blocks 0 to 0 of file 7/],
-  [{ index: 0, first: 1, count: 1 }, /got blocks 1 to 1 of file 0/],
+  [{ index: 7, first: 0, count: 1 }, /Invalid request for blocks 0 to 0 of file 7/],
+  [{ index: 0, first: 1, count: 1 }, /Invalid request for blocks 1 to 1 of file 0/],
   [{ index: 0, first: 0, count: 2 ** 40 }, /of file 0/],
-  [{ index: 0, first: 0, count: 1, pieces: [[1_990, 11]] }, /got \[\[1990,11\]\] of 2000/],
-  [{ index: 0, first: 0, count: 1, pieces: [[5, 5], [9, 1]] }, /pieces of a block in their order/],
+  [
+    { index: 0, first: 0, count: 1, pieces: [[1_990, 11]] },
+    /out of range: \[\[1990,11\]\] of 2000/,
+  ],
+  [
+    { index: 0, first: 0, count: 1, pieces: [[5, 5], [9, 1]] },
+    /pieces of a block are out of order/,
+  ],
 ];
 for (const [run, message] of senseless) {
   Deno.test(`sender: a want of ${JSON.stringify(run)} ends the transfer`, () =>
@@ -35,8 +41,8 @@ for (const [run, message] of senseless) {
 }
 
 const questions: [string, number[][], RegExp][] = [
-  ["for chunks of a file that there is not", [[0, 7]], /Expected a file of the manifest, got 7/],
-  ["for chunks twice", [[0], [0]], /Expected one question for chunks, got another/],
+  ["for chunks of a file that there is not", [[0, 7]], /File 7 is not in the manifest/],
+  ["for chunks twice", [[0], [0]], /The chunk list was requested twice/],
 ];
 for (const [what, asked, message] of questions) {
   Deno.test(`sender: a question ${what} ends the transfer`, () =>
@@ -78,6 +84,6 @@ Deno.test("transfer: a link that is over before it begins ends both sides withou
       manifest: { files: [] },
       pathOf: () => folder,
     });
-    sender.end(new Error("The link closed"));
-    await rejects(sender.done, /The link closed/);
+    sender.end(new Error("The connection closed"));
+    await rejects(sender.done, /The connection closed/);
   }));

@@ -56,7 +56,7 @@ Deno.test("transfer: a link that closes in the middle costs at most a block", ()
         worker.link.close("The cable is out");
       },
     });
-    deepEqual(await outcome(cut), ["The link closed", "The link closed"]);
+    deepEqual(await outcome(cut), ["The connection closed", "The connection closed"]);
     deepEqual(await names(join(to, "files")), ["a.bin"]);
     const digest = manifest.files[1]?.sha256;
     deepEqual(await names(join(to, "parts")), [`${digest}.blocks`, `${digest}.part`]);
@@ -78,10 +78,10 @@ Deno.test("transfer: other bytes than were promised are refused and removed", ()
     await write(from, { "a.bin": noise(2_000, 9) });
     const transfer = await begin(manifest, { from, to });
     const [sent, received] = await outcome(transfer);
-    match(sent, /The receiver gave up: Expected a.bin with digest/);
+    match(sent, /The receiver stopped the transfer: a.bin changed or was corrupted/);
     match(
       received,
-      /^Expected a.bin with digest [0-9a-f]{64}, got [0-9a-f]{64}; see that nothing/,
+      /^a.bin changed .*\(checksum [0-9a-f]{64} instead of [0-9a-f]{64}\); make sure that no program/,
     );
     deepEqual([await names(join(to, "files")), await names(join(to, "parts"))], [[], []]);
     await rejects(transfer.receiver.done, { kind: "corrupt" });
@@ -125,7 +125,10 @@ Deno.test("transfer: a block that is wrong each time ends it, and the right ones
       to,
       onData: (_index, offset, data) => offset === 0 ? data.map((byte) => byte ^ 1) : data,
     });
-    match((await outcome(transfer))[0], /gave up: Expected block 0 of big.bin with digest/);
+    match(
+      (await outcome(transfer))[0],
+      /stopped the transfer: block 0 of big.bin changed or was corrupted/,
+    );
     equal(transfer.arrived(), 4 * BLOCK_BYTES, "three times the one, once the other");
     const resumed = await begin(manifest, { from, to });
     deepEqual(await outcome(resumed), ["done", "done"]);
@@ -190,7 +193,7 @@ for (const which of ["sender", "receiver"] as const) {
         onData: (_index, offset, data) => offset < MIB ? data : undefined,
         [which === "sender" ? "send" : "receive"]: { lookEveryMs: 10 },
       });
-      deepEqual(await outcome(transfer), ["The link closed", "The link closed"]);
+      deepEqual(await outcome(transfer), ["The connection closed", "The connection closed"]);
       const end = which === "sender" ? transfer.ends.client : transfer.ends.worker;
       equal(end.closedBecause, "The transfer made no progress for 0.03 s");
     }));
@@ -203,8 +206,8 @@ Deno.test("transfer: a file that became shorter is told to both ends", () =>
     const manifest = await describeFolder(from);
     await write(from, { "a.bin": noise(1_000) });
     const [sent, received] = await outcome(await begin(manifest, { from, to }));
-    match(sent, /a.bin became shorter while it was sent/);
-    match(received, /The sender gave up: a.bin became shorter/);
+    match(sent, /a.bin became shorter during the transfer/);
+    match(received, /The sender stopped the transfer: a.bin became shorter/);
   }));
 
 Deno.test("transfer: a file that is gone is told to both ends", () =>
@@ -214,8 +217,8 @@ Deno.test("transfer: a file that is gone is told to both ends", () =>
     const manifest = await describeFolder(from);
     await Deno.remove(join(from, "a.bin"));
     const [sent, received] = await outcome(await begin(manifest, { from, to }));
-    match(sent, /cannot be sent: No such file/);
-    match(received, /The sender gave up: No such file/);
+    match(sent, /Cannot send the files: No such file/);
+    match(received, /The sender stopped the transfer: No such file/);
   }));
 
 Deno.test("transfer: a folder that cannot be written is told to both ends", () =>
@@ -224,6 +227,6 @@ Deno.test("transfer: a folder that cannot be written is told to both ends", () =
     await write(from, { "a.bin": noise(2_000) });
     await write(folder, { to: noise(1) });
     const [sent, received] = await outcome(await begin(await describeFolder(from), { from, to }));
-    match(sent, /The receiver gave up: /);
-    match(received, /The files cannot be received: /);
+    match(sent, /The receiver stopped the transfer: /);
+    match(received, /Cannot receive the files: /);
   }));

@@ -25,7 +25,7 @@ Deno.test("threaded digest: reads once, and tells each caller of every byte", ()
 Deno.test("threaded digest: names a file that cannot be read", () =>
   withFolder(async (folder) => {
     await using digest = new ThreadedDigest(join(folder, "gone"));
-    await rejects(digest.result(() => {}), /Expected to read .*gone, got: /);
+    await rejects(digest.result(() => {}), /Cannot read .*gone: /);
   }));
 
 Deno.test({

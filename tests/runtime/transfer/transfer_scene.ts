@@ -101,8 +101,8 @@ export async function begin(manifest: Manifest, beginning: Beginning): Promise<T
     if (isDead) return;
     if (message.type.startsWith("transfer_") && "purpose" in message) receiver.receive(message);
   };
-  client.onClosed = () => sender.end(new Error("The link closed"));
-  worker.onClosed = () => receiver.end(new Error("The link closed"));
+  client.onClosed = () => sender.end(new Error("The connection closed"));
+  worker.onClosed = () => receiver.end(new Error("The connection closed"));
   return { sender, receiver, ends, arrived: () => arrived };
 }
 

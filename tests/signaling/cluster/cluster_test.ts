@@ -142,7 +142,7 @@ Deno.test("cluster", { ignore: lacks("redis") }, async (t) => {
       await eventually("answers", () => met.bob.heard[39] ?? met.bob.closed);
       return met.bob.heard.splice(0).find((message) => message.type === "error");
     });
-    assert.match(refusal.message, /bytes a second for one peer/);
+    assert.match(refusal.message, /exceeded the limit of .* bytes per second/);
     await socket.close();
   });
 
@@ -194,5 +194,5 @@ Deno.test("cluster: Ctrl-C ends the wait for a new Redis", { ignore: lacks("redi
   }, SILENT_LOG);
   await eventually("its first try", async () => await redis.ask("DBSIZE") || undefined);
   interruption.abort();
-  await assert.rejects(starting, /could not join its cluster: it stops/);
+  await assert.rejects(starting, /could not join its cluster: it is stopping/);
 });

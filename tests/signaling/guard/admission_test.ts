@@ -54,5 +54,5 @@ Deno.test("whoever is put out while its sign-in is looked at is not let in", asy
     clock: { now: () => 0, wallMs: () => 3_000 },
     authThrottle: new AuthThrottle(SIGNALING_LIMITS),
   });
-  match(admission.ok ? "let in" : admission.reason, /one that the room's owner has taken back/);
+  match(admission.ok ? "let in" : admission.reason, /was revoked/);
 });

@@ -110,6 +110,6 @@ Deno.test("identity local: the key is for its owner alone, and a spoilt one is r
     await Deno.chmod(path, 0o640);
     await assert.rejects(
       LocalIdentity.open(folder, clock, randomBytes),
-      /by its owner only, got mode 640; run: chmod 600/,
+      /Other users can access .*\(mode 640\)\. To fix this, run: chmod 600/,
     );
   }));

@@ -188,5 +188,5 @@ Deno.test("cleanup: two runs at once count each user once, and a list in a circl
     listUsers: () => Promise.resolve({ users: [], next: "again" }),
     deleteUser: () => Promise.resolve(true),
   };
-  await assert.rejects(cleanUsers(circle, options()), /got the same page again/);
+  await assert.rejects(cleanUsers(circle, options()), /Cognito repeated page/);
 });

@@ -88,7 +88,7 @@ Deno.test("socket: a registration that proves nothing is refused by its code, an
       const refusal = await socket.next("error");
       assert.equal(refusal.code, code);
       if (code === "PROTOCOL_VERSION") {
-        assert.match(refusal.message, /got 99; update sleap-rtc on the server$/);
+        assert.match(refusal.message, /this computer uses 99; update sleap-rtc on the server$/);
       }
       assert.equal(await socket.ended(), 1008);
     }

@@ -62,7 +62,7 @@ Deno.test("store dynamodb: an absent table is made only where that is wanted", a
     const options = { table: "rooms", region: "eu-west-1", endpoint, createsTable: false };
     await assert.rejects(
       DynamoStore.open(options, SILENT_LOG),
-      /Expected a DynamoDB table rooms in eu-west-1, got none; make one with the string key room_id/,
+      /DynamoDB table rooms not found in eu-west-1\. Create it with the string key room_id/,
     );
     const notices: string[] = [];
     const log: Log = { write: (level, message) => void notices.push(`${level}: ${message}`) };
@@ -82,7 +82,10 @@ Deno.test("store dynamodb: a row of somebody else is reported, and no room", asy
   try {
     const Item = { room_id: { S: ROOM.room_id }, token: { S: "abc123" } };
     await client.send(new PutItemCommand({ TableName: "rooms", Item }));
-    await assert.rejects(store.findRoom(ROOM.room_id, 100), /something else under "aaaaaaaaaaaa"/);
+    await assert.rejects(
+      store.findRoom(ROOM.room_id, 100),
+      /Item "aaaaaaaaaaaa" .* is not a sleap-rtc room/,
+    );
   } finally {
     client.destroy();
     await store.close();

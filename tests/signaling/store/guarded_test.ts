@@ -59,7 +59,7 @@ Deno.test("guard: a probe that fails begins another rest", async () => {
   await assert.rejects(store.findRoom(ROOM, 0), StoreUnavailable);
   time.now = GUARD_LIMITS.pauseMs;
   await assert.rejects(store.findRoom(ROOM, 0), StoreUnavailable);
-  await assert.rejects(store.findRoom(ROOM, 0), /it rests/);
+  await assert.rejects(store.findRoom(ROOM, 0), /paused after repeated failures/);
   assert.equal(asked(), 2);
 });
 
@@ -79,8 +79,8 @@ Deno.test("guard: silence ends at the deadline, and a crowd is bounded", async (
   find(() => new Promise(() => {}));
   const silent = [store.findRoom(ROOM, 0), store.findRoom(ROOM, 0)];
   const crowd = store.findRoom(ROOM, 0);
-  await assert.rejects(crowd, /Expected at most 2 open questions/);
-  for (const question of silent) await assert.rejects(question, /within 30 ms, got nothing/);
+  await assert.rejects(crowd, /more than 2 pending requests/);
+  for (const question of silent) await assert.rejects(question, /did not respond within 30 ms/);
   find(() => Promise.resolve(undefined));
   assert.equal(await store.findRoom(ROOM, 0), undefined, "the places are free again");
 });

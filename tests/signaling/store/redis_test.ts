@@ -38,7 +38,7 @@ Deno.test(
       RedisStore.open(redis.url.replace("//", `//:${password}@`), {
         write: (_, text) => said.push(text),
       });
-    await assert.rejects(open("hunter2"), /^(?!.*hunter2).*Expected Redis at 127.*WRONGPASS/);
+    await assert.rejects(open("hunter2"), /^(?!.*hunter2).*Cannot use Redis at 127.*WRONGPASS/);
     await (await open("right")).close();
     assert.match(said.join(), /appendonly yes.*noeviction/);
   },

@@ -52,7 +52,8 @@ export function readDirectory(table: Uint8Array, place: DirectoryPlace): Archive
     if (at + ENTRY_BYTES > table.length || view.getUint32(at, true) !== ENTRY_SIGNATURE) {
       throw new ArchiveRefused(
         "damaged",
-        `Expected ${place.entries} entries, got ${entries.length} and then something else`,
+        `The ZIP file is damaged: only ${entries.length} of its ${place.entries} entries are ` +
+          "readable",
       );
     }
     const nameBytes = view.getUint16(at + 28, true);
@@ -61,7 +62,7 @@ export function readDirectory(table: Uint8Array, place: DirectoryPlace): Archive
     if (next > table.length) {
       throw new ArchiveRefused(
         "damaged",
-        "Expected an entry within the table, got one that leaves it",
+        "The ZIP file is damaged: an entry extends past the end of its index",
       );
     }
     const nameAt = at + ENTRY_BYTES;
@@ -73,7 +74,10 @@ export function readDirectory(table: Uint8Array, place: DirectoryPlace): Archive
     at = next;
   }
   if (at !== table.length) {
-    throw new ArchiveRefused("damaged", "Expected the table to end with its last entry, got more");
+    throw new ArchiveRefused(
+      "damaged",
+      "The ZIP file is damaged: its index has extra data after the last entry",
+    );
   }
   checkWhole(entries, place.offset);
   return entries;
@@ -85,12 +89,12 @@ function readEntry(view: DataView, nameBytes: Uint8Array, extra: Uint8Array): Ar
   const raw = decodeName(nameBytes, (flags & FLAG_UTF8) !== 0);
   const label = JSON.stringify(raw.slice(0, 100));
   if ((flags & FLAGS_REFUSED) !== 0) {
-    throw new ArchiveRefused("unsupported", `Expected plain entries, got the encrypted ${label}`);
+    throw new ArchiveRefused("unsupported", `The ZIP entry ${label} is encrypted`);
   }
   if (!METHODS.has(method)) {
     throw new ArchiveRefused(
       "unsupported",
-      `Expected entries that are stored or deflated, got ${label} by method ${method}`,
+      `The ZIP entry ${label} uses unsupported compression method ${method}`,
     );
   }
   const sizes = sizes64(extra, {
@@ -102,18 +106,19 @@ function readEntry(view: DataView, nameBytes: Uint8Array, extra: Uint8Array): Ar
   const name = isFolder ? raw.slice(0, -1) : raw;
   const fault = nameFault(name);
   if (fault !== undefined) {
-    throw new ArchiveRefused("name", `Expected names that can be files, got ${label}: ${fault}`);
+    throw new ArchiveRefused("name", `The ZIP entry ${label} has an invalid name: ${fault}`);
   }
   requireFile(view.getUint32(38, true), isFolder, label);
   const { bytes, packedBytes } = sizes;
   const isDeflated = method === 8;
   if (!isDeflated && bytes !== packedBytes || isFolder && bytes !== 0) {
-    throw new ArchiveRefused("damaged", `Expected the sizes of ${label} to agree, got others`);
+    throw new ArchiveRefused("damaged", `The ZIP entry ${label} has inconsistent sizes`);
   }
   if (bytes > RATIO_FROM_BYTES && bytes > RATIO_MAX * packedBytes) {
     throw new ArchiveRefused(
       "too_large",
-      `Expected at most ${RATIO_MAX} bytes out of each, got ${bytes} out of ${packedBytes} in ${label}`,
+      `The ZIP entry ${label} expands more than ${RATIO_MAX} times, from ${packedBytes} to ` +
+        `${bytes} bytes`,
     );
   }
   return { name, isFolder, isDeflated, crc32: view.getUint32(16, true), flags, ...sizes };
@@ -125,14 +130,14 @@ function checkWhole(entries: readonly ArchiveEntry[], directoryOffset: number): 
   if (bytes > UNPACKED_BYTES_MAX) {
     throw new ArchiveRefused(
       "too_large",
-      `Expected at most ${UNPACKED_BYTES_MAX} bytes in all, got ${bytes}`,
+      `The ZIP file is too large when extracted: ${bytes} bytes (maximum ${UNPACKED_BYTES_MAX})`,
     );
   }
   const packedBytes = entries.reduce((sum, entry) => sum + entry.packedBytes, 0);
   if (bytes > ENTRIES_RATIO_FROM_BYTES && bytes > RATIO_MAX * packedBytes) {
     throw new ArchiveRefused(
       "too_large",
-      `Expected at most ${RATIO_MAX} bytes out of each, got ${bytes} out of ${packedBytes}`,
+      `The ZIP file expands more than ${RATIO_MAX} times, from ${packedBytes} to ${bytes} bytes`,
     );
   }
   const files = new Set<string>();
@@ -147,7 +152,8 @@ function checkWhole(entries: readonly ArchiveEntry[], directoryOffset: number): 
     if (isTwice) {
       throw new ArchiveRefused(
         "overlap",
-        `Expected each name once, got ${JSON.stringify(name)} again in some way of writing`,
+        `The ZIP file has more than one entry named ${JSON.stringify(name)} (ignoring case ` +
+          "and Unicode form)",
       );
     }
     (isFolder ? folders : files).add(key);
@@ -160,9 +166,7 @@ function checkWhole(entries: readonly ArchiveEntry[], directoryOffset: number): 
     if (end > (ordered[index + 1]?.offset ?? directoryOffset)) {
       throw new ArchiveRefused(
         "overlap",
-        `Expected each entry to have bytes of its own, got ${
-          JSON.stringify(entry.name)
-        } over others`,
+        `The ZIP entry ${JSON.stringify(entry.name)} overlaps another entry`,
       );
     }
   }
@@ -184,13 +188,13 @@ function sizes64<Sizes extends { bytes: number; packedBytes: number; offset: num
     const end = at + 4 + view.getUint16(at + 2, true);
     if (end > extra.length) break;
     if (id === UNICODE_PATH_FIELD) {
-      throw new ArchiveRefused("name", `Expected one name an entry, got a second one for ${label}`);
+      throw new ArchiveRefused("name", `The ZIP entry ${label} has two different names`);
     }
     if (id === ZIP64_FIELD) {
       if (has64 || end - at - 4 < 8 * wanted.length) {
         throw new ArchiveRefused(
           "damaged",
-          `Expected the sizes of ${label} once and whole, got others`,
+          `The ZIP entry ${label} has repeated or incomplete sizes`,
         );
       }
       has64 = true;
@@ -201,7 +205,7 @@ function sizes64<Sizes extends { bytes: number; packedBytes: number; offset: num
     at = end;
   }
   if (wanted.length > 0 && !has64) {
-    throw new ArchiveRefused("damaged", `Expected the ZIP64 sizes of ${label}, got none`);
+    throw new ArchiveRefused("damaged", `The ZIP entry ${label} is missing its ZIP64 sizes`);
   }
   return sizes;
 }
@@ -215,7 +219,7 @@ function requireFile(attributes: number, isFolder: boolean, label: string): void
   if (isPlain && !isReparsePoint && (isFolder || !saysFolder)) return;
   throw new ArchiveRefused(
     "not_a_file",
-    `Expected files and folders, got ${label}, which is a link, a device or neither`,
+    `The ZIP entry ${label} is a symlink, device or other special file`,
   );
 }
 
@@ -228,7 +232,7 @@ function decodeName(bytes: Uint8Array, isUtf8: boolean): string {
       return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
     }
   } catch (cause) {
-    throw new ArchiveRefused("name", "Expected names in UTF-8, got other bytes", { cause });
+    throw new ArchiveRefused("name", "The ZIP file has names that are not valid UTF-8", { cause });
   }
   return String.fromCharCode(...bytes);
 }

@@ -37,12 +37,12 @@ export function findDirectory(tail: Uint8Array, fileBytes: number): DirectoryPla
   const view = dataViewOf(tail);
   const at = endOf(view);
   if (at === undefined) {
-    throw new ArchiveRefused("damaged", "Expected a whole ZIP archive, got one without its end");
+    throw new ArchiveRefused("damaged", "The ZIP file is incomplete");
   }
   const disks = [view.getUint16(at + 4, true), view.getUint16(at + 6, true)];
   const [here, all] = [view.getUint16(at + 8, true), view.getUint16(at + 10, true)];
   if (disks.some((disk) => disk !== 0 && disk !== 0xffff) || here !== all) {
-    throw new ArchiveRefused("unsupported", "Expected an archive in one part, got one in several");
+    throw new ArchiveRefused("unsupported", "The ZIP file is split into several parts");
   }
   const plain = {
     entries: all,
@@ -55,21 +55,20 @@ export function findDirectory(tail: Uint8Array, fileBytes: number): DirectoryPla
   if (place.offset + place.bytes !== place.end) {
     throw new ArchiveRefused(
       "damaged",
-      `Expected the table of contents to end at byte ${place.end}, got ${
-        place.offset + place.bytes
-      }`,
+      `The ZIP file is damaged: its index ends at byte ${place.offset + place.bytes} instead ` +
+        `of ${place.end}`,
     );
   }
   if (place.entries > ENTRIES_MAX || place.bytes > DIRECTORY_BYTES_MAX) {
     throw new ArchiveRefused(
       "too_large",
-      `Expected at most ${ENTRIES_MAX} entries, got ${place.entries}`,
+      `The ZIP file has too many entries: ${place.entries} (maximum ${ENTRIES_MAX})`,
     );
   }
   if (place.bytes < place.entries * ENTRY_BYTES) {
     throw new ArchiveRefused(
       "damaged",
-      "Expected a table of contents as long as it says, got less",
+      "The ZIP file is damaged: its index has the wrong length",
     );
   }
   return { offset: place.offset, bytes: place.bytes, entries: place.entries };
@@ -93,7 +92,7 @@ function place64(view: DataView, at: number, endAt: number) {
   const isThere = recordAt >= 0 && recordAt + END64_BYTES <= locatorAt &&
     view.getUint32(recordAt, true) === END64_SIGNATURE;
   if (!isThere || safe(view.getBigUint64(recordAt + 4, true)) + 12 !== locatorAt - recordAt) {
-    throw new ArchiveRefused("damaged", "Expected a ZIP64 end before the end, got none there");
+    throw new ArchiveRefused("damaged", "The ZIP file is damaged: its ZIP64 end record is missing");
   }
   const [here, all] = [
     safe(view.getBigUint64(recordAt + 24, true)),
@@ -114,7 +113,7 @@ function place64(view: DataView, at: number, endAt: number) {
   ) {
     throw new ArchiveRefused(
       "damaged",
-      "Expected both ends of the archive to agree, got two tables",
+      "The ZIP file is damaged: its two end records disagree",
     );
   }
   return place;
@@ -127,7 +126,10 @@ function place64(view: DataView, at: number, endAt: number) {
  */
 export function safe(value: bigint): number {
   if (value <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(value);
-  throw new ArchiveRefused("too_large", `Expected sizes that exist, got ${value} bytes`);
+  throw new ArchiveRefused(
+    "too_large",
+    `The ZIP file is damaged: it lists an impossible size of ${value} bytes`,
+  );
 }
 
 /** The numbers in `bytes`. */

@@ -23,7 +23,7 @@ export class ArchiveRefused extends Error {
   readonly fault: ArchiveFault;
 
   constructor(fault: ArchiveFault, message: string, options?: ErrorOptions) {
-    super(`${message}; unpack it yourself and give the folder`, options);
+    super(`${message}. Extract it yourself and use the extracted folder.`, options);
     this.fault = fault;
   }
 }

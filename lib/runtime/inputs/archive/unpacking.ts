@@ -28,13 +28,16 @@ export async function unpackZip(path: string, folder: string): Promise<void> {
   const tailBytes = Math.min(fileBytes, TAIL_BYTES);
   const place = findDirectory(await readAt(file, fileBytes - tailBytes, tailBytes), fileBytes);
   if (place.offset + place.bytes > fileBytes) {
-    throw new ArchiveRefused("damaged", "Expected a table of contents within the file, got none");
+    throw new ArchiveRefused("damaged", "The ZIP file is damaged: its index is outside the file");
   }
   const entries = readDirectory(await readAt(file, place.offset, place.bytes), place);
   for (const [index, entry] of entries.entries()) {
     const target = join(folder, ...entry.name.split("/"));
     if (!isWithin(folder, target)) {
-      throw new ArchiveRefused("name", `Expected names below the folder, got ${entry.name}`);
+      throw new ArchiveRefused(
+        "name",
+        `The ZIP entry ${entry.name} points outside the destination folder`,
+      );
     }
     if (entry.isFolder) await Deno.mkdir(target, { recursive: true, mode: 0o700 });
     else {
@@ -62,7 +65,7 @@ async function unpackEntry(
   if (offset + entry.packedBytes > end) {
     throw new ArchiveRefused(
       "overlap",
-      `Expected entry ${number} to end at ${end}, got it over others`,
+      `ZIP entry ${number} extends past byte ${end} and overlaps another entry`,
     );
   }
   // Never over what is there: names that are one on this system alone would meet here.
@@ -76,7 +79,7 @@ async function unpackEntry(
       if (bytes > entry.bytes) {
         throw new ArchiveRefused(
           "too_large",
-          `Expected ${entry.bytes} bytes in entry ${number}, got more`,
+          `ZIP entry ${number} is larger than its listed size of ${entry.bytes} bytes`,
         );
       }
       sum = crc32(piece, sum);
@@ -85,7 +88,8 @@ async function unpackEntry(
     if (bytes !== entry.bytes || sum !== entry.crc32) {
       throw new ArchiveRefused(
         "checksum",
-        `Expected entry ${number} as it was packed, got ${bytes} of ${entry.bytes} bytes or other ones`,
+        `ZIP entry ${number} is damaged: wrong size or checksum (${bytes} of ${entry.bytes} ` +
+          "bytes read)",
       );
     }
     isWhole = true;
@@ -108,9 +112,7 @@ async function bodyOffset(file: Deno.FsFile, entry: ArchiveEntry): Promise<numbe
   if (!agrees) {
     throw new ArchiveRefused(
       "damaged",
-      `Expected ${
-        JSON.stringify(entry.name)
-      } to be called so at its own place too, got another header`,
+      `The header of the ZIP entry ${JSON.stringify(entry.name)} does not match the index`,
     );
   }
   return entry.offset + HEADER_BYTES + nameBytes + view.getUint16(28, true);
@@ -130,7 +132,7 @@ async function* unpacked(
     if (!(cause instanceof TypeError)) throw cause;
     throw new ArchiveRefused(
       "damaged",
-      `Expected ${JSON.stringify(name)} to unpack, got an error`,
+      `Cannot extract ${JSON.stringify(name)} from the ZIP file`,
       {
         cause,
       },
@@ -158,7 +160,10 @@ async function readAt(
   for (let filled = 0; filled < bytes;) {
     const count = await file.read(buffer.subarray(filled));
     if (count === null) {
-      throw new ArchiveRefused("damaged", `Expected ${bytes} bytes at ${offset}, got ${filled}`);
+      throw new ArchiveRefused(
+        "damaged",
+        `The ZIP file is incomplete: only ${filled} of ${bytes} bytes found at position ${offset}`,
+      );
     }
     filled += count;
   }

@@ -27,7 +27,7 @@ export async function embedPictures(path: string, pictures: readonly Uint8Array[
   try {
     const group = file.create_group("video0");
     if (!(group instanceof Group)) {
-      throw new Error(`Expected to add frames to ${path}, got refused`);
+      throw new Error(`Cannot add frames to ${path}`);
     }
     const video = group.create_dataset({
       name: "video",

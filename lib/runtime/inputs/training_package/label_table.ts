@@ -78,7 +78,8 @@ export class LabelTable {
       return new LabelTable(name, datasets.length === 0 ? 0 : rows, columns);
     }
     throw new LabelsRefused(
-      `Expected at most ${ROWS_MAX} rows of ${name} in pieces of at most ${CHUNK_BYTES_MAX} bytes, got ${rows} in pieces of ${chunkBytes}; save the labels again in SLEAP`,
+      `The labels' ${name} table is too large: ${rows} rows (maximum ${ROWS_MAX}) in chunks ` +
+        `of ${chunkBytes} bytes (maximum ${CHUNK_BYTES_MAX}); save the labels again in SLEAP`,
     );
   }
 
@@ -122,7 +123,8 @@ export class LabelTable {
       column?.type === FLOAT && [4, 8].includes(column.size);
     if (column !== undefined && isNumber && hasSuchRows(column)) return column;
     throw new LabelsRefused(
-      `Expected numbers called ${name} among the labels' ${this.#name}, got none; save the labels again in SLEAP`,
+      `The labels' ${this.#name} table has no numeric column ${name}; save the labels again ` +
+        "in SLEAP",
     );
   }
 }
@@ -170,7 +172,7 @@ function withRows(
   );
   const place = Module._malloc(bytes);
   if (place === 0) {
-    throw new LabelsRefused(`Expected ${bytes} bytes of memory for labels, got none`);
+    throw new LabelsRefused(`Not enough memory to read the labels (${bytes} bytes needed)`);
   }
   try {
     Module.get_dataset_data(

@@ -44,7 +44,9 @@ export function textsIn(list: Dataset): string[] {
   const isList = type === Module.H5T_class_t.H5T_STRING.value && shape !== null &&
     shape.length <= 1 && rows <= TEXTS_MAX;
   if (!isList) {
-    throw new LabelsRefused(`Expected at most ${TEXTS_MAX} texts in ${list.path}, got other`);
+    throw new LabelsRefused(
+      `${list.path} in the labels must be a list of at most ${TEXTS_MAX} strings`,
+    );
   }
   requireAtMost(LIST_BYTES_MAX, Math.max(rows, chunks?.[0] ?? 1) * size, list.path);
   if (!vlen || shape.length === 0) return [list.value].flat().map(String);
@@ -64,6 +66,7 @@ export function textsIn(list: Dataset): string[] {
 function requireAtMost(bytesMax: number, bytes: number, what: string): void {
   if (bytes <= bytesMax) return;
   throw new LabelsRefused(
-    `Expected texts of at most ${bytesMax} bytes in ${what}, got ${bytes}; save the labels again in SLEAP`,
+    `The text in ${what} is too large: ${bytes} bytes (maximum ${bytesMax}); save the labels ` +
+      "again in SLEAP",
   );
 }

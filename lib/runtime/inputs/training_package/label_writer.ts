@@ -27,7 +27,7 @@ export async function writeSamplePackage(
 ): Promise<void> {
   const { frames, width, height } = options;
   if (!path.endsWith(".pkg.slp")) {
-    throw new Error(`Expected a path that ends in .pkg.slp, got ${path}`);
+    throw new Error(`The path ${path} must end in .pkg.slp`);
   }
   checkRange("frames", frames, 1, 1_000);
   checkRange("width", width, 32, 1_024);
@@ -91,7 +91,7 @@ export async function writePredictions(
     const video = source === undefined ? undefined : videos.get(source.video);
     if (source === undefined || skeleton === undefined || video === undefined) {
       throw new Error(
-        `Expected a labelled frame ${frame} in ${path}, got ${labelled.length} frames`,
+        `${path} has no labelled frame ${frame}; it has ${labelled.length} frames`,
       );
     }
     const instance = PredictedInstance.fromArray(points.map((point) => [...point]), skeleton, 1);
@@ -107,6 +107,6 @@ export async function writePredictions(
 
 function checkRange(name: string, value: number, min: number, max: number): void {
   if (!Number.isSafeInteger(value) || value < min || value > max) {
-    throw new Error(`Expected ${name} to be a whole number from ${min} to ${max}, got ${value}`);
+    throw new Error(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
   }
 }

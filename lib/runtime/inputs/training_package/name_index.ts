@@ -34,7 +34,7 @@ export function countNames(
   { offsetBytes, lengthBytes }: { readonly offsetBytes: number; readonly lengthBytes: number },
 ): number {
   const header = read({ at: address, bytes: 18 + offsetBytes + lengthBytes });
-  if (!startsWith(header, HEADER_SIGNATURE)) throw damaged("a group without its index");
+  if (!startsWith(header, HEADER_SIGNATURE)) throw damaged("missing group index");
   const nodeBytes = numberAt(header, 6, 4);
   const recordBytes = numberAt(header, 10, 2);
   const root = {
@@ -49,7 +49,7 @@ export function countNames(
     names += node.records;
     if (node.depth === 0) continue;
     const bytes = read({ at: node.at, bytes: nodeBytes });
-    if (!startsWith(bytes, NODE_SIGNATURE)) throw damaged("an index that breaks off");
+    if (!startsWith(bytes, NODE_SIGNATURE)) throw damaged("incomplete index");
     const { pointerBytes, countBytes } = pointers[node.depth] ?? { pointerBytes: 0, countBytes: 0 };
     const first = BEFORE_RECORDS_BYTES + node.records * recordBytes;
     for (let child = 0; child <= node.records; child++) {
@@ -82,7 +82,7 @@ function pointersOf(
     const room = nodeBytes - AROUND_NODE_BYTES - pointerBytes;
     const recordsMax = Math.floor(room / (recordBytes + pointerBytes));
     // More than any file has: such an index is made up.
-    if (!(recordsMax > 0 && belowMax < Number.MAX_SAFE_INTEGER)) throw damaged("a made-up index");
+    if (!(recordsMax > 0 && belowMax < Number.MAX_SAFE_INTEGER)) throw damaged("invalid index");
     belowMax = (recordsMax + 1) * belowMax + recordsMax;
     pointers.push({ pointerBytes, countBytes });
   }

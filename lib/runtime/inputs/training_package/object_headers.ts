@@ -66,7 +66,7 @@ export class ObjectHeaders implements Disposable {
     this.#file = Deno.openSync(path);
     try {
       const start = hdf5Start(this.#file);
-      if (start === undefined) throw new Error(`Expected HDF5 at ${path}, got other`);
+      if (start === undefined) throw new Error(`${path} is not an HDF5 file`);
       const superblock = readAtSync(this.#file, start, SIGNATURE_BYTES);
       const sizesAt = numberAt(superblock, 8, 1) < 2 ? 13 : 9;
       this.#start = start;
@@ -138,7 +138,7 @@ export class ObjectHeaders implements Disposable {
         first: { at: address + sizeAt + sizeBytes, bytes },
       };
     }
-    if (numberAt(prefix, 0, 1) !== 1) throw damaged("an object without a header");
+    if (numberAt(prefix, 0, 1) !== 1) throw damaged("missing object header");
     return {
       manner: { isV2: false, headBytes: 8 },
       first: { at: address + 16, bytes: numberAt(prefix, 8, 4) },
@@ -156,7 +156,7 @@ export class ObjectHeaders implements Disposable {
       V2_CONTINUATION_SIGNATURE.length,
     );
     if (!startsWith(signature, V2_CONTINUATION_SIGNATURE)) {
-      throw damaged("a header that breaks off");
+      throw damaged("incomplete header");
     }
     const around = signature.length + CHECKSUM_BYTES;
     return { at: address + signature.length, bytes: Math.max(0, length - around) };
@@ -164,10 +164,10 @@ export class ObjectHeaders implements Disposable {
 
   #read({ at, bytes }: Block): Uint8Array {
     this.#bytesLeft -= bytes;
-    if (this.#bytesLeft < 0 || bytes > BLOCK_BYTES_MAX) throw damaged("a header longer than any");
+    if (this.#bytesLeft < 0 || bytes > BLOCK_BYTES_MAX) throw damaged("header too long");
     const read = readAtSync(this.#file, this.#start + at, bytes);
     if (read.length === bytes) return read;
-    throw damaged("a header that goes on after the end");
+    throw damaged("header extends past the end of the file");
   }
 }
 

@@ -53,7 +53,7 @@ export async function translatePaths(path: string, translate: Translate): Promis
   });
   // Such texts lie as they are in the file; spaces at the end of JSON mean nothing.
   if (!(await overwriteTexts(path, patches)).includes(0)) return shortened;
-  throw new Error(`Expected the paths of videos as plain text in ${path}, got none`);
+  throw new Error(`The video paths in ${path} are not stored as plain text`);
 }
 
 /** The groups that may have a text: of the whole file, and of each video whose frames are inside. */

@@ -29,11 +29,13 @@ export function decodePicture(bytes: Uint8Array): Picture {
     const pixels = header.getUint32(16) * header.getUint32(20);
     checkPixels(pixels);
     if (pixels > DEFLATE_RATIO_MAX * bytes.length) {
-      throw new Error(`Expected a whole PNG of ${pixels} pixels, got ${bytes.length} bytes of it`);
+      throw new Error(`The PNG image is incomplete: ${bytes.length} bytes for ${pixels} pixels`);
     }
     const { data, width, height, channels, depth, palette } = decodePng(bytes);
     if (depth < 8 || palette !== undefined) {
-      throw new Error(`Expected a PNG of 8 or 16 bits a channel, got ${depth} bits with a palette`);
+      throw new Error(
+        `PNG images with a ${depth}-bit palette are not supported; use 8 or 16 bits per channel`,
+      );
     }
     return { width, height, grey: greyOf(data, { channels, white: 2 ** depth - 1 }) };
   }
@@ -44,7 +46,7 @@ export function decodePicture(bytes: Uint8Array): Picture {
     });
     return { width, height, grey: greyOf(data, { channels: 4, white: 255 }) };
   }
-  throw new Error("Expected a PNG or JPEG picture, got something else");
+  throw new Error("The image is not a PNG or JPEG");
 }
 
 /** Encodes a picture as an 8-bit grey PNG. */
@@ -93,6 +95,6 @@ function greyOf(
 
 function checkPixels(pixels: number): void {
   if (pixels <= 0 || pixels > PICTURE_PIXELS_MAX) {
-    throw new Error(`Expected a picture of 1 to ${PICTURE_PIXELS_MAX} pixels, got ${pixels}`);
+    throw new Error(`The image must have 1 to ${PICTURE_PIXELS_MAX} pixels, but it has ${pixels}`);
   }
 }

@@ -11,13 +11,13 @@ const KINDS: readonly { readonly name: string; readonly at: number; readonly tex
   { name: "an MP4 video", at: 4, text: "ftyp" },
   { name: "an AVI video", at: 0, text: "RIFF" },
   { name: "a Matroska video", at: 0, text: "\x1a\x45\xdf\xa3" },
-  { name: "a PNG picture", at: 0, text: "\x89PNG" },
-  { name: "a JPEG picture", at: 0, text: "\xff\xd8\xff" },
+  { name: "a PNG image", at: 0, text: "\x89PNG" },
+  { name: "a JPEG image", at: 0, text: "\xff\xd8\xff" },
   { name: "a PDF document", at: 0, text: "%PDF" },
   { name: "a NumPy array", at: 0, text: "\x93NUMPY" },
-  { name: "a JSON text", at: 0, text: "{" },
-  { name: "a JSON text", at: 0, text: "[" },
-  { name: "a web page or XML text", at: 0, text: "<" },
+  { name: "a JSON file", at: 0, text: "{" },
+  { name: "a JSON file", at: 0, text: "[" },
+  { name: "a web page or XML file", at: 0, text: "<" },
 ];
 
 const HDF5 = "\x89HDF\r\n\x1a\n";
@@ -50,7 +50,7 @@ export function describeContent(head: Uint8Array): string {
   const text = latin1(head);
   const known = KINDS.find(({ at, text: wanted }) => text.startsWith(wanted, at));
   if (known !== undefined) return known.name;
-  return /^[\t\n\r -~]*$/.test(text) ? "a plain text" : "a file of a kind that is not HDF5";
+  return /^[\t\n\r -~]*$/.test(text) ? "a text file" : "not an HDF5 file";
 }
 
 /**

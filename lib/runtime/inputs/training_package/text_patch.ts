@@ -25,7 +25,7 @@ export async function overwriteTexts(
 ): Promise<readonly number[]> {
   for (const { before, after } of patches) {
     if (before.length === after.length && before.length > 0) continue;
-    throw new Error(`Expected ${before.length} bytes in place of as many, got ${after.length}`);
+    throw new Error(`The replacement text has ${after.length} bytes instead of ${before.length}`);
   }
   if (patches.length === 0) return [];
   using file = await Deno.open(path, { read: true, write: true });

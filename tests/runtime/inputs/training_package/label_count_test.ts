@@ -103,7 +103,7 @@ Deno.test("tables that only claim to be huge are refused before they are read", 
     file.close();
     await rejects(
       inspectPackage(path, { frames: "anywhere" }),
-      /got 4000000000 in pieces of 16000/,
+      /4000000000 rows .* in chunks of 16000/,
     );
   }));
 

@@ -35,12 +35,12 @@ Deno.test("a JPEG is decoded", () => {
 });
 
 Deno.test("what is no picture, or too large a one, is refused before it is unpacked", () => {
-  throws(() => decodePicture(Uint8Array.of(1, 2, 3)), /Expected a PNG or JPEG picture/);
+  throws(() => decodePicture(Uint8Array.of(1, 2, 3)), /not a PNG or JPEG/);
   const bomb = encodePicture({ width: 1, height: 1, grey: Float32Array.of(0) });
   const view = new DataView(bomb.buffer, bomb.byteOffset);
   view.setUint32(16, 1_000_000);
   view.setUint32(20, 1_000_000);
-  throws(() => decodePicture(bomb), /of 1 to 64000000 pixels, got 1000000000000/);
+  throws(() => decodePicture(bomb), /1 to 64000000 pixels, but it has 1000000000000/);
 });
 
 const shrunk: [string, number, number, number[], number, number[]][] = [
@@ -59,5 +59,5 @@ Deno.test("a PNG of a few bytes is not taken for millions of pixels", () => {
   const bytes = encodePicture({ width: 8, height: 8, grey: new Float32Array(64) });
   // The width, in the header.
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(16, 4_000_000);
-  throws(() => decodePicture(bytes), /Expected a whole PNG of 32000000 pixels, got \d+ bytes/);
+  throws(() => decodePicture(bytes), /The PNG image is incomplete: \d+ bytes for 32000000 pixels/);
 });
