@@ -218,7 +218,7 @@ export function leavingOf({ leaveJobs, drainTimeout }: {
   if (!leaveJobs) return { job: "ends", drainMs: (drainTimeout ?? Infinity) * SECOND_MS };
   if (drainTimeout === undefined) return { job: "stays" };
   throw new Mistake(
-    "Expected --leave-jobs or --drain-timeout, got both: a job is left or waited for; give one",
+    "--leave-jobs and --drain-timeout cannot be used together. Remove one of them.",
   );
 }
 

@@ -203,19 +203,22 @@ Deno.test("a server that is none ends in the right exit code and the next step",
   listener.close();
   const down = fakeIo({ env: HOME });
   equal(await enter(["create-room", "--server", `http://127.0.0.1:${port}`], down), 4);
-  match(down.errLines.join("\n"), /got no answer; check the address .* `sleap-rtc signal`/);
+  match(
+    down.errLines.join("\n"),
+    /Cannot reach the signaling server .* Check your network and the address .* `sleap-rtc signal`/,
+  );
 
   const answers: [() => Response, number, RegExp][] = [
-    [() => new Response("<html>"), 8, /got an answer of another kind/],
-    [() => new Response("nginx", { status: 404 }), 8, /got HTTP status 404; check the address/],
-    [() => Response.json({ id_token: 7 }), 8, /got an answer of another kind/],
-    [() => new Response("x".repeat(2_000_000)), 8, /at most 1048576 bytes/],
+    [() => new Response("<html>"), 8, /is not a sleap-rtc signaling server/],
+    [() => new Response("nginx", { status: 404 }), 8, /\(HTTP status 404\)\. Check the address/],
+    [() => Response.json({ id_token: 7 }), 8, /is not a sleap-rtc signaling server/],
+    [() => new Response("x".repeat(2_000_000)), 8, /larger than 1048576 bytes/],
     [
       () => Response.json({ error: { code: "SERVER_FULL", message: "Full" } }, { status: 503 }),
       4,
       /Full \(SERVER_FULL/,
     ],
-    [() => Response.redirect("http://127.0.0.1:9/"), 4, /got no answer/],
+    [() => Response.redirect("http://127.0.0.1:9/"), 4, /Cannot reach the signaling server/],
   ];
   for (const [answer, code, message] of answers) {
     await withAnswer(answer, async (url) => {

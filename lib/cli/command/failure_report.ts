@@ -42,7 +42,8 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
   return {
     exitCode: EXIT.fault,
     kind: "fault",
-    message: `${message}; this is a bug in sleap-rtc: run it again with --verbose and report it`,
+    message: `${message}. This is a bug in sleap-rtc. ` +
+      "Run the command again with --verbose and report the output.",
   };
 }
 

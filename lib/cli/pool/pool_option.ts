@@ -60,7 +60,7 @@ export const poolOptions = merge(
       description: message`After --: options for sbatch, such as partition, account and GPUs`,
     })),
   }),
-  object("Its workers", {
+  object("Pool workers", {
     runners: multiple(option("--runner", runnerChoice, {
       description: message`Runner that jobs may use; may be repeated (default: sleap-nn)`,
     })),

@@ -62,7 +62,10 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   await trySubmission(slurm, log);
   const gpus = gpusAskedFor(sbatchOptions);
   if (gpus === undefined) {
-    log.write("warning", "The sbatch options ask for no GPU; most clusters need `-- --gres gpu:1`");
+    log.write(
+      "warning",
+      "The sbatch options do not request a GPU. Most clusters need `-- --gres gpu:1`.",
+    );
   }
   await runWorker({
     copyClient,
@@ -137,10 +140,10 @@ function slurmFor(
 async function trySubmission(slurm: Slurm, log: Log): Promise<void> {
   try {
     const answer = await slurm.trySubmission();
-    log.write("info", `Slurm accepts a test submission: ${answer}`, { event: "pool_tried" });
+    log.write("info", `Slurm accepted a test submission: ${answer}`, { event: "pool_tried" });
   } catch (error) {
     if (!(error instanceof SchedulerError)) throw error;
-    throw new Mistake(`Expected Slurm to accept a worker, got: ${error.message}`, { cause: error });
+    throw new Mistake(`Slurm rejected a test submission: ${error.message}`, { cause: error });
   }
 }
 

@@ -77,7 +77,7 @@ export async function askEligibility(
   // That one worker cannot be reached is its answer; the others are still asked.
   if (end.type === "rejected") return end.cause;
   if (end.type === "suitable") return end.answer;
-  throw new Error(`Expected whether ${worker} is suitable, got a job that is ${end.type}`);
+  throw new Error(`${worker} answered a suitability check with the job state ${end.type}`);
 }
 
 /** The refusal that lasts: that worker would not run the job as it is, now or later. */

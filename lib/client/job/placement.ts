@@ -174,8 +174,7 @@ export async function findWorkers(
   if (request.mayWait === true && serversOf(list, needsOf(wish)).length > 0) return [];
   throw new Failure(
     "no_worker",
-    `Expected a worker that is free and fits, got none: ${
-      second.objections.join("; ")
-    }; see \`sleap-rtc discover\``,
+    `No suitable worker is available: ${second.objections.join("; ")}. ` +
+      "Run `sleap-rtc discover` to see the workers.",
   );
 }

@@ -19,7 +19,7 @@ export const runNameSchema = z.string().regex(
 /** What a runner, or a kind of job, is called. */
 const wordSchema = z.string().regex(
   /^[a-z][a-z0-9-]{0,31}$/,
-  "Expected a name of 1 to 32 of a-z 0-9 - that starts with a letter",
+  "Must be 1 to 32 characters (a-z 0-9 -) and start with a letter",
 );
 
 /** Videos that one job's labels may name. Higher: reservations grow; lower: large projects fail. */

@@ -102,12 +102,12 @@ export class ForeignLabels implements AsyncDisposable {
     const { worker, ended } = this.#thread ??= startThread();
     const answer = Promise.withResolvers<LabelAnswer>();
     const giveUp = (got: string) => {
-      const reason = `Expected labels that can be read, got ${got}; save them again`;
+      const reason = `Cannot read the labels (${got}); save them again in SLEAP`;
       answer.resolve({ ok: false, reason, isSpent: true });
     };
     worker.once("message", answer.resolve);
     ended.then(giveUp);
-    const timer = setTimeout(() => giveUp("some that take too long"), this.#readMs);
+    const timer = setTimeout(() => giveUp("reading timed out"), this.#readMs);
     worker.postMessage(question);
     const got = await answer.promise;
     clearTimeout(timer);
@@ -130,8 +130,8 @@ function startThread(): { readonly worker: Worker; readonly ended: Promise<strin
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
   });
   const ended = new Promise<string>((resolve) => {
-    worker.once("error", ({ message }) => resolve(`some that end their reader: ${message}`));
-    worker.once("exit", () => resolve("some that end their reader"));
+    worker.once("error", ({ message }) => resolve(`the reader crashed: ${message}`));
+    worker.once("exit", () => resolve("the reader crashed"));
   });
   return { worker, ended };
 }

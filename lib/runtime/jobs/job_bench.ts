@@ -120,7 +120,7 @@ export class JobBench {
       },
     });
     this.#runs.set(jobId, run);
-    this.#tasks.begin("The end of a job cannot be told", jobId, async () => {
+    this.#tasks.begin("Cannot report a job's final status", jobId, async () => {
       const verdict = await run.verdict;
       const holder = verdict === undefined
         ? undefined

@@ -105,7 +105,7 @@ export class JobRun {
   #pass(): void {
     if (this.#process === undefined || this.#stopRequest === undefined) return;
     this.#process.end(this.#stopRequest).catch((error: unknown) => {
-      this.#options.handlers.warned(`The trainer cannot be ended: ${messageOf(error)}`);
+      this.#options.handlers.warned(`Cannot stop the trainer: ${messageOf(error)}`);
     });
   }
 
@@ -127,7 +127,7 @@ export class JobRun {
       const end = await this.#process.ended;
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
-      return failed(null, `The trainer cannot be watched: ${messageOf(error)}`);
+      return failed(null, `Cannot monitor the trainer: ${messageOf(error)}`);
     }
   }
 
@@ -166,7 +166,7 @@ export class JobRun {
       const confined = await sandbox?.confine(plan, { programs, ...folder.seen });
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
-      throw new Error(`The trainer cannot be started: ${messageOf(cause)}`, { cause });
+      throw new Error(`Cannot start the trainer: ${messageOf(cause)}`, { cause });
     }
   }
 
@@ -212,14 +212,16 @@ export class JobRun {
       return verdictByResults(judged, results, runnerJobOf(spec).lacking(results.files));
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
-      const reason = `The trainer ended well, but not its files: ${messageOf(error)}`;
+      const reason = `The trainer finished, but its results cannot be collected: ${
+        messageOf(error)
+      }`;
       return failed(judged.exitCode, reason);
     }
   }
 
   /** What a trainer has written may take hours to read. */
   #requireWanted(): void {
-    if (this.#stopRequest === "cancel") throw new Error("Nobody wants the results any more");
+    if (this.#stopRequest === "cancel") throw new Error("The results are no longer needed");
   }
 
   /** Whatever is wrong with the paths in it, a trained model is worth having. */
@@ -228,7 +230,9 @@ export class JobRun {
     try {
       for (const remark of await nameAsOwner(this.#folder)) remarked(remark);
     } catch (error) {
-      remarked(`The results name their inputs as this worker had them: ${messageOf(error)}`);
+      remarked(
+        `The results still contain the worker's paths to the input files: ${messageOf(error)}`,
+      );
     }
   }
 
@@ -238,7 +242,8 @@ export class JobRun {
     const more = files.length > LEFT_OUT_MAX ? ", …" : "";
     const names = files.slice(0, LEFT_OUT_MAX).join(", ") + more;
     const text =
-      `${files.length} of the trainer's files cannot be sent and stay on the worker: ${names}`;
+      `${files.length} of the trainer's files cannot be downloaded and remain on the worker: ` +
+      `${names}`;
     this.#options.handlers.remarked(text);
   }
 }

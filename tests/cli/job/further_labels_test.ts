@@ -25,7 +25,7 @@ Deno.test("labels to validate on are looked into and sent along", () =>
     deepEqual(job.others, [{ path: "validation/1/fly.pkg.slp", local: file }]);
     match(job.facts.join("\n"), /Validation .*fly\.pkg\.slp: 3 labelled frames/);
     const wrong: [Partial<TrainingFlags>, number, RegExp][] = [
-      [{ valLabels: [config] }, 3, /Expected/],
+      [{ valLabels: [config] }, 3, /as SLEAP labels: it is a (text|JSON) file/],
       [{ valLabels: [] }, 3, /val_labels_path, got a list.*--val-labels/],
       [{ runner: "demo", configs: [] }, 2, /no --val-labels with --runner demo/],
       [{ valLabels: [validation] }, 3, /val has the keypoints .*, but .*fly\.pkg\.slp has head/],
@@ -56,7 +56,11 @@ Deno.test("one model is trained on the labels of several files, also where all h
       [{ predict: true }, 2, /one file of labels with --predict/],
       [{ valLabels: [file, file] }, 2, /one file of labels to validate on, or one for each/],
       [{ runner: "demo" }, 2, /no second file of labels with --runner demo/],
-      [{ moreFiles: [join(folder, "none.slp")] }, 3, /none\.slp, got no such file/],
+      [
+        { moreFiles: [join(folder, "none.slp")] },
+        3,
+        /none\.slp as SLEAP labels: the file does not exist/,
+      ],
     ];
     for (const [change, exitCode, message] of wrong) {
       await rejects(prepareTraining({ ...flags, ...change }), isMistake(exitCode, message));

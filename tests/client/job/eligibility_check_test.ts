@@ -21,7 +21,7 @@ Deno.test("a request that no worker could read is refused with the reason", () =
 
 Deno.test("a worker that never answers at the job's turn is given up, and a busy one is not", () => {
   const worker = peerIdSchema.parse("gpu-aaaaaaaaaaaaaaaaaaaa");
-  const silent = { failure: new Failure("worker_lost", "The link closed"), mayPass: true };
+  const silent = { failure: new Failure("worker_lost", "The connection closed"), mayPass: true };
   const busy = { failure: new RefusedByWorkers("Busy", [], []), mayPass: true };
   const turns = new RejectedTurns();
   const verdicts = [silent, silent, busy, busy, busy, silent, silent, silent]

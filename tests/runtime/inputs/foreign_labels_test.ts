@@ -114,7 +114,7 @@ Deno.test("labels that lead HDF5 round in circles are refused in time", () =>
     equal(view.getUint16(second, true), 2);
     view.setUint32(second + 8, 246, true);
     await Deno.writeFile(path, bytes);
-    await rejects(reader.listVideos([path]), /got some that take too long/);
+    await rejects(reader.listVideos([path]), /reading timed out/);
   }, 4_000));
 
 Deno.test("labels with some bytes changed are read or refused in words", () =>

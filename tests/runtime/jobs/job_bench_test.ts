@@ -12,7 +12,7 @@ test("a trainer that cannot be started fails its job, and frees the slot", "", a
   await Deno.writeTextFile(join(lab.folder, "sleap-nn"), "#!/no/such/program\n");
   const client = await lab.client();
   await client.run(ONE);
-  match((await client.next("job_failed")).reason, /The trainer cannot be started: /);
+  match((await client.next("job_failed")).reason, /Cannot start the trainer: /);
   equal(lab.statuses.at(-1), "available");
   await client.reserve(TWO);
   await client.next("job_lease", TWO);

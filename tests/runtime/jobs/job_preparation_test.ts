@@ -200,7 +200,7 @@ test("a newer lesson takes the place of an older one, and a spoilt file is told"
   deepEqual(await memory.of(ANN), [{ from: "/a", to: "/3" }, { from: "/b", to: "/2" }]);
   deepEqual(await memory.of(BOB), [{ from: "/a", to: "/bob" }]);
   await Deno.writeTextFile(join(folder, "maps.json"), "{");
-  await rejects(memory.of(ANN), /maps\.json as a worker writes it/);
+  await rejects(memory.of(ANN), /the worker file .*maps\.json/);
 });
 
 test("the labels as they came stay as they are", async ({ mount, job, preparation }) => {
@@ -275,7 +275,7 @@ for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "m
     await Deno.writeFile(video, labelsLeadingOut("a virtual dataset"));
     await rejects(
       preparation.prepareLabels(ANN, SPEC, job, NEVER),
-      /frames\.h5 with a virtual dataset, which is read from other files, at video0\/video/,
+      /frames\.h5 has a virtual dataset, which is read from other files, at video0\/video/,
     );
   });
 }

@@ -51,7 +51,7 @@ export function countLabels(
   const add = (video: number) => {
     ofVideo.set(video, (ofVideo.get(video) ?? 0) + 1);
     if (ofVideo.size <= TEXTS_MAX) return;
-    throw new LabelsRefused(`Expected frames of at most ${TEXTS_MAX} videos, got more`);
+    throw new LabelsRefused(`The labels have frames from more than ${TEXTS_MAX} videos`);
   };
   for (const key of drawn) add(Math.floor(key / FRAMES_OF_VIDEO_MAX));
   const before = userInstancesBefore(instances);
@@ -108,7 +108,7 @@ function drawnFrames(file: File): Set<number> {
         if (video >= 0 && index >= 0 && !isPredicted?.[row]) keys.add(frameKey(video, index));
       });
       if (keys.size <= DRAWN_FRAMES_MAX) continue;
-      throw new LabelsRefused(`Expected ${name} on at most ${DRAWN_FRAMES_MAX} frames, got more`);
+      throw new LabelsRefused(`The labels have ${name} on more than ${DRAWN_FRAMES_MAX} frames`);
     }
   }
   return keys;

@@ -62,7 +62,7 @@ Deno.test("a text is overwritten wherever it stands, over the borders of reads, 
     equal(after.filter((byte) => byte === 97).length, bytes.length - 4 * places.length);
     await rejects(
       overwriteTexts(path, [{ before: text("a"), after: text("ab") }]),
-      /Expected 1 bytes/,
+      /2 bytes instead of 1/,
     );
   }));
 
@@ -92,7 +92,7 @@ for (const name of ["videos_json", "frames", "video0/video"]) {
       if (name.includes("/")) file.create_group("video0");
       file.create_external_link(join(folder, "secret.slp"), "videos_json", name);
       file.close();
-      await rejects(listVideos(path), /with a link to another at/);
+      await rejects(listVideos(path), /has a link to another file at/);
     }));
 }
 
