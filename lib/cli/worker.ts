@@ -32,6 +32,7 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { Mistake } from "./terminal/mistake.ts";
 import { cleanText, jsonText } from "./terminal/terminal_text.ts";
+import { keepDaysOption } from "./option/retention_option.ts";
 
 /** The options that `worker` and `up` share. */
 export const workerOptions = object("Worker", {
@@ -75,6 +76,7 @@ export const workerOptions = object("Worker", {
     description:
       message`Size of the cache that avoids repeated uploads (default: 20GB; 0 turns it off)`,
   })),
+  keepDays: keepDaysOption,
   inputsMax: optional(option("--inputs-max", diskSizeValue({ allowsZero: false }), {
     description: message`Maximum upload size per job (default: limited by free disk space)`,
   })),
@@ -190,6 +192,7 @@ export async function serveRoom(
       slots: gpus.slots,
       tags: config.get("worker.tags")?.value ?? [],
       ...setup,
+      keepDays: config.get("worker.keep_results_days")?.value,
       isTrainerTried: !given.untried,
       mounts,
       maps: config.get("maps")?.value ?? [],

@@ -33,6 +33,14 @@ export function hoursValue(max: number): ValueParser<"sync", number> {
   });
 }
 
+/** A duration in whole days, rounded up. Days are also the unit of a bare number. */
+export function daysValue(max: number): ValueParser<"sync", number> {
+  return typedValue<number>("DAYS", 1, (typed) => {
+    const parsed = parseWithin(typed, DAY_MS, max * DAY_MS, DAY_MS);
+    return parsed.ok ? { ok: true, value: Math.ceil(parsed.value / DAY_MS) } : parsed;
+  });
+}
+
 /** Returns the milliseconds typed for `option`. @throws {Mistake} If invalid or too short. */
 export function requireDuration(option: string, typed: string, minMs: number): number {
   return requireValue(option, parseWithin(typed, minMs, Infinity));

@@ -12,12 +12,13 @@ export function workerLayer(
     readonly gpuModel?: string | undefined;
     readonly sleapNn: string | undefined;
     readonly sandbox: SandboxChoice | undefined;
+    readonly keepDays?: number | undefined;
     readonly tags?: readonly string[];
     readonly mounts: readonly string[];
     readonly maps: readonly string[];
   },
 ): Layer {
-  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, tags = [] } = given;
+  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, keepDays, tags = [] } = given;
   const [mounts, maps] = [mountsOf(given.mounts), mapsOf(given.maps)];
   return {
     ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
@@ -30,6 +31,9 @@ export function workerLayer(
       : { "worker.gpu_model": { value: gpuModel, from: "--gpu-model" } }),
     ...(sleapNn === undefined ? {} : { "worker.sleap_nn": { value: sleapNn, from: "--sleap-nn" } }),
     ...(sandbox === undefined ? {} : { "worker.sandbox": { value: sandbox, from: "--sandbox" } }),
+    ...(keepDays === undefined
+      ? {}
+      : { "worker.keep_results_days": { value: keepDays, from: "--keep-results-days" } }),
     ...(mounts.length === 0 ? {} : { "worker.mounts": { value: mounts, from: "--mount" } }),
     ...(maps.length === 0 ? {} : { maps: { value: maps, from: "--map" } }),
     ...(tags.length === 0 ? {} : { "worker.tags": { value: [...tags], from: "--tag" } }),

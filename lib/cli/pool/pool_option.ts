@@ -17,6 +17,7 @@ import { roomOptions } from "../option/room_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";
 import { runnerChoice } from "../option/runner_option.ts";
 import { sandboxOption } from "../option/sandbox_option.ts";
+import { keepDaysOption } from "../option/retention_option.ts";
 
 const poolName = string({
   metavar: "NAME",
@@ -74,6 +75,7 @@ export const poolOptions = merge(
     cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
       description: message`Size of each worker's input cache (default: 20)`,
     })),
+    keepDays: keepDaysOption,
     mounts: mountOption,
     maps: mapOption,
     sandbox: sandboxOption,
@@ -99,6 +101,7 @@ export function handedOn(given: PoolFlags): readonly string[] {
     "--sleap-nn": given.sleapNn,
     "--gpu-memory": given.gpuMemory,
     "--cache-max": given.cacheMax,
+    "--keep-results-days": given.keepDays,
     "--mount": given.mounts,
     "--map": given.maps,
     "--sandbox": given.sandbox,

@@ -18,6 +18,7 @@ const SHOWN_SETTINGS: readonly Setting[] = [
   "worker.gpu_model",
   "worker.sleap_nn",
   "worker.sandbox",
+  "worker.keep_results_days",
   "worker.tags",
   "worker.mounts",
 ];

@@ -19,6 +19,7 @@ import {
   serverUrlSchema,
 } from "../../protocol/signal/invite.ts";
 import { type UserFolders, userFolders } from "./user_folders.ts";
+import { KEEP_DAYS_MAX } from "../../job/retention.ts";
 
 /** Mounts of one worker: their labels are in its entry. */
 const MOUNTS_MAX = 32;
@@ -87,6 +88,8 @@ export interface Settings {
   readonly "worker.gpu_model": string;
   readonly "worker.sleap_nn": string;
   readonly "worker.sandbox": SandboxChoice;
+  /** Days to keep results that nobody has downloaded. */
+  readonly "worker.keep_results_days": number;
   readonly "worker.tags": string[];
   readonly "worker.mounts": MountSetting[];
   readonly "worker.commands": z.infer<typeof commandSchema>[];
@@ -116,6 +119,7 @@ export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } =
   "worker.gpu_model": z.string().min(1).max(200),
   "worker.sleap_nn": pathSchema,
   "worker.sandbox": anyCase.pipe(sandboxChoiceSchema),
+  "worker.keep_results_days": z.int().min(1).max(KEEP_DAYS_MAX),
   "worker.tags": z.array(z.string().min(1).max(64)).max(32),
   "worker.mounts": z.array(z.strictObject({
     label: mountLabelSchema,

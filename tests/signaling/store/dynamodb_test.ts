@@ -156,3 +156,30 @@ Deno.test("store dynamodb: a service that fails is reported at the start", async
     await weather.stop();
   }
 });
+
+Deno.test("store dynamodb: a row from protocol 1 is read, upgraded, and takes members", async () => {
+  const { endpoint, stop } = await startDynalite();
+  const store = await openAt(endpoint);
+  const client = new DynamoDBClient({ region: "eu-west-1", endpoint });
+  try {
+    const { room_id, name, owner, token_key } = ROOM;
+    const hash = "ab".repeat(32);
+    const Item = {
+      room_id: { S: room_id },
+      name: { S: name },
+      owner: { S: owner },
+      token_hash: { S: hash },
+      created_at: { N: "100" },
+      expires_at: { N: "200" },
+    };
+    await client.send(new PutItemCommand({ TableName: "rooms", Item }));
+    assert.deepEqual(await store.findRoom(room_id, 100), { ...ROOM, token_key: hash });
+    await store.replaceTokenHash(room_id, hash, token_key);
+    await store.keepMembers(room_id, "ann", "");
+    assert.deepEqual(await store.findRoom(room_id, 100), { ...ROOM, members: "ann" });
+  } finally {
+    client.destroy();
+    await store.close();
+    await stop();
+  }
+});
