@@ -9,6 +9,7 @@ import { path } from "@optique/run/valueparser";
 import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import type { Prepare } from "./batch/batch_submission.ts";
 import { EXPORT_FORMATS } from "../job/runner/prediction_export.ts";
+import { runnerCalled } from "../job/runner/registry.ts";
 import { defineCommand } from "./command/command.ts";
 import { sendJob, submissionOptions } from "./job/job_submission.ts";
 import { trackingOptions } from "./option/tracking_option.ts";
@@ -17,6 +18,7 @@ import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption } from "./option/runner_option.ts";
 import { requireValue, wordValue } from "./option/typed_value.ts";
 import { Mistake } from "./terminal/mistake.ts";
+import { cleanText } from "./terminal/terminal_text.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
@@ -108,14 +110,24 @@ export const trackCommand = defineCommand({
   parser,
   run: unattended(async (typed, io) => {
     const given = { ...typed, frames: selectedFrames(typed.frames, io.err) };
-    const { namedFiles } = await import("./batch/named_files.ts");
+    const { namedFiles, separateModels } = await import("./batch/named_files.ts");
+    const { modelFiles, readsVideos } = runnerCalled(given.runner) ?? {};
+    const { files: inputs, models } = modelFiles ? await separateModels(given, modelFiles) : given;
     const prepare: Prepare = async (file, maps) => {
       const { prepareTracking } = await import("./job/tracking_request.ts");
-      return await prepareTracking({ ...given, file }, maps);
+      return await prepareTracking({ ...given, models, file }, maps);
     };
-    const { files, isOne } = await namedFiles(given.files);
+    const { files, isOne } = await namedFiles(inputs, {
+      needsLabels: !readsVideos || models.length === 0 || given.excludeUserLabeled ||
+        (given.only ?? given.videoIndex) !== undefined,
+      note: (text) => io.err(cleanText(text)),
+    });
     const [file = ""] = files;
     if (!isOne) {
+      // A bad model is reported once, not for every video.
+      const { selectModels } = await import("../runtime/inputs/model_folder.ts");
+      const { asMistake } = await import("./job/input_option.ts");
+      if (modelFiles) await asMistake(file, () => selectModels(models, modelFiles));
       const { sendBatch } = await import("./batch/batch_submission.ts");
       // Python may have to take those frames out of any of the files, up to the last.
       const keepsRights = given.only !== undefined;
@@ -123,7 +135,7 @@ export const trackCommand = defineCommand({
     }
     if (given.resume) {
       throw new Mistake(
-        `Expected several videos with --resume, got only ${file}; \`sleap-rtc jobs\` lists its job, and \`sleap-rtc follow\` comes back to it`,
+        `--resume continues a batch, but ${file} is a single input. To return to its job, run \`sleap-rtc follow\`.`,
       );
     }
     return await sendJob({ ...given, file }, io, (maps) => prepare(file, maps));

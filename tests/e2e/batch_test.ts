@@ -14,6 +14,10 @@ function trials(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `trial${index + 1}.mp4`);
 }
 
+function resultNames(video: string): string[] {
+  return ["", ".provenance.json"].map((end) => video.replace("mp4", `predictions.slp${end}`));
+}
+
 function track({ lab }: Stage, what: string, model: string, more: readonly string[]): Program {
   return lab.start(["track", what, "--model", model, "--json", "--reattach", "1", ...more]);
 }
@@ -42,9 +46,9 @@ Deno.test("e2e: seven videos are spread over three workers, one is killed, one v
     victim.program.signal("SIGKILL");
 
     const { stderr } = await endsWith(batch, 1, BATCH_MS);
-    assert.match(stderr, /got none on .*broken\.mp4; the same command with --resume/);
+    assert.match(stderr, /failed for .*broken\.mp4\. Run the same command with --resume/);
     const names = await namesIn(join(videos, "predictions"));
-    assert.deepEqual(names, trials(6).map((name) => name.replace("mp4", "predictions.slp")));
+    assert.deepEqual(names, trials(6).flatMap(resultNames));
     const predicted = batch.lines.filter(({ event }) => event === "predicted");
     assert.deepEqual(
       predicted.map(({ animals, frames }) => [animals, frames]),
@@ -86,7 +90,7 @@ Deno.test("e2e: after Ctrl-C, --resume does what is missing, and nothing twice",
     assert.match(stdout, /"event":"detached","video":".*trial4\.mp4"/);
 
     const again = await endsWith(track(stage, videos, model, output), 2, SOON_MS);
-    assert.match(again.stderr, /add --resume to do only what is missing/);
+    assert.match(again.stderr, /Add --resume/);
 
     const second = track(stage, videos, model, [...output, "--resume"]);
     const last = (await endsWith(second, 0, BATCH_MS)).stdout.trimEnd().split("\n").at(-1);
@@ -94,7 +98,7 @@ Deno.test("e2e: after Ctrl-C, --resume does what is missing, and nothing twice",
     assert.deepEqual((await scene.predictedOn()).toSorted(), trials(5));
     assert.deepEqual(
       await namesIn(join(stage.folder, "out")),
-      trials(5).map((name) => name.replace("mp4", "predictions.slp")),
+      trials(5).flatMap(resultNames),
     );
   }));
 

@@ -41,7 +41,7 @@ Deno.test("a batch with --no-failover sends no video twice", () =>
     killFirst();
     await batch.exited(STEP_MS);
     equal(batch.lines.filter(({ event }) => event === "started").length, 2);
-    match(batch.text.stderr, /got none on .*1\.mp4/);
+    match(batch.text.stderr, /Tracking failed for .*1\.mp4/);
   }));
 
 Deno.test("a batch with --failover-after waits that long, then sends the video again", () =>

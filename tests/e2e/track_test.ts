@@ -32,5 +32,5 @@ Deno.test("e2e: a training is tried as a dry run, trained with predictions, and 
     const tracked = await endsWith(stage.lab.start(args), 0);
     assert.equal(objects(tracked.stdout).at(-1)?.["ok"], true);
     const names = (await Array.fromAsync(Deno.readDir(output))).map(({ name }) => name);
-    assert.deepEqual(names, ["predictions.slp"]);
+    assert.deepEqual(names.sort(), ["predictions.slp", "provenance.json"]);
   }));

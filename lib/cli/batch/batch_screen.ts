@@ -47,12 +47,22 @@ export class BatchScreen {
     const video = this.#view.videos[event.video];
     if (video === undefined) return;
     if (json) return this.#io.out(jsonText(batchEventJson(event, video)));
+    if (event.type === "job" && event.event.type === "output" && event.event.isOfWorker) {
+      return this.note(video.name, event.event.text);
+    }
     const lines = [...this.#trackersLine(event, video), ...plainBatchLines(event, this.#view)];
     if (this.#area === undefined) return lines.forEach((line) => this.#io.out(line));
     // What goes well is seen below, and stands in the summary.
     const isNews = event.type !== "predicted" && event.type !== "job" || this.#options.verbose;
     if (isNews) lines.forEach((line) => this.#area?.print(line));
     this.#area.update();
+  }
+
+  /** Prints a remark about one input, such as a substituted video. */
+  note(name: string, text: string): void {
+    const line = cleanText(`${name}: ${text}`);
+    if (this.#area === undefined) this.#io.err(line);
+    else this.#area.print(line);
   }
 
   /** Draws the last state, so that nothing is missing when other lines follow. */

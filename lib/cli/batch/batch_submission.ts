@@ -3,8 +3,8 @@
 import type { BatchVideo } from "../../client/batch/batch.ts";
 import type { JobRecord } from "../../client/job/job_records.ts";
 import { VideoPlace } from "../../client/batch/video_place.ts";
+import { FileSet } from "../../disk/file_set.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
-import type { PredictionCount } from "../../runtime/inputs/prediction_count.ts";
 import type { PreparedJob, SentJob } from "../job/input_option.ts";
 import {
   dryRunJob,
@@ -25,12 +25,15 @@ import { predictedJson } from "./batch_json.ts";
 import { BatchScreen } from "./batch_screen.ts";
 import { batchFailure, batchReport, reasonOfAll, tellLeft, tellSummary } from "./batch_summary.ts";
 import type { VideoView } from "./batch_view.ts";
+import { EarlierPredictions } from "./earlier_predictions.ts";
 import { resultStems } from "./result_stems.ts";
 
 /** What the command line says of a batch. */
 export interface BatchFlags extends SubmissionFlags {
   /** Whether what is there already is kept, and what runs already gone on with. */
   readonly resume: boolean;
+  /** The arguments as they were typed, which may be lists of videos. */
+  readonly files: readonly string[];
 }
 
 /** Looks into one file as if it were the only one, with the prefixes that the settings have. */
@@ -51,15 +54,16 @@ export async function sendBatch(
   if (given.worker !== undefined && given.failoverAfter !== undefined) {
     // The next video would wait for the lost worker, and hold up the one that is to move.
     throw new Mistake(
-      "Expected --worker or --failover-after for several videos, got both; leave one out",
+      "A batch cannot use both --worker and --failover-after. Remove one of them.",
     );
   }
   const settings = await submissionSettings(given, io);
   return await withJobs(given, io, async (options) => {
-    const videos = await look(files, resultStems(files, given.output), options, io);
+    const parts = { given, settings, options, prepare };
+    const videos = await look(files, parts, io);
     if (!given.resume) refuseTwice(videos);
     const missing = videos.filter(({ view }) => view.standing === "waits");
-    const [first] = missing;
+    const first = given.dryRun ? missing[0] : await firstUsable(missing, parts);
     if (first !== undefined) {
       // What is wrong with the models or an option is said before anything is sent.
       await using job = await prepare(first.file, settings.maps);
@@ -73,7 +77,7 @@ export async function sendBatch(
       }
     }
     io.reached?.({ standing: "waiting" });
-    const views = await predict(videos, { given, settings, options, prepare }, io);
+    const views = await predict(videos, parts, io);
     const reason = reasonOfAll(views);
     if (reason !== undefined) throw reason;
     if (!given.json) tellSummary(views, io);
@@ -93,38 +97,66 @@ interface Video {
   readonly begun: JobRecord | undefined;
 }
 
+/** @throws {Mistake} If a result would replace an input, or existing predictions are another job's. */
 async function look(
   files: readonly string[],
-  stems: readonly string[],
-  { records }: JobSessionOptions,
+  { given, settings: { maps, mounts }, options, prepare }: BatchParts,
   io: Io,
 ): Promise<readonly Video[]> {
   const { begunJobs } = await import("../../client/batch/begun_job.ts");
-  const begun = await begunJobs(records, io.err);
+  const jobs = await begunJobs(options.records, io.err);
+  const stems = resultStems(files, given.output);
+  const inputs = new FileSet([...files, ...given.files]);
+  await using earlier = new EarlierPredictions();
   const videos: Video[] = [];
   for (const [index, file] of files.entries()) {
-    const place = new VideoPlace(stems[index] ?? file);
-    const { predictions } = place;
-    const known = { name: file, bytes: (await Deno.stat(file)).size, predictions, job: BLANK_VIEW };
-    const view: VideoView = await place.isFilled()
-      ? { ...known, standing: "predicted", found: await countThere(predictions) }
-      : { ...known, standing: "waits" };
-    videos.push({ file, place, view, begun: begun.get(place.folder) });
+    options.signal.throwIfAborted();
+    const place = new VideoPlace(stems[index] ?? file, inputs);
+    const { predictions, folder: outputFolder } = place;
+    const input = inputs.find(predictions);
+    if (input !== undefined) {
+      throw new Mistake(
+        `The predictions for ${file} would replace the input ${input}. Choose another --output.`,
+      );
+    }
+    const begun = jobs.get(outputFolder);
+    const { size: bytes } = await Deno.stat(file);
+    let view: VideoView = { name: file, bytes, predictions, job: BLANK_VIEW, standing: "waits" };
+    if (await place.isFilled()) {
+      view = { ...view, standing: "predicted", found: await earlier.count(predictions) };
+      await using job = await prepare(file, maps);
+      const request = requestOf(given, job, {
+        original: job,
+        unpacked: job.unpacked,
+        mounts,
+        outputFolder,
+      });
+      const warning = await earlier.verify(predictions, request, begun);
+      if (warning !== undefined && given.resume) io.err(cleanText(warning));
+    }
+    videos.push({ file, place, view, begun });
   }
   return videos;
 }
 
-/** @throws {Mistake} Where what stands in the place of predictions is none. */
-async function countThere(predictions: string): Promise<PredictionCount> {
-  const { countForeignPredictions } = await import("../../runtime/inputs/foreign_labels.ts");
-  try {
-    return await countForeignPredictions(predictions);
-  } catch (cause) {
-    throw new Mistake(
-      `Expected predictions at ${predictions}, got a file that cannot be read; move it away`,
-      { cause, exitCode: EXIT.badInput },
-    );
+/**
+ * Returns the first video that can be prepared, so that a bad file does not stop the others. If none
+ * can, returns the first one, whose error is then reported once.
+ */
+async function firstUsable(
+  videos: readonly Video[],
+  { prepare, settings, options }: BatchParts,
+): Promise<Video | undefined> {
+  for (const video of videos) {
+    options.signal.throwIfAborted();
+    try {
+      await using _job = await prepare(video.file, settings.maps);
+      return video;
+    } catch (error) {
+      if (!(error instanceof Mistake) || error.exitCode !== EXIT.badInput) throw error;
+    }
   }
+  return videos[0];
 }
 
 /** @throws {Mistake} Where some videos have predictions already, or a worker is at it. */
@@ -134,12 +166,10 @@ function refuseTwice(videos: readonly Video[]): void {
     videos.filter(({ view, begun }) => view.standing === "waits" && begun?.standing === "running")
       .length;
   if (done + running === 0) return;
-  const got = [
-    ...(done === 0 ? [] : [`${done} of ${videos.length} with some`]),
-    ...(running === 0 ? [] : [`${running} that workers have begun with`]),
-  ].join(" and ");
   throw new Mistake(
-    `Expected videos without predictions, got ${got}; add --resume to do only what is missing, or give another --output`,
+    `This batch was already started (${done} of ${
+      count(videos.length, "video")
+    } done, ${running} running). Add --resume to track only the rest, or choose another --output.`,
   );
 }
 
@@ -185,10 +215,11 @@ async function predict(
     prepare: async () => {
       await using made = new AsyncDisposableStack();
       const job = made.use(await prepare(file, settings.maps));
+      for (const note of job.videoNotes ?? []) screen.note(file, note);
       const { mounts } = settings;
       const { unpacked } = job;
       const requestFor = (sent: SentJob) =>
-        requestOf(given, sent, { mounts, unpacked, outputFolder: place.folder });
+        requestOf(given, sent, { original: job, mounts, unpacked, outputFolder: place.folder });
       // What is done with the labels of one video is nothing to tell among sixty.
       const quiet = { env: io.env, err: () => {} };
       const request = requestFor(made.use(await jobAsSeen(job, requestFor, options, quiet)));

@@ -79,10 +79,10 @@ export function reasonOfAll(videos: readonly VideoView[]): unknown {
 export function batchFailure(videos: readonly VideoView[]): Error {
   const failed = videos.filter(({ standing }) => standing === "failed");
   const left = videos.filter(({ standing }) => standing === "waits").length;
-  const rest = left === 0 ? "" : `, and ${left} were not begun`;
-  const message = `Expected predictions on ${count(videos.length, "video")}, got none on ${
+  const rest = left === 0 ? "" : `, and ${count(left, "video")} did not start`;
+  const message = `Tracking failed for ${
     namesOf(failed)
-  }${rest}; the same command with --resume tries what is missing`;
+  }${rest}. Run the same command with --resume to retry.`;
   if (failed.every(({ error }) => error instanceof Mistake)) {
     return new Mistake(message, { exitCode: EXIT.badInput });
   }

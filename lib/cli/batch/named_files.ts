@@ -1,89 +1,167 @@
-/**
- * Which files a person means by those that they name: each of several, the videos of a folder, or those
- * of a list. Looks into no video.
- */
+/** Expands the arguments of `track` into input files and model folders. */
 
-import { existsSync } from "node:fs";
-import { dirname, extname, join, resolve } from "node:path";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { dirname, join, resolve, win32 } from "node:path";
+import type { ModelFiles } from "../../job/runner/runner.ts";
+import { findModels } from "../../runtime/inputs/model_folder.ts";
+import { LabelsRefused, PackageRefused } from "../../runtime/inputs/training_package/refusal.ts";
+import { asMistake } from "../job/input_option.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
 
-/** What SLEAP plays. A file that is named by itself may end in anything. */
-const VIDEO_ENDINGS = [".avi", ".m4v", ".mj2", ".mkv", ".mov", ".mp4", ".seq"];
-const LIST_ENDING = ".txt";
-/** Files of one command. Higher: a list that is none takes longer to be refused; lower: a season fails. */
+/** Videos that are taken from a folder. A file that is named directly may have any extension. */
+const VIDEO = /\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
+const LIST = /\.(txt|csv|tsv|lst|list)$/i;
+/** Files per command. Higher: a wrong list takes longer to refuse; lower: large studies must be split. */
 const FILES_MAX = 10_000;
-/** Bytes of a list, with room for long paths. */
-const LIST_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What is meant. */
+/** The inputs of a `track` command. */
 export interface NamedFiles {
-  /** Each once, in the order in which they were named; those of a folder as people count: 2 before 10. */
+  /** Each once, in the given order. A folder's videos are in natural order: 2 before 10. */
   readonly files: readonly string[];
-  /** Whether that is one file or folder for one job, as opposed to several, though there be one of them. */
+  /** Whether this is a single job. A list or a folder of videos is a batch, even with one video. */
   readonly isOne: boolean;
 }
 
+/** How to read a folder that has both videos and labels. */
+export interface FolderOptions {
+  /** Whether the command's options only work on labels, such as `--only suggested`. */
+  readonly needsLabels?: boolean;
+  readonly note?: (text: string) => void;
+}
+
 /**
- * The files that `named` mean.
+ * Moves model folders from the inputs to the models. A shell expands `--model models/*` into one
+ * option value followed by positional arguments.
  *
- * @throws {Mistake} Where one of several is not there, or a list cannot be used.
+ * @throws {Mistake} If no input is left, or an exported package may be either.
  */
-export async function namedFiles(named: readonly string[]): Promise<NamedFiles> {
-  const found: string[] = [];
+export async function separateModels(
+  given: { readonly files: readonly string[]; readonly models: readonly string[] },
+  modelFiles: ModelFiles,
+): Promise<{ readonly files: string[]; readonly models: string[] }> {
+  const parents = new Set(given.models.map((model) => dirname(resolve(model))));
+  const files: string[] = [];
+  const models = [...given.models];
+  for (const path of given.files) {
+    const parent = dirname(resolve(path));
+    const mayBeFromGlob = given.files.length > 1 && parents.has(parent);
+    if (await asMistake(path, () => isModelFolder(path, modelFiles, mayBeFromGlob))) {
+      models.push(path);
+    } else if (mayBeFromGlob && /[\\/]models$/.test(parent) && !VIDEO.test(path)) {
+      throw badInput(`${path} is among the models but is not one. Name each model with --model.`);
+    } else files.push(path);
+  }
+  if (files.length > 0) return { files, models };
+  throw new Mistake("All arguments are model folders. Also name the video or labels to track.");
+}
+
+async function isModelFolder(
+  path: string,
+  files: ModelFiles,
+  mayBeFromGlob: boolean,
+): Promise<boolean> {
+  if (!isFolder(path)) return false;
+  const names = filesIn(path);
+  if (names.some((name) => VIDEO.test(name))) return false;
+  // An unfinished training counts too, so that it is reported as a model without weights.
+  const needed = names.filter(files.isNeeded);
+  if (files.isModel(needed) || mayBeFromGlob && needed.length > 0) return true;
+  return mayBeFromGlob && !names.some(isLabelsName) && (await findModels(path, files)).length > 0;
+}
+
+/**
+ * Expands lists and folders of videos.
+ *
+ * @throws {Mistake} If one of several files is missing, or a list cannot be used.
+ */
+export async function namedFiles(
+  named: readonly string[],
+  options: FolderOptions = {},
+): Promise<NamedFiles> {
+  const files = new Map<string, string>();
   let isOne = named.length === 1;
-  for (const path of named) {
-    const listed = await filesBehind(path);
-    if (listed !== undefined) isOne = false;
-    // What is wrong with a single one, its job says.
-    else if (!isOne && !existsSync(path)) throw missing(path);
-    found.push(...listed ?? [path]);
+  for (const argument of named) {
+    // `predictions/*` also matches the records next to the predictions.
+    if (!isOne && argument.endsWith(".provenance.json")) continue;
+    // A single job reports its missing input itself.
+    if (!isOne && !existsSync(argument)) {
+      throw badInput(`${argument} does not exist. Check the path.`);
+    }
+    const listed = LIST.test(argument) && !isFolder(argument)
+      ? await (await import("./video_list_file.ts")).readVideoList(argument, FILES_MAX)
+      : undefined;
+    for (const path of new Set(listed ?? [argument])) {
+      const videos = isFolder(path) ? await videosIn(path, options) : undefined;
+      if (listed !== undefined || videos !== undefined) isOne = false;
+      for (const file of videos ?? [path]) files.set(resolve(file), file);
+      if (files.size > FILES_MAX) {
+        throw badInput(`One command tracks at most ${FILES_MAX} files. Name fewer at a time.`);
+      }
+    }
   }
-  const files = [...new Map(found.map((file) => [resolve(file), file])).values()];
-  if (files.length <= FILES_MAX) return { files, isOne };
-  throw refusal(`Expected at most ${FILES_MAX} files, got ${files.length}; name fewer at a time`);
-}
-
-/** The files that a folder of videos or a list stands for; `undefined` where `path` is meant itself. */
-async function filesBehind(path: string): Promise<readonly string[] | undefined> {
-  if (!existsSync(path)) return undefined;
-  const { isDirectory, size } = await Deno.stat(path);
-  if (isDirectory) return await videosIn(path);
-  return extname(path).toLowerCase() === LIST_ENDING ? await filesListed(path, size) : undefined;
-}
-
-/** The videos that lie in `folder` itself; `undefined` where there is none, or labels lie beside them. */
-async function videosIn(folder: string): Promise<readonly string[] | undefined> {
-  const entries = await Array.fromAsync(Deno.readDir(folder));
-  // A Mac leaves a small `._trial1.mp4` beside each video on a share.
-  const names = entries.filter(({ isDirectory, name }) => !isDirectory && !name.startsWith("."))
-    .map(({ name }) => name);
-  const ending = (name: string) => extname(name).toLowerCase();
-  const videos = names.filter((name) => VIDEO_ENDINGS.includes(ending(name)));
-  if (videos.length === 0 || names.some((name) => ending(name) === ".slp")) return undefined;
-  const asPeopleCount = new Intl.Collator("en", { numeric: true });
-  return videos.toSorted(asPeopleCount.compare).map((name) => join(folder, name));
-}
-
-/** A path a line, as it is found from here or else from the list. */
-async function filesListed(list: string, bytes: number): Promise<readonly string[]> {
-  if (bytes > LIST_BYTES_MAX) {
-    throw refusal(`Expected a list of at most ${LIST_BYTES_MAX} bytes at ${list}, got ${bytes}`);
+  if (files.size === 0) {
+    throw badInput("All arguments are provenance records. Name videos or labels.");
   }
-  const lines = (await Deno.readTextFile(list)).split(/\r?\n/).map((line) => line.trim());
-  const files = lines.filter((line) => line !== "" && !line.startsWith("#")).map((line) => {
-    const file = [line, resolve(dirname(list), line)].find(existsSync);
-    if (file === undefined) throw missing(`${line} (from ${list})`);
-    return file;
-  });
-  if (files.length > 0) return files;
-  throw refusal(`Expected a path a line in the list ${list}, got none`);
+  return { files: [...files.values()], isOne };
 }
 
-function missing(path: string): Mistake {
-  return refusal(`Expected a file or a folder at ${path}, got no such file; check the path`);
+/** Returns the videos directly in `folder`, or `undefined` if it has none or is a SLEAP project. */
+async function videosIn(
+  folder: string,
+  { needsLabels = false, note }: FolderOptions,
+): Promise<readonly string[] | undefined> {
+  const names = filesIn(folder);
+  const videos = names.filter((name) => VIDEO.test(name));
+  const hasSlp = names.some((name) => /\.slp$/i.test(name));
+  if (videos.length === 0 || hasSlp && needsLabels) return undefined;
+  for (const name of names.filter(isLabelsName)) {
+    if (await isProjectOf(join(folder, name), videos)) return undefined;
+  }
+  if (hasSlp) {
+    note?.(`Tracking the videos in ${folder}. To track a .slp file there, name that file.`);
+  }
+  const naturally = new Intl.Collator("en", { numeric: true });
+  return videos.toSorted(naturally.compare).map((name) => join(folder, name));
 }
 
-function refusal(message: string): Mistake {
+/** Whether `labels` has frames labelled by a person and lists every one of `videos`. */
+async function isProjectOf(labels: string, videos: readonly string[]): Promise<boolean> {
+  const { inspectPackage } = await import("../../runtime/inputs/training_package.ts");
+  try {
+    const facts = await inspectPackage(labels, { frames: "anywhere" });
+    const listed = new Set(
+      facts.videos.map(({ files: [file = ""] }) => win32.basename(file).normalize()),
+    );
+    return videos.every((name) => listed.has(name.normalize()));
+  } catch (error) {
+    if (!(error instanceof LabelsRefused)) throw error;
+    // Unreadable labels may be the project, so its job reports them.
+    return !(error instanceof PackageRefused && error.reason === "no_labels");
+  }
+}
+
+/** Whether a file is a `.slp` that is not named like sleap-nn's output. */
+function isLabelsName(name: string): boolean {
+  const stem = name.replace(/\.slp$/i, "");
+  return stem !== name && !VIDEO.test(stem) && !/(^|\.)predictions$/i.test(stem);
+}
+
+/** Skips hidden files: macOS leaves `._trial1.mp4` next to each video on a share. */
+function filesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true })
+      .filter((entry) => !entry.isDirectory() && !entry.name.startsWith("."))
+      .map(({ name }) => name);
+  } catch (cause) {
+    throw new Mistake(`Cannot read the folder ${folder}`, { cause, exitCode: EXIT.badInput });
+  }
+}
+
+function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
+}
+
+function badInput(message: string): Mistake {
   return new Mistake(message, { exitCode: EXIT.badInput });
 }

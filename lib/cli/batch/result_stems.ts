@@ -18,7 +18,7 @@ export function predictionsFolderOf(file: string): string {
  *
  * @param output One folder for all of them; beside each file where left out.
  */
-export function resultStems(files: readonly string[], output?: string): string[] {
+export function resultStems(files: readonly string[], output?: string): readonly string[] {
   const paths = files.map((file) => resolve(file));
   const flat = paths.map((path) => join(output ?? predictionsFolderOf(path), stemOf(path)));
   if (output === undefined) return withEndings(flat, paths);
@@ -39,12 +39,21 @@ function stemOf(path: string): string {
   return basename(path).replace(/(\.(pkg|predictions)\.slp|\.[^.]+)$/i, "") || basename(path);
 }
 
-/** The stems, those that are there twice with the endings of their files. */
-function withEndings(stems: readonly string[], paths: readonly string[]): string[] {
-  const times = new Map<string, number>();
-  for (const stem of stems) times.set(keyOf(stem), (times.get(keyOf(stem)) ?? 0) + 1);
+/** Makes equal stems distinct: by extension, then by the whole file name, then by a number. */
+function withEndings(stems: readonly string[], paths: readonly string[]): readonly string[] {
+  let names = renameEqual(stems, (stem, index) => `${stem}${extname(paths[index] ?? "")}`);
+  names = renameEqual(names, (stem, index) => join(dirname(stem), basename(paths[index] ?? "")));
+  while (!areDistinct(names)) names = renameEqual(names, (stem, index) => `${stem}.${index + 1}`);
+  return names;
+}
+
+function renameEqual(
+  stems: readonly string[],
+  rename: (stem: string, index: number) => string,
+): string[] {
+  const groups = Map.groupBy(stems, keyOf);
   return stems.map((stem, index) =>
-    times.get(keyOf(stem)) === 1 ? stem : `${stem}${extname(paths[index] ?? "")}`
+    groups.get(keyOf(stem))?.length === 1 ? stem : rename(stem, index)
   );
 }
 

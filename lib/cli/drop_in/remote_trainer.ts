@@ -5,6 +5,12 @@ import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import { endMovingJob, submitMovingJob } from "../../client/failover/moving_job.ts";
 import type { JobRequest } from "../../client/job/job_request.ts";
+import {
+  moveProvenance,
+  PROVENANCE_NAME,
+  provenancePathOf,
+  readProvenance,
+} from "../../client/job/provenance.ts";
 import { printable } from "../../job/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";
 import type { JobSessionOptions } from "../job/job_session.ts";
@@ -112,10 +118,17 @@ function evenUnread(write: Writers["out"]): Writers["out"] {
 
 /** A result whose name was taken has the job's id in it. sleap-nn would have replaced the older file. */
 async function overwrite({ jobId, folder, files }: JobResult, call: TrainerCall): Promise<void> {
-  for (const { path } of files) {
+  const finalName = (path: string) => {
     const name = path.replace(`.${jobId}`, "");
-    if (name !== path && call.overwrites(name)) {
-      await Deno.rename(join(folder, path), join(folder, name));
-    }
+    return call.overwrites(name) ? name : path;
+  };
+  for (const { path } of files) {
+    const [from, to] = [join(folder, path), join(folder, finalName(path))];
+    if (from !== to) await Deno.rename(from, to);
+    await moveProvenance(provenancePathOf(from), provenancePathOf(to), finalName);
+  }
+  const record = join(folder, PROVENANCE_NAME);
+  if ((await readProvenance(record))?.job_id === jobId) {
+    await moveProvenance(record, record, finalName);
   }
 }

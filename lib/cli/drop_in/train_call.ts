@@ -3,6 +3,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
+import { localFiles } from "../../client/job/request_facts.ts";
+import { FileSet } from "../../disk/file_set.ts";
 import { overrideOf } from "../../job/config/hydra_override.ts";
 import { editYaml, readYaml } from "../../job/config/yaml_text.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
@@ -13,7 +15,7 @@ import { asMistake, type PreparedJob, runNameOf } from "../job/input_option.ts";
 import { type ResultPlace, runTimestamp } from "../job/result_place.ts";
 import { prepareTraining } from "../job/training_request.ts";
 import { Mistake } from "../terminal/mistake.ts";
-import { type ClickLine, readClickLine } from "./click_line.ts";
+import { type ClickLine, readClickLine } from "../job/click_line.ts";
 import { viewerPortsSchema } from "./loss_viewer.ts";
 import type { TrainerCall } from "./trainer_call.ts";
 
@@ -29,7 +31,12 @@ const GRAMMAR = {
   aliases: { "-c": "config_name", "-d": "config_dir", "-v": "video_paths" },
 };
 const YAML_FILE = /\.ya?ml$/;
-const MODEL_FILE = /^((training|initial)_config\.yaml|training_log\.csv|last\.ckpt)$/;
+const REPLACED_FILES = [
+  "training_config.yaml",
+  "initial_config.yaml",
+  "training_log.csv",
+  "last.ckpt",
+];
 
 /** sleap-nn takes an empty text and `None` for nothing. */
 const textSchema = z.union([z.string(), z.number()]).nullish()
@@ -88,8 +95,12 @@ export async function trainCall(args: readonly string[], gpus?: number): Promise
   return {
     prepare: (maps) => prepareTraining(flags, maps),
     place: (job) =>
-      modelPlace(resolve(trainer?.ckpt_dir ?? ".", trainer?.run_name ?? defaultName(job)), job),
-    overwrites: (name) => MODEL_FILE.test(name),
+      modelPlace(
+        resolve(trainer?.ckpt_dir ?? ".", trainer?.run_name ?? defaultName(job)),
+        job,
+        config,
+      ),
+    overwrites: (name) => REPLACED_FILES.includes(name),
     ending: "stop",
     viewer: trainer?.zmq ?? {},
   };
@@ -150,10 +161,16 @@ function defaultName({ models }: PreparedJob): string {
   return `${runTimestamp(new Date())}.${models?.types[0]}.n=${models?.labelledFrames}`;
 }
 
-/** Like sleap-nn, adds to a folder that has no model, and numbers a new one beside one that has. */
-function modelPlace(wanted: string, { spec }: PreparedJob): ResultPlace {
+/**
+ * Like sleap-nn, adds to a folder that has no model, and numbers a new one beside one that has.
+ * It also numbers a new one if a result would replace the configuration or a checkpoint in use.
+ */
+function modelPlace(wanted: string, job: PreparedJob, config: string): ResultPlace {
+  const { spec } = job;
+  const inputs = new FileSet([config, ...localFiles(job).inputs]);
+  const hasInput = REPLACED_FILES.some((name) => inputs.find(join(wanted, name)));
   let folder = wanted;
-  if (existsSync(join(wanted, "best.ckpt"))) {
+  if (hasInput || existsSync(join(wanted, "best.ckpt"))) {
     for (let number = 1; existsSync(folder); number++) folder = `${wanted}-${number}`;
   }
   // Results are moved by the first two parts of their paths: with `./` a new folder comes all at once.

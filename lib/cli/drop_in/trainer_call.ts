@@ -10,6 +10,7 @@ import type { ViewerPorts } from "./loss_viewer.ts";
 export interface TrainerCall {
   /** Looks into the inputs. `maps` are the prefixes of paths on workers. */
   prepare(maps: readonly PathMap[]): Promise<PreparedJob>;
+  /** @throws {Mistake} If a result would replace an input. */
   place(job: PreparedJob): ResultPlace;
   /** Whether sleap-nn overwrites a file of this name. A worker must not overwrite any other. */
   overwrites(name: string): boolean;

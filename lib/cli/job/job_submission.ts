@@ -134,7 +134,7 @@ export async function sendJob(
   const { mounts } = settings;
   const { unpacked } = job;
   const requestFor = (sent: SentJob) =>
-    requestOf(given, sent, { mounts, unpacked, earlyDigest, ...place });
+    requestOf(given, sent, { original: job, mounts, unpacked, earlyDigest, ...place });
   // Python takes frames out of videos, but only once the workers have said that they lack them.
   const keepsRights = (job.videos ?? []).length > 0;
   return await withJobs({ ...given, keepsRights }, io, async (options) => {
@@ -194,7 +194,10 @@ export async function submissionSettings(
 export function requestOf(
   given: SubmissionFlags,
   { spec, packagePath, others, madeOf }: SentJob,
-  place: Pick<JobRequest, "mounts" | "unpacked" | "earlyDigest" | "outputFolder" | "layout">,
+  place: Pick<
+    JobRequest,
+    "original" | "mounts" | "unpacked" | "earlyDigest" | "outputFolder" | "layout"
+  >,
 ): JobRequest {
   return {
     packagePath,

@@ -1,54 +1,96 @@
-/** Predictions that a job package of SLEAP asks for, once its models are trained. Sends nothing. */
+/** Turns the inference script of a SLEAP job package into the prediction that follows training. */
 
 import { existsSync } from "node:fs";
-import { basename, isAbsolute } from "node:path";
-import { exportedPredictionOf, PREDICTION_SCRIPT } from "../../job/runner/exported_prediction.ts";
+import { basename, win32 } from "node:path";
+import { readText, TextFileError } from "../../disk/text_file.ts";
+import { PREDICTION_SCRIPT, predictionCommands } from "../../job/runner/exported_prediction.ts";
+import { frameFields } from "../../job/runner/frame_selection.ts";
 import type { ModelFiles } from "../../job/runner/runner.ts";
 import type { InputBundle, InputFile } from "../../runtime/inputs/input_bundle.ts";
-import { findModels, modelInputs } from "../../runtime/inputs/model_folder.ts";
+import { modelInputs, selectModels } from "../../runtime/inputs/model_folder.ts";
+import { Mistake } from "../terminal/mistake.ts";
+import { readPredictLine } from "./predict_line.ts";
+import type { TrackingFlags } from "./tracking_request.ts";
 
-/** Bytes of the script. SLEAP writes some 500. */
-const SCRIPT_BYTES_MAX = 64 * 1024;
+const SCRIPT = { what: "inference script", bytesMax: 1024 * 1024 };
 
-/** What the package asks for. */
+/** The prediction that a package asks for. */
 export interface PackagePrediction {
-  /** How the job says it; `undefined` where it cannot be done. */
+  /** The job's `prediction` field; `undefined` if no command of the script can run. */
   readonly prediction: Readonly<Record<string, unknown>> | undefined;
-  /** The files of models that are not trained with the package. */
+  /** The files of models that the package does not train. */
   readonly files: readonly InputFile[];
-  /** For people. */
-  readonly fact: string;
+  /** Says of each command whether it runs. */
+  readonly facts: readonly string[];
 }
 
 /**
- * What the package in `bundle` wants to be predicted; `undefined` where it wants nothing. "Use trained
- * model" names a model by its path on the machine where the package was made.
+ * Picks the first command of the script that can run on the package, and reports all others.
  *
- * @throws {InputRefused} Where such a folder holds no model.
+ * @throws {InputRefused} If that command names a folder without a model.
  */
 export async function packagePrediction(
   bundle: InputBundle,
   modelFiles: ModelFiles,
 ): Promise<PackagePrediction | undefined> {
   const script = bundle.others.find(({ path }) => basename(path) === PREDICTION_SCRIPT);
-  if (script === undefined || (await Deno.stat(script.local)).size > SCRIPT_BYTES_MAX) {
-    return undefined;
+  if (script === undefined) return undefined;
+  const facts: string[] = [];
+  const commands = await readText(script.local, SCRIPT).then(predictionCommands, (error) => {
+    if (!(error instanceof TextFileError)) throw error;
+    facts.push(`Not running ${PREDICTION_SCRIPT}. ${error.message}`);
+    return [];
+  });
+  let chosen: TrackingFlags | undefined;
+  for (const [index, words] of commands.entries()) {
+    const name = `command ${index + 1} of ${commands.length} in ${PREDICTION_SCRIPT}`;
+    try {
+      const flags = readCommand(words, basename(bundle.labels.local));
+      if (chosen !== undefined) throw new Mistake("A training makes only one prediction.");
+      chosen = flags;
+      facts.push(`Predicting after training, as ${name} asks`);
+    } catch (error) {
+      if (!(error instanceof Mistake)) throw error;
+      facts.push(
+        `Not running ${name}. ${error.message} Use \`sleap-rtc track\` for it after training.`,
+      );
+    }
   }
-  const exported = exportedPredictionOf(await Deno.readTextFile(script.local));
-  if (exported === undefined) return undefined;
-  const others = exported.models.filter((model) => isAbsolute(model) || /^[A-Za-z]:/.test(model));
-  const absent = others.find((model) => !existsSync(model));
-  if (absent !== undefined) {
-    const fact = `The package also wants predictions with ${absent}, which is not here: ` +
-      "it is trained, and predicted with `track` afterwards";
-    return { prediction: undefined, files: [], fact };
-  }
-  const found = await Promise.all(others.map((folder) => findModels(folder, modelFiles)));
-  const models = found.flat().map((model, index) => modelInputs(model, index + 1));
-  const paths = models.map(({ path }) => path);
-  return {
-    prediction: { ...exported.wish, ...(paths.length === 0 ? {} : { models: paths }) },
-    files: models.flatMap(({ files }) => files),
-    fact: "Predicting when it is trained, as the package asks",
+  if (chosen === undefined) return { prediction: undefined, files: [], facts };
+  const models = (await selectModels(existingModels(chosen), modelFiles))
+    .map((model, index) => modelInputs(model, index + 1));
+  // `--gui` only changes how progress is printed.
+  const options = Object.entries(chosen.options)
+    .filter(([name, value]) => name !== "gui" && value !== undefined && value !== false);
+  const prediction = {
+    peak_threshold: chosen.peakThreshold,
+    frame_filter: chosen.only,
+    exclude_user_labeled: chosen.excludeUserLabeled || undefined,
+    video_index: chosen.videoIndex,
+    ...frameFields(chosen.frames),
+    options: options.length === 0 ? undefined : Object.fromEntries(options),
+    models: models.length === 0 ? undefined : models.map(({ path }) => path),
   };
+  if (chosen.exports.length > 0) facts.push("The analysis file that it asks for is not written");
+  return { prediction, files: models.flatMap(({ files }) => files), facts };
+}
+
+/** @throws {Mistake} If the command cannot run as part of the training on `labels`. */
+function readCommand(words: readonly string[], labels: string): TrackingFlags {
+  const start = words.findIndex((word) => /^(sleap-nn-)?(predict|infer|track)$/.test(word));
+  if (start < 0) throw new Mistake("It is written for SLEAP 1.4 or older.");
+  const { flags } = readPredictLine(["--data_path", labels, ...words.slice(start + 1)]);
+  const input = win32.basename(flags.file);
+  // A package has the labelled and suggested frames of the project that it was exported from.
+  const isInPackage = (flags.only === "user" || flags.only === "suggested") &&
+    input === labels.replace(/\.pkg\.slp$/, ".slp");
+  if (input !== labels && !isInPackage) throw new Mistake(`It reads ${flags.file}, not ${labels}.`);
+  const absent = existingModels(flags).find((model) => !existsSync(model));
+  if (absent !== undefined) throw new Mistake(`The model ${absent} is not on this computer.`);
+  return flags;
+}
+
+/** SLEAP writes absolute paths for models that are already trained, and relative ones for new models. */
+function existingModels({ models }: TrackingFlags): string[] {
+  return models.filter((model) => win32.isAbsolute(model));
 }

@@ -1,10 +1,11 @@
 /** From the arguments of `track` to what is sent: files looked into, limits checked. Sends nothing. */
 
+import { frameFields } from "../../job/runner/frame_selection.ts";
 import type { ExportFormat } from "../../job/runner/prediction_export.ts";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import type { ModelFiles, Runner } from "../../job/runner/runner.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
-import { findModels, modelInputs } from "../../runtime/inputs/model_folder.ts";
+import { modelInputs, selectModels } from "../../runtime/inputs/model_folder.ts";
 import { count } from "../view/amount.ts";
 import {
   checkedSpec,
@@ -63,9 +64,7 @@ export async function prepareTracking(
       const { inspectPackage } = await import("../../runtime/inputs/training_package.ts");
       await inspectPackage(local);
     }
-    const found = (await Promise.all(flags.models.map((folder) =>
-      findModels(folder, runner.modelFiles)
-    ))).flat();
+    const found = await selectModels(flags.models, runner.modelFiles);
     const models = found.map((model, index) => modelInputs(model, index + 1));
     const maps = [...mapsOf(flags.maps), ...settings];
     const spec = checkedSpec({
@@ -79,7 +78,7 @@ export async function prepareTracking(
       peak_threshold: flags.peakThreshold,
       frame_filter: flags.only,
       exclude_user_labeled: flags.excludeUserLabeled ? true : undefined,
-      frames: flags.frames,
+      ...frameFields(flags.frames),
       video_index: flags.videoIndex,
       export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
       options: setOptions(flags.options),

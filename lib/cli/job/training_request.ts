@@ -165,7 +165,7 @@ export async function prepareTraining(
         ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
         ...configs.map(({ file, modelType }) => `Configuration ${file}: ${modelType}`),
         ...named.map(({ key, input }) => `Taking ${input.local} along (${key})`),
-        ...(asked === undefined ? [] : [asked.fact]),
+        ...(asked?.facts ?? []),
         ...(resume === undefined ? [] : [`Going on from ${resume.local}`]),
         ...(configs.some(({ text }) => isReported(text)) ? [REPORTED_LATER] : []),
       ],

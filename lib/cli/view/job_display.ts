@@ -5,7 +5,7 @@
 
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import { stageOf } from "../../job/runner/stage_title.ts";
+import { CLEANUP_FAILED, stageOf } from "../../job/runner/stage_title.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
@@ -208,7 +208,9 @@ function outputLines(
   { text, isOfWorker }: Extract<SubmissionEvent, { type: "output" }>,
   isVerbose: boolean,
 ): string[] {
-  if (isOfWorker === true || stageOf(text) !== undefined) return [cleanText(text)];
+  if (isOfWorker === true || stageOf(text) !== undefined || text.endsWith(CLEANUP_FAILED)) {
+    return [cleanText(text)];
+  }
   return isVerbose && text.trim() !== "" ? [`  ${cleanText(text)}`] : [];
 }
 

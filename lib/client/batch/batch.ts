@@ -6,9 +6,11 @@
  * home while the next one is sent to the same worker.
  */
 
+import { join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { PREDICTIONS_NAME } from "../../job/runner/training_field.ts";
 import { selectBackend } from "../../rtc/webrtc/backend.ts";
 import { countForeignPredictions } from "../../runtime/inputs/foreign_labels.ts";
 import type { JobResult } from "../job/following.ts";
@@ -16,7 +18,7 @@ import { describeInputs, type JobRequest, requestDigest } from "../job/job_reque
 import { type SubmissionOptions, submitJob } from "../job/submission.ts";
 import { delay } from "../room/delay.ts";
 import type { BatchEvent } from "./batch_event.ts";
-import { decideRetry, nextVideo, type Standing } from "./batch_order.ts";
+import { decideRetry, nextVideo, type Standing, triesAfter } from "./batch_order.ts";
 import { resultOfBegun } from "./begun_job.ts";
 import type { VideoPlace } from "./video_place.ts";
 
@@ -116,8 +118,8 @@ class Batch {
       const result = await this.#result(index, video);
       if (result === undefined) return this.#sendAgain(index, "The job that had begun is lost");
       // Before they take their place: what cannot be read is not done.
-      const found = await countForeignPredictions(video.place.arrived);
-      await video.place.fill(result.files);
+      const found = await countForeignPredictions(join(result.folder, PREDICTIONS_NAME));
+      await video.place.fill(result);
       watch({ type: "predicted", video: index, result, found });
       this.#stands(index, "over");
     } catch (error) {
@@ -156,7 +158,6 @@ class Batch {
         return undefined;
       }
     }
-    this.#tries[index] = (this.#tries[index] ?? 0) + 1;
     // Who does not want to wait wants to know at once whether it begins.
     const mayWait = request.mayWait === true || this.#hasBegun;
     return await submitJob({ ...request, mayWait }, options);
@@ -170,8 +171,10 @@ class Batch {
   async #fail(index: number, error: unknown): Promise<void> {
     const { watch } = this.#options;
     const reason = error instanceof Error ? error.message : String(error);
-    const decision = decideRetry(await this.#kindOf(index, error), {
-      tries: this.#tries[index] ?? 0,
+    const kind = await this.#kindOf(index, error);
+    const tries = this.#tries[index] = triesAfter(this.#tries[index] ?? 0, kind);
+    const decision = decideRetry(kind, {
+      tries,
       absences: this.#absences,
       hasBegun: this.#hasBegun,
       mustStay: this.#options.noFailover && this.#standings[index] === "runs",

@@ -43,6 +43,11 @@ export function nextVideo(standings: readonly Standing[]): number | undefined {
   return next < 0 ? undefined : next;
 }
 
+/** Counts a failed attempt, unless it found no worker or server: an outage is not the video's fault. */
+export function triesAfter(tries: number, kind: FailureKind | undefined): number {
+  return kind === "no_worker" || kind === "server_unreachable" ? tries : tries + 1;
+}
+
 /** What is known where a job came to nothing. */
 export interface Attempt {
   /** How often the video was sent. */

@@ -3,16 +3,23 @@
  * `trial1.predictions.slp`. Knows nothing of how they come home.
  */
 
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import type { FileSet } from "../../disk/file_set.ts";
 import { PREDICTIONS_NAME } from "../../job/runner/training_field.ts";
-import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { moveToFree } from "../job/free_place.ts";
+import { moveProvenance, PROVENANCE_NAME, provenancePathOf } from "../job/provenance.ts";
+import type { HomeResults } from "../job/result_folder.ts";
 
 /** The place of one video's results. */
 export class VideoPlace {
   /** The path of each result up to the first point of its ending: `predictions/trial1`. */
   readonly #stem: string;
+  readonly #inputs: FileSet;
 
-  constructor(stem: string) {
+  /** @param inputs The files that no result may replace. */
+  constructor(stem: string, inputs: FileSet) {
+    this.#inputs = inputs;
     this.#stem = stem;
   }
 
@@ -24,11 +31,6 @@ export class VideoPlace {
   /** The folder that the job's results come home to; it is gone when they are in their place. */
   get folder(): string {
     return `${this.#stem}.predictions`;
-  }
-
-  /** The predictions while they are in that folder. */
-  get arrived(): string {
-    return join(this.folder, PREDICTIONS_NAME);
   }
 
   /** Whether the predictions are there. */
@@ -46,12 +48,23 @@ export class VideoPlace {
    *
    * @throws {Error} Where that cannot be; then the folder stays, with what has not been moved.
    */
-  async fill(files: readonly Pick<FileEntry, "path">[]): Promise<void> {
-    const paths = files.map(({ path }) => path).filter((path) => path !== PREDICTIONS_NAME);
-    for (const path of [...paths, PREDICTIONS_NAME]) {
-      await Deno.rename(join(this.folder, path), this.#called(path));
+  async fill({ folder, files }: HomeResults): Promise<void> {
+    const taken = (path: string) =>
+      new Error(`${path} already exists and was not replaced. The new results are in ${folder}.`);
+    const exports = files.map(({ path }) => path).filter((path) => path !== PREDICTIONS_NAME);
+    const input = exports.map((path) => this.#called(path)).find((path) => this.#inputs.find(path));
+    // Another command may have written predictions there since this batch started.
+    if (input !== undefined || existsSync(this.predictions)) throw taken(input ?? this.predictions);
+    for (const path of exports) await Deno.rename(join(folder, path), this.#called(path));
+    await moveProvenance(
+      join(folder, PROVENANCE_NAME),
+      provenancePathOf(this.predictions),
+      (path) => basename(this.#called(path)),
+    );
+    if (!await moveToFree(join(folder, PREDICTIONS_NAME), this.predictions)) {
+      throw taken(this.predictions);
     }
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(folder, { recursive: true });
   }
 
   #called(path: string): string {

@@ -1,5 +1,6 @@
 /** What commands do with a job, wherever it has moved: send it, follow it, end it, fetch its results. */
 
+import { keepingTrainedModel } from "../job/trained_model.ts";
 import type { JobId } from "../../base/id.ts";
 import { isBetweenRuns } from "../../job/failover/job_survey.ts";
 import { runIdOf } from "../../protocol/job/run.ts";
@@ -27,6 +28,14 @@ export function submitMovingJob(
   request: JobRequest,
   options: SubmissionOptions,
 ): Promise<JobResult> {
+  return keepingTrainedModel(
+    request,
+    options,
+    (watch) => submitEscorted(request, { ...options, watch }),
+  );
+}
+
+function submitEscorted(request: JobRequest, options: SubmissionOptions): Promise<JobResult> {
   const { failoverMs } = request;
   if (failoverMs === undefined) return submitJob(request, options);
   const escort = new Escort({ ...request, isFromStart: false }, options);
@@ -47,9 +56,11 @@ export async function followMovingJob(
   options: AttachOptions,
 ): Promise<JobResult> {
   const { runId: jobId, job } = await locate(request.jobId, options);
-  const escort = new Escort(request, options);
-  escort.job = job;
-  return await escort.stay((escorted) => followJob({ ...request, jobId }, escorted));
+  return await keepingTrainedModel({ ...request, jobId }, options, (watch) => {
+    const escort = new Escort(request, { ...options, watch });
+    escort.job = job;
+    return escort.stay((escorted) => followJob({ ...request, jobId }, escorted));
+  });
 }
 
 /** As {@linkcode fetchResults}, of the job's newest run. */

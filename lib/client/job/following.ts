@@ -12,6 +12,7 @@ import type { SubmissionEvent } from "./event.ts";
 import { broughtBy, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { driveJobOrAskPool } from "./pool_fallback.ts";
+import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";
 import type { HomeResults } from "./result_folder.ts";
@@ -59,11 +60,17 @@ export async function followToEnd(
       options: { ...options, watch },
       settled,
       earlier,
+      greeted: (hello) => recordWriter.greeted(hello),
     });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
     const { home, results } = broughtBy(end);
     recordWriter.broughtHome(results);
-    return { jobId, worker, ...home, ...state.outcome };
+    const result = { jobId, worker, ...home, ...state.outcome };
+    await saveProvenance(result, recordWriter.record, {
+      isShared: job.folder?.isShared ?? false,
+      log,
+    });
+    return result;
   } finally {
     if (isOurs) recordWriter.close();
     await records.prune(systemClock.wallMs()).catch((error: unknown) =>

@@ -18,6 +18,7 @@ import { EarlierResults } from "./earlier_results.ts";
 import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { driveJobOrAskPool } from "./pool_fallback.ts";
+import { saveProvenance } from "./provenance.ts";
 import { holderOf, waitingJob } from "./queue_status.ts";
 import { isRejection, type Rejection, rejectionBy } from "./rejection.ts";
 import { type HomeResults, ResultFolder } from "./result_folder.ts";
@@ -190,7 +191,9 @@ export async function fetchResults(
     return { worker, brought: broughtBy(end) };
   });
   if (known !== undefined) remember({ ...known, home: brought.results }, options);
-  return { jobId, worker, ...brought.home };
+  const fetched = { jobId, worker, ...brought.home };
+  await saveProvenance(fetched, known ?? {}, { isShared: folder.isShared, log: options.log });
+  return fetched;
 }
 
 /**

@@ -11,6 +11,7 @@ import { manifestSchema } from "../../protocol/job/manifest.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
 import { readJsonFile } from "../../runtime/system/json_file.ts";
 import { heardSchema, jobStandingSchema } from "../../job/client/job_state.ts";
+import { requestFactsSchema, workerFactsSchema } from "./provenance.ts";
 import { resultLayoutSchema } from "./result_layout.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { dueForRemoval, expiryMs } from "../../job/retention.ts";
@@ -34,6 +35,9 @@ const jobRecordSchema = z.object({
   layout: resultLayoutSchema.exactOptional(),
   /** What was asked for, by `requestDigest`; older records do not say. */
   request_sha256: sha256Schema.exactOptional(),
+  /** For the provenance record of its results. Older records have neither. */
+  request_facts: requestFactsSchema.exactOptional(),
+  worker_facts: workerFactsSchema.exactOptional(),
   /** When it started, by this machine's clock. */
   started_at_ms: z.number(),
   standing: jobStandingSchema,

@@ -18,8 +18,22 @@ import type { Session } from "../room/session.ts";
 import type { ResultLayout } from "./result_layout.ts";
 import type { WorkerWish } from "./worker_choice.ts";
 
+/** A job as the user gave it, before its videos are packed or added to the uploads. */
+export interface OriginalJob
+  extends Pick<JobRequest, "spec" | "packagePath" | "others" | "unpacked"> {
+  /** The video files on this computer that it reads. */
+  readonly sources?: readonly string[];
+  readonly videos?: readonly {
+    readonly files: readonly string[];
+    readonly isNeeded: boolean;
+    readonly local: readonly string[] | undefined;
+  }[];
+}
+
 /** What is to be run, and where the results go. */
 export interface JobRequest {
+  /** What the provenance record describes. Defaults to this request. */
+  readonly original?: OriginalJob;
   readonly packagePath: string;
   /** What is sent besides the package: videos, models, a checkpoint. */
   readonly others?: readonly InputFile[];
@@ -79,7 +93,7 @@ export async function addressedRequest(
 
 /** What is sent, in the order of the manifest. */
 export function inputFiles(
-  { packagePath, others = [], spec }: Omit<JobRequest, "worker">,
+  { packagePath, others = [], spec }: OriginalJob,
 ): InputFile[] {
   // A folder of images travels as its files.
   if (others.some(({ path }) => path.startsWith(`${spec.package}/`))) return [...others];

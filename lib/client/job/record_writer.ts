@@ -3,6 +3,8 @@
 import type { Log } from "../../base/log.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import type { Hello } from "../../protocol/link/hello.ts";
+import { workerFactsOf } from "./provenance.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import type { JobState } from "../../job/client/job_state.ts";
 
@@ -28,6 +30,17 @@ export class RecordWriter {
     this.#state = state;
     this.#record = options.record;
     this.#log = options.log;
+  }
+
+  get record(): JobRecord {
+    return this.#record;
+  }
+
+  /** Notes the versions of the job's worker at first contact, because it may be upgraded later. */
+  greeted({ peer_id: id, metadata }: Hello): void {
+    const { worker, request_facts: request, worker_facts: known } = this.#record;
+    if (request === undefined || id !== worker || id === known?.id) return;
+    this.#record = { ...this.#record, worker_facts: workerFactsOf(id, metadata.properties) };
   }
 
   /** Something more was heard of the job. */

@@ -95,6 +95,11 @@ export class ResultFolder {
     return { kind: "no_place", folder: this.path, next };
   }
 
+  /** Whether the results go among other files instead of into a folder of their own. */
+  get isShared(): boolean {
+    return this.#layout !== undefined;
+  }
+
   /** Where files stand until all are here. */
   get files(): string {
     return join(this.#incomplete, "files");

@@ -19,6 +19,8 @@ import { followToEnd, type JobResult } from "./following.ts";
 import type { JobRecords } from "./job_records.ts";
 import { formerWorker } from "./input_holders.ts";
 import type { Rejection } from "./rejection.ts";
+import type { RequestFacts } from "./provenance.ts";
+import { describeRequest } from "./request_facts.ts";
 import { ResultFolder } from "./result_folder.ts";
 import { Session } from "../room/session.ts";
 import {
@@ -81,7 +83,8 @@ export async function submitJob(
       const prepared = { session, request: addressed, jobId, inputs };
       const spec = await options.specFor?.(prepared) ?? request.spec;
       const former = await formerWorker(request, options);
-      const submission = { ...prepared, spec, former, backend, options, folder };
+      const facts = await describeRequest(request, inputs);
+      const submission = { ...prepared, facts, spec, former, backend, options, folder };
       return await placeJob<JobResult>(candidates, inputs, {
         ...submission,
         request: { ...addressed, spec },
@@ -97,6 +100,7 @@ export async function submitJob(
 
 interface Submission extends PreparedSubmission {
   readonly spec: JobSpec;
+  readonly facts: RequestFacts;
   readonly former: PeerId | undefined;
   readonly backend: LinkBackend;
   readonly options: SubmissionOptions;
@@ -134,6 +138,7 @@ async function runOn(
       output_folder: folder.path,
       ...(request.layout === undefined ? {} : { layout: request.layout }),
       request_sha256: requestDigest(request, inputs),
+      request_facts: submission.facts,
       started_at_ms: systemClock.wallMs(),
       standing: "running",
       heard: NOTHING_HEARD,

@@ -7,6 +7,7 @@ import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { WorkerWord } from "../../job/client/job_question.ts";
+import type { Hello } from "../../protocol/link/hello.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import type { LinkBackend } from "../../rtc/link/link.ts";
@@ -36,6 +37,8 @@ export interface WorkerSessionParts {
   readonly options: WorkerLinkOptions & { watch(event: SubmissionEvent): void };
   /** Files here that may have parts in common with the results. */
   readonly earlier?: ChunkSource;
+  /** Receives the worker's description of itself whenever a link opens. */
+  readonly greeted?: (hello: Hello) => void;
 }
 
 /** What a session tells its owner. */
@@ -127,6 +130,8 @@ export class WorkerSession {
     } finally {
       clearTimeout(slow);
     }
+    const { hello } = workerSession.#open().link;
+    if (hello !== undefined) parts.greeted?.(hello);
     tellLink();
     return workerSession;
   }

@@ -6,7 +6,7 @@
 import { EXPORT_PREDICTIONS, type ExportFormat } from "./prediction_export.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
-import { RESTORE_SOURCE_VIDEOS } from "./source_videos.ts";
+import RESTORE_VIDEOS from "./restore_videos.py" with { type: "text" };
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** What a job wants of its results. */
@@ -27,7 +27,7 @@ export function resultStages(
     command: pythonCommand(python, ["-c", ...args]),
   });
   return [
-    ...(restored !== false ? [stage("Naming the videos", RESTORE_SOURCE_VIDEOS, output)] : []),
+    ...(restored !== false ? [stage("Restoring the video paths", RESTORE_VIDEOS, output)] : []),
     ...(formats.length === 0 ? [] : [stage(
       `Writing ${formats.join(", ")}`,
       EXPORT_PREDICTIONS,

@@ -13,6 +13,8 @@ export interface Stage {
   /** For people: what it does. */
   readonly title: string;
   readonly command: RunnerCommand;
+  /** Whether it also runs after a failed or stopped stage. Its own failure is only a warning. */
+  readonly isCleanup?: boolean;
 }
 
 /** A file or folder that a job names among its inputs. */

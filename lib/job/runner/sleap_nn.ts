@@ -2,6 +2,9 @@
 
 import { z } from "zod";
 import { type BroughtKey } from "../config/config_files.ts";
+import EXPAND_FRAMES from "./expand_frames.py" with { type: "text" };
+import { FRAMES_FILE, framesFault, framesFileText } from "./frame_selection.ts";
+import ORDERED_VIDEOS from "./ordered_videos.py" with { type: "text" };
 import { resultObjection, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import { CONVERT_LEGACY_CONFIG } from "../config/legacy_config.ts";
@@ -13,7 +16,13 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
-import { type ModelRun, predictionArgs, trainingArgs, wishArgs } from "./sleap_nn_command.ts";
+import {
+  type ModelRun,
+  predictionArgs,
+  type PredictionWish,
+  trainingArgs,
+  wishArgs,
+} from "./sleap_nn_command.ts";
 import { type Tracking, trackingSchema, type Training, trainingSchema } from "./sleap_nn_job.ts";
 import { versionFault } from "./sleap_nn_version.ts";
 import { PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
@@ -78,7 +87,12 @@ export const sleapNn = defineRunner<Training | Tracking>({
     max_epochs: 1,
     batch_size: 2,
   },
-  schema: z.discriminatedUnion("kind", [trainingSchema, trackingSchema]),
+  schema: z.discriminatedUnion("kind", [trainingSchema, trackingSchema]).superRefine(
+    (spec, context) => {
+      const fault = framesFault((spec.kind === "train" ? spec.prediction : spec)?.frames, true);
+      if (fault !== undefined) context.addIssue(fault);
+    },
+  ),
   takenSchema: z.discriminatedUnion("kind", [trainingSchema.strip(), trackingSchema.strip()]),
   job: (spec) => spec.kind === "train" ? trainingJob(spec) : trackingJob(spec),
 });
@@ -86,6 +100,7 @@ export const sleapNn = defineRunner<Training | Tracking>({
 function trainingJob(spec: Training): RunnerJob {
   const models = modelsOf(spec);
   const hasRanks = (spec.gpus ?? 1) > 1;
+  const prelude = spec.restore_source_videos === true ? ORDERED_VIDEOS : "";
   return {
     inputs: [
       ...[spec.package, ...spec.more_packages ?? []]
@@ -100,7 +115,11 @@ function trainingJob(spec: Training): RunnerJob {
       })),
       ...(spec.prediction?.models ?? []).map((path) => ({ path, what: "model" })),
     ],
-    texts: [...models.map(({ config }) => config), ...hasRanks ? [RANK_ENTRY] : []],
+    texts: [
+      ...models.map(({ config }) => config),
+      ...hasRanks ? [{ ...RANK_ENTRY, text: prelude + RANK_ENTRY.text }] : [],
+      ...frameTexts(spec.prediction ?? {}),
+    ],
     logs: models.map(({ name }) => {
       const inFolder = `output/${name}/training_log.csv`;
       return models.length === 1 ? ["output/training_log.csv", inFolder] : [inFolder];
@@ -109,10 +128,12 @@ function trainingJob(spec: Training): RunnerJob {
     objection: (executables) =>
       configObjection(models, executables.programs[PROGRAM.name]) ??
         versionFault(versionOf(executables), hasRanks ? ["--gpus"] : []) ??
-        versionFault(versionOf(executables), wishArgs(spec.prediction ?? {})) ??
+        predictionObjection(spec.prediction ?? {}, executables) ??
         (spec.predict === true ? resultObjection(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
-      const entry = hasRanks ? [`${paths.texts}/${RANK_ENTRY.name}`] : undefined;
+      const entry = hasRanks
+        ? [`${paths.texts}/${RANK_ENTRY.name}`]
+        : ["-c", prelude + SLEAP_NN_ENTRY];
       const trainings = models.flatMap((
         model,
       ): Stage[] => [...conversionStages(model, paths, executables), {
@@ -123,18 +144,21 @@ function trainingJob(spec: Training): RunnerJob {
         ),
         command: commandOf(executables, trainingArgs(spec, paths, model), entry),
       }]);
-      const after = resultStages(spec, paths, pythonOf(executables));
+      const after = resultStages(spec, paths, pythonOf(executables)).map((stage) => ({
+        ...stage,
+        isCleanup: true,
+      }));
       if (spec.predict !== true) return [...trainings, ...after];
       const trained = [
         ...models.map(({ name }) => `${paths.output}/${name}`),
         ...(spec.prediction?.models ?? []).map((model) => paths.inputOf(model)),
       ];
-      const args = predictionArgs(paths.inputOf(spec.package), trained, {
-        output: paths.output,
-        wish: { batch_size: spec.batch_size, ...spec.prediction },
-        version: versionOf(executables),
-      });
-      const command = commandOf(executables, args);
+      const wish = { batch_size: spec.batch_size, ...spec.prediction };
+      const command = predictionCommand(
+        { ...wish, package: spec.package, models: trained },
+        paths,
+        executables,
+      );
       return [...trainings, { title: PREDICTION_TITLE, command }, ...after];
     },
     lacking: (files) => {
@@ -164,24 +188,50 @@ function trackingJob(spec: Tracking): RunnerJob {
       { path: spec.package, what: "package", isLabels: true },
       ...spec.models.map((path) => ({ path, what: "model" })),
     ],
-    texts: [],
+    texts: frameTexts(spec),
     logs: [],
     epochsMax: () => undefined,
     objection: (executables) =>
-      versionFault(versionOf(executables), wishArgs(spec)) ??
+      predictionObjection(spec, executables) ??
         resultObjection(spec, pythonOf(executables)),
     stages: (paths, executables) => {
       const models = spec.models.map((model) => paths.inputOf(model));
-      const args = predictionArgs(paths.inputOf(spec.package), models, {
-        output: paths.output,
-        wish: spec,
-        version: versionOf(executables),
-      });
-      const predicting = { title: "Predicting", command: commandOf(executables, args) };
+      const command = predictionCommand({ ...spec, models }, paths, executables);
+      const predicting = { title: "Predicting", command };
       return [predicting, ...resultStages(spec, paths, pythonOf(executables))];
     },
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
+}
+
+function frameTexts({ frames }: PredictionWish): RunnerJob["texts"] {
+  const text = framesFileText(frames);
+  return text === undefined ? [] : [{ name: FRAMES_FILE, text }];
+}
+
+function predictionObjection(
+  { frames, ...wish }: PredictionWish,
+  executables: Omit<Executables, "self">,
+): string | undefined {
+  return framesFault(frames, pythonOf(executables) !== undefined) ??
+    versionFault(versionOf(executables), wishArgs(wish));
+}
+
+/** `job.models` are folders on this worker. */
+function predictionCommand(
+  job: PredictionWish & Pick<Tracking, "package" | "models">,
+  paths: RunnerPaths,
+  executables: Executables,
+): RunnerCommand {
+  const hasFile = pythonOf(executables) !== undefined && frameTexts(job).length > 0;
+  const args = predictionArgs(paths.inputOf(job.package), job.models, {
+    output: paths.output,
+    wish: hasFile ? { ...job, frames: undefined } : job,
+    version: versionOf(executables),
+  });
+  if (!hasFile) return commandOf(executables, args);
+  const entry = ["-c", EXPAND_FRAMES + SLEAP_NN_ENTRY];
+  return commandOf(executables, [...args, "--frames", `${paths.texts}/${FRAMES_FILE}`], entry);
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {

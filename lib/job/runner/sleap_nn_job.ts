@@ -5,6 +5,7 @@ import { utf8Length } from "../../base/utf8.ts";
 import { jobFields, runNameSchema, VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
 import { relativePathSchema } from "../../protocol/job/manifest.ts";
 import { SENT_KEYS } from "../config/config_files.ts";
+import { framesSchema } from "./frame_selection.ts";
 import { EXPORT_FORMATS } from "./prediction_export.ts";
 import { trackingOptionsSchema } from "./tracking_option.ts";
 import { trainingFields } from "./training_field.ts";
@@ -26,12 +27,6 @@ const configSchema = z.string({ error: CONFIG_WANTED }).refine(
   CONFIG_WANTED,
 );
 
-/** Frames as people write them. */
-const framesSchema = z.string().max(4_096).regex(
-  /^\d{1,9}(-\d{1,9})?(,\d{1,9}(-\d{1,9})?)*$/,
-  "Expected frames such as 0-99,150",
-);
-
 /** How predictions are made. */
 const predictionFields = {
   peak_threshold: z.number().min(0).max(1).optional(),
@@ -39,6 +34,8 @@ const predictionFields = {
   frame_filter: z.enum(["suggested", "user", "predicted"]).optional(),
   exclude_user_labeled: z.boolean().optional(),
   frames: framesSchema.optional(),
+  /** See `frameFields`. */
+  long_frames: z.literal(true).optional(),
   video_index: z.int().min(0).max(VIDEOS_MAX).optional(),
   /** Identities, and what else is set for several animals. */
   options: trackingOptionsSchema.optional(),

@@ -1,6 +1,6 @@
 /**
  * What differs from one sleap-nn to the next in what it is called with: its program for predictions,
- * the options and heads that came later than 0.0.5, and how it reads frames. Read from the sources of
+ * and the options and heads that came later than 0.0.5. Read from the sources of
  * all versions up to 0.3.5. A version that is not known (`undefined`) is taken to know everything.
  */
 
@@ -46,6 +46,7 @@ const LATER: Readonly<Record<string, readonly string[]>> = {
     "--centroid_peak_threshold",
     "--filter_min_centroid_distance",
     "--output_format",
+    "--embed",
     "--restore_source_videos",
     "semantic_segmentation",
   ],
@@ -97,63 +98,6 @@ export function versionFault(
       "update sleap-nn on that worker, or do without";
   }
   return undefined;
-}
-
-/**
- * Frames that can be listed. Higher: the list is longer than the 128 KiB that Linux takes as one argument;
- * lower: several long ranges of a video must be asked for one by one.
- */
-const LISTED_FRAMES_MAX = 12_000;
-
-/**
- * `frames` (`0-2,7`) as every version reads them: one range, or a list without ranges.
- *
- * @throws {Error} Where several ranges have more frames than can be listed.
- *
- * @example
- * ```ts
- * import { equal } from "node:assert/strict";
- * equal(framesArgument("0-2,7"), "0,1,2,7");
- * equal(framesArgument("0-99,100-199"), "0-199");
- * ```
- */
-export function framesArgument(frames: string): string {
-  const ranges = rangesOf(frames);
-  const [first] = ranges;
-  if (first !== undefined && ranges.length === 1) {
-    return first.from === first.to ? `${first.from}` : `${first.from}-${first.to}`;
-  }
-  const count = ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
-  if (count > LISTED_FRAMES_MAX) {
-    throw new Error(
-      `Expected one range, or at most ${LISTED_FRAMES_MAX} frames in several, got ${count} in ` +
-        `${ranges.length}; ask for each range in a job of its own`,
-    );
-  }
-  return ranges.flatMap(({ from, to }) =>
-    Array.from({ length: to - from + 1 }, (_, index) => from + index)
-  ).join();
-}
-
-interface FrameRange {
-  readonly from: number;
-  /** The last one, which belongs to it. */
-  readonly to: number;
-}
-
-/** In order, without overlaps and gaps of nothing. */
-function rangesOf(frames: string): FrameRange[] {
-  const ranges = frames.split(",").map((part) => {
-    const [from = NaN, to = from] = part.split("-").map(Number);
-    return { from: Math.min(from, to), to: Math.max(from, to) };
-  });
-  const joined: FrameRange[] = [];
-  for (const range of ranges.toSorted((one, other) => one.from - other.from)) {
-    const last = joined.at(-1);
-    if (last === undefined || range.from > last.to + 1) joined.push(range);
-    else joined.splice(-1, 1, { from: last.from, to: Math.max(last.to, range.to) });
-  }
-  return joined;
 }
 
 /** Compares the numbers of a release: what follows them, as in `0.3.0rc1`, is not looked at. */

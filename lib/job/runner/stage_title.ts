@@ -18,3 +18,13 @@ export function stageOf(line: string): "training" | "prediction" | undefined {
   if (line === PREDICTION_TITLE) return "prediction";
   return /^Training model \d+\/\d+: /.test(line) ? "training" : undefined;
 }
+
+/** Ends the warning about a failed cleanup stage. Clients print it even without `--verbose`. */
+export const CLEANUP_FAILED =
+  "failed. The model is not affected, but check the video paths in its .slp files.";
+
+/** Whether a line of a job's output shows that at least one model is completely trained. */
+export function showsTrainedModel(line: string): boolean {
+  // sleap-nn logs the last of these before it evaluates the model.
+  return line === PREDICTION_TITLE || /^Training model [2-9]\/|\bFinished training at: /.test(line);
+}

@@ -32,11 +32,11 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
     purpose: "Match against the most recent frames, or the most recent instances of each track",
   },
   features: {
-    kind: ["keypoints", "centroids", "bboxes", "image"],
+    kind: ["keypoints", "centroids", "bboxes", "image", "masks", "embeddings"],
     purpose: "Features used to compare instances",
   },
   scoring_method: {
-    kind: ["oks", "cosine_sim", "iou", "euclidean_dist"],
+    kind: ["oks", "cosine_sim", "iou", "mask_iou", "euclidean_dist"],
     purpose: "Method for scoring the similarity of two instances",
   },
   scoring_reduction: {
@@ -92,7 +92,8 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
  * them may name a file or a URL: a job reaches only its own inputs.
  */
 const PASSED_FLAGS = `gui ensure_rgb no-ensure_rgb ensure_grayscale no-ensure_grayscale
-  centroid_only use_kalman link_tracklets mask_cleanup merge_fragments full_res_masks`;
+  centroid_only use_kalman link_tracklets mask_cleanup merge_fragments full_res_masks
+  restore_source_videos`;
 const PASSED_VALUES = `max_height max_width input_scale crop_size anchor_part runtime
   video_dataset video_input_format integral_refinement integral_patch_size
   max_edge_length_ratio dist_penalty_weight n_points min_instance_peaks min_line_scores
@@ -104,16 +105,17 @@ const PASSED_VALUES = `max_height max_width input_scale crop_size anchor_part ru
   merge_method merge_w_valley merge_w_offset merge_dilate mask_output polygon_epsilon
   save_embeddings appearance_weight appearance_threshold euclidean_scale bbox_nms_iou
   tracker track_buffer min_hits track_high_threshold track_low_threshold new_track_threshold
-  min_match_similarity`;
+  min_match_similarity merge_thresholds embed`;
+
+/** `pairs` is a repeatable KEY=VALUE option, whose values a job joins with spaces. */
+type OptionKind = TrackingOptionKind | "text" | "pairs";
 
 /** Every option that a job may carry. */
-export const OPTION_KINDS: ReadonlyMap<string, TrackingOptionKind | "text"> = new Map<
-  string,
-  TrackingOptionKind | "text"
->([
+export const OPTION_KINDS: ReadonlyMap<string, OptionKind> = new Map<string, OptionKind>([
   ...Object.entries(TRACKING_OPTIONS).map(([name, { kind }]) => [name, kind] as const),
   ...PASSED_FLAGS.split(/\s+/).map((name) => [name, "flag"] as const),
   ...PASSED_VALUES.split(/\s+/).map((name) => [name, "text"] as const),
+  ["mot_param", "pairs"],
 ]);
 
 /** The highest whole number: more animals than any frame has, more frames than any window. */
@@ -128,7 +130,7 @@ export const trackingOptionsSchema = z.strictObject(
 /** The options that are set, by their names. */
 export type TrackingOptions = Readonly<Record<string, string | number | true | undefined>>;
 
-function schemaOf(kind: TrackingOptionKind | "text"): z.ZodType<string | number | true> {
+function schemaOf(kind: OptionKind): z.ZodType<string | number | true> {
   switch (kind) {
     case "flag":
       return z.literal(true);
@@ -138,6 +140,8 @@ function schemaOf(kind: TrackingOptionKind | "text"): z.ZodType<string | number 
       return z.number().min(0).max(1);
     case "text":
       return z.string().max(100).regex(/^(?!-\D)[\w ,./+-]+$/, "Must be a number or a simple name");
+    case "pairs":
+      return z.string().max(1_000).regex(/^\w+=[\w.,+-]+( \w+=[\w.,+-]+)*$/, "Write KEY=VALUE");
     default:
       return z.enum(kind);
   }
@@ -154,6 +158,9 @@ export function trackingOptionArgs(options: TrackingOptions): string[] {
   return [...OPTION_KINDS.keys()].flatMap((name) => {
     const value = wanted[name];
     if (value === undefined) return [];
+    if (OPTION_KINDS.get(name) === "pairs") {
+      return String(value).split(" ").flatMap((pair) => [`--${name}`, pair]);
+    }
     return value === true ? [`--${name}`] : [`--${name}`, String(value)];
   });
 }

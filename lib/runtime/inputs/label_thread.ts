@@ -7,7 +7,7 @@ import { parentPort } from "node:worker_threads";
 import { type SharedName, translationOf } from "../../job/output/path_translation.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
-import { LabelsRefused } from "./training_package/refusal.ts";
+import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { listVideos, relinkVideos } from "./training_package/video_list.ts";
 
@@ -99,7 +99,8 @@ async function answerTo(question: LabelQuestion): Promise<LabelAnswer> {
     return { ok: true, value: await valueFor(question) };
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    return { ok: false, reason, isSpent: !(error instanceof LabelsRefused) };
+    const isSpent = error instanceof LabelsDamaged || !(error instanceof LabelsRefused);
+    return { ok: false, reason, isSpent };
   }
 }
 

@@ -145,8 +145,8 @@ export class JobFolder {
   /** Writes down the stages of the job, for the process that runs them. Gives the file's path. */
   writePlan(stages: readonly Stage[]): string {
     const path = join(this.path, PLAN_NAME);
-    const plan = stages.map(({ title, command: { executable, args } }) => {
-      return { title, executable, args };
+    const plan = stages.map(({ title, isCleanup, command: { executable, args } }) => {
+      return { title, executable, args, is_cleanup: isCleanup };
     });
     Deno.writeTextFileSync(path, `${JSON.stringify({ stages: plan }, null, 2)}\n`);
     return path;

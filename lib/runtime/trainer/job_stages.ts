@@ -1,11 +1,12 @@
 /**
  * The stages of one job, run one after the other in this process's group, as the worker wrote them
- * down. The first that fails is the last. Knows nothing of jobs but their command lines.
+ * down. After a failure only cleanup stages run. Knows nothing of jobs but their command lines.
  */
 
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import { STOP_REQUEST_VARIABLE } from "../../job/runner/python_entry.ts";
+import { CLEANUP_FAILED } from "../../job/runner/stage_title.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 
 /** The plan, as `JobFolder` writes it. */
@@ -14,6 +15,7 @@ const planSchema = z.object({
     title: z.string(),
     executable: z.string(),
     args: z.array(z.string()),
+    is_cleanup: z.boolean().optional(),
   })).min(1),
 });
 
@@ -28,8 +30,8 @@ const SIGNALLED = 128;
 const SIGNAL_NUMBERS: Readonly<Record<string, number>> = { SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };
 
 /**
- * Runs the stages in the file at `plan`. Returns the exit code of the last that ran. Signals reach
- * the running stage by its group; after one, no further stage begins.
+ * Runs the stages in the file at `plan`. Returns the exit code of the first that failed. Signals reach
+ * the running stage by its group; after one, only cleanup stages begin.
  *
  * @throws {Error} Where there is no such plan, or a program of it is not there.
  */
@@ -45,7 +47,10 @@ export async function runStages(
   const signals: Deno.Signal[] = Deno.build.os === "windows" ? ["SIGINT"] : ["SIGINT", "SIGTERM"];
   for (const signal of signals) Deno.addSignalListener(signal, onSignal);
   try {
-    for (const { title, executable, args } of decoded.value.stages) {
+    let exitCode = 0;
+    let isOver = false;
+    for (const { title, executable, args, is_cleanup: isCleanup } of decoded.value.stages) {
+      if (isOver && !isCleanup) continue;
       out(title);
       const child = new Deno.Command(executable, {
         args,
@@ -54,12 +59,15 @@ export async function runStages(
         stderr: "inherit",
       }).spawn();
       const { code, signal } = await child.status;
-      if (signal !== null) return SIGNALLED + (SIGNAL_NUMBERS[signal] ?? 0);
-      if (code !== 0) return code;
+      if (isCleanup) {
+        if (code !== 0) out(`${title} ${CLEANUP_FAILED}`);
+        continue;
+      }
+      exitCode = signal === null ? code : SIGNALLED + (SIGNAL_NUMBERS[signal] ?? 0);
       await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
-      if (isEnding || isAskedToStop()) return code;
+      isOver = exitCode !== 0 || isEnding || isAskedToStop();
     }
-    return 0;
+    return exitCode;
   } finally {
     for (const signal of signals) Deno.removeSignalListener(signal, onSignal);
   }

@@ -50,7 +50,7 @@ Deno.test("a batch that went well ends in a line, any other in an exit code", as
   }
   match(
     batchFailure([lost, NOTHING, video("d.mp4")]).message,
-    /got none on b\.mp4, and 1 were not/,
+    /failed for b\.mp4, and 1 video did not start/,
   );
 });
 

@@ -1,10 +1,12 @@
 /** Which files are meant by those that are named. */
 
 import { deepEqual, rejects } from "node:assert/strict";
-import { join } from "node:path";
+import { Buffer } from "node:buffer";
+import { homedir } from "node:os";
+import { join, relative } from "node:path";
 import { namedFiles } from "../../../lib/cli/batch/named_files.ts";
 import { withFolder } from "../../runtime/condition.ts";
-import { isMistake } from "../job/request_scene.ts";
+import { isMistake, samplePackage } from "../job/request_scene.ts";
 
 Deno.test("several files, a folder of videos and a list are several; all else is one", () =>
   withFolder(async (folder) => {
@@ -36,7 +38,56 @@ Deno.test("several files, a folder of videos and a list are several; all else is
     for (const [named, files, isOne] of cases) {
       deepEqual(await namedFiles(named), { files, isOne });
     }
-    await rejects(namedFiles([two, at("none.mp4")]), isMistake(3, /none\.mp4, got no such file/));
-    await rejects(namedFiles([at("wrong.txt")]), isMistake(3, /trial3\.mp4 \(from .*wrong\.txt\)/));
-    await rejects(namedFiles([at("blank.txt")]), isMistake(3, /a path a line/));
+    await rejects(namedFiles([two, at("none.mp4")]), isMistake(3, /none\.mp4 does not exist/));
+    await rejects(namedFiles([at("wrong.txt")]), isMistake(3, /wrong\.txt names .*trial3\.mp4/));
+    await rejects(namedFiles([at("blank.txt")]), isMistake(3, /names no videos/));
+  }));
+
+Deno.test("a list names the same videos however it was saved", () =>
+  withFolder(async (folder) => {
+    const files = ["Käfig 1.mp4", "#3.mp4"].map((name) => join(folder, name));
+    for (const file of files) await Deno.writeTextFile(file, "");
+    const plain = "Käfig 1.mp4\r\n#3.mp4\r\n";
+    const lists: [string, string, ("utf16le" | "latin1")?][] = [
+      ["utf16.txt", `\ufeff${plain}`, "utf16le"],
+      ["ansi.TXT", plain, "latin1"],
+      ["quotes.txt", `"${files[0]}"  # Monday\n# Tuesday\n“#3.mp4”`],
+      ["shell.txt", `Käfig\\ 1.mp4\n~/${relative(homedir(), folder)}/#3.mp4`],
+      ["plain.csv", plain],
+      ["table.csv", 'note,video\n"a, b",Käfig 1.mp4\n,#3.mp4\n,\n'],
+      ["excel.csv", "sep=;\nvideo;weight\nKäfig 1.mp4;1,5\n#3.mp4;2"],
+      ["table.tsv", "1\tKäfig 1.mp4\n2\t#3.mp4"],
+    ];
+    for (const [name, text, encoding] of lists) {
+      await Deno.writeFile(join(folder, name), Buffer.from(text, encoding));
+      deepEqual(
+        (await namedFiles([join(folder, name)])).files.map((file) => join(file)),
+        files,
+        name,
+      );
+    }
+    await Deno.writeTextFile(join(folder, "deno.json"), "");
+    for (
+      const [name, text, message] of [
+        ["long.txt", "a.mp4\n".repeat(690_000), /690000 lines/],
+        ["wide.txt", "a".repeat(1e6), /too long/],
+        ["two.csv", "a.mp4,b.mp4", /2 columns/],
+        ["first.csv", "gone.mp4\n#3.mp4", /gone\.mp4/],
+        ["open.csv", '"a.mp4', /not a valid table/],
+        ["namesake.txt", "deno.json", /could be .* or /],
+      ] as const
+    ) {
+      await Deno.writeTextFile(join(folder, name), text);
+      await rejects(namedFiles([join(folder, name)]), isMistake(3, message));
+    }
+  }));
+
+Deno.test("predictions and unrelated labels do not hide a folder's videos", () =>
+  withFolder(async (folder) => {
+    for (const name of ["a.mp4", "b.mp4", "a.mp4.slp", "b.predictions.slp"]) {
+      await Deno.writeTextFile(join(folder, name), "");
+    }
+    await samplePackage(folder);
+    deepEqual((await namedFiles([folder])).files, [join(folder, "a.mp4"), join(folder, "b.mp4")]);
+    deepEqual((await namedFiles([folder], { needsLabels: true })).files, [folder]);
   }));

@@ -25,6 +25,8 @@ Deno.test({
         "/out/b",
         "/out/c",
       ]],
+      [["/d/a.slp", "/d/a.pkg.slp"], "/out", ["/out/a.slp", "/out/a.pkg.slp"]],
+      [["/d/a.mp4", "/d/A.mp4"], "/out", ["/out/a.mp4.1", "/out/A.mp4.2"]],
     ];
     for (const [files, output, expected] of cases) deepEqual(resultStems(files, output), expected);
   },

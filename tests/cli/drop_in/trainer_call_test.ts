@@ -1,8 +1,9 @@
 /** The command lines that SLEAP, its packages and the Python original write, as jobs. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { predictCall } from "../../../lib/cli/drop_in/predict_call.ts";
+import { trainCall } from "../../../lib/cli/drop_in/train_call.ts";
 import { enter, standInName } from "../../../lib/cli/entrance.ts";
 import { placeOfResult } from "../../../lib/client/job/result_layout.ts";
 import { wishArgs } from "../../../lib/job/runner/sleap_nn_command.ts";
@@ -10,6 +11,7 @@ import { trackingSchema } from "../../../lib/job/runner/sleap_nn_job.ts";
 import { findLocalVideos } from "../../../lib/runtime/inputs/videos/local_videos.ts";
 import { findProgram } from "../../../lib/runtime/trainer/trainer_search.ts";
 import { fakeIo } from "../fake_io.ts";
+import { configOf, samplePackage } from "../job/request_scene.ts";
 
 async function inFolder(body: (folder: string) => Promise<void>) {
   const folder = await Deno.makeTempDir();
@@ -50,6 +52,11 @@ Deno.test("predictions get the caller's options, and the trainer's file names", 
         "track --no-ensure_rgb -b 1 -b 8 -o /out/x.slp",
         "--batch_size 8 --no-ensure_rgb",
         "/out/x.slp",
+      ],
+      [
+        "predict --frames 1,100 --mask_cleanup --no-mask-cleanup --mot_param a=1 --mot_param b=2 --stream-to-file /x.slp",
+        "--frames 1,100 --mot_param a=1 --mot_param b=2",
+        "/x.slp",
       ],
     ] as const;
     for (const [line, passed, output] of cases) {
@@ -92,10 +99,11 @@ Deno.test("a wrong line is refused before anything is sent", () =>
       ["train -c training_config -d .", /Expected labels to train on/],
       ["train -c training_config -d . labels.slp", /Expected an override/],
       ["train -c training_config -d . trainer_config.ckpt_dir=${x}", /interpolation/],
-      ["train --prefix-map a", /2 values after --prefix-map/],
-      ["predict --head_ckpt_path x", /got --head_ckpt_path.*SLEAP_RTC_LOCAL=1/],
-      ["predict -i a -m b -b many", /a number after --batch_size/],
-      ["predict -i ./clip.mp4 -m . --anchor_part --overlay_path", /plain name/],
+      ["train --prefix-map a", /--prefix-map takes 2 values/],
+      ["predict --head_ckpt_path x", /--head_ckpt_path.*SLEAP_RTC_LOCAL=1/],
+      ["predict -i a -m b -b many", /--batch_size takes a number/],
+      ["predict -i a -m b --frames 0-1,000", /ambiguous/],
+      ["predict -i ./clip.mp4 -m . --anchor_part --overlay_path", /simple name/],
     ] as const;
     for (const [line, complaint] of cases) {
       const io = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
@@ -103,4 +111,50 @@ Deno.test("a wrong line is refused before anything is sent", () =>
       equal(await enter(["sleap-nn", ...args], io), 2, line);
       match(io.errLines.join("\n"), complaint);
     }
+  }));
+
+Deno.test("no output replaces an input, under any of its names", () =>
+  inFolder(async (folder) => {
+    const at = (name: string) => join(folder, name);
+    const labels = await samplePackage(folder);
+    await Deno.symlink(labels, at("soft.slp"));
+    await Deno.link(labels, at("hard.slp"));
+    await Deno.symlink(folder, at("again"));
+    await Deno.symlink(at("clip.mp4"), at("x.analysis.h5"));
+    for (
+      const [input, output] of [
+        ["fly.pkg.slp", "fly.pkg.slp"],
+        ["soft.slp", "fly.pkg.slp"],
+        ["fly.pkg.slp", "soft.slp"],
+        ["fly.pkg.slp", "hard.slp"],
+        ["fly.pkg.slp", "again/fly.pkg.slp"],
+        ["clip.mp4", "best.ckpt"],
+        ["clip.mp4", "x.slp"],
+      ] as const
+    ) {
+      const call = await predictCall("predict", [
+        "-i",
+        at(input),
+        "-m",
+        folder,
+        "-o",
+        at(output),
+        "--output_format=analysis_h5",
+      ]);
+      await using job = await call.prepare([]);
+      throws(() => call.place(job), /would replace the input/, output);
+    }
+    await Deno.mkdir(at("run"));
+    await Deno.writeTextFile(at("run/training_config.yaml"), configOf("centroid"));
+    const call = await trainCall([
+      at("run/training_config.yaml"),
+      `data_config.train_labels_path=[${labels}]`,
+      `trainer_config.ckpt_dir=${folder}`,
+      "trainer_config.run_name=run",
+    ]);
+    await using job = await call.prepare([]);
+    equal(
+      placeOfResult("run/training_config.yaml", call.place(job).layout ?? []),
+      "./run-1/training_config.yaml",
+    );
   }));

@@ -37,7 +37,7 @@ Deno.test("a job package of SLEAP 1.6 is trained and predicted as its script say
     await Deno.writeTextFile(script, predict("/home/ann/elsewhere"));
     await using job = await prepareTraining({ ...TRAINING, file: folder, runner: "sleap-nn" });
     equal(job.spec["predict"], undefined);
-    match(job.facts.join("\n"), /predictions with \/home\/ann\/elsewhere, which is not here/);
+    match(job.facts.join("\n"), /\/home\/ann\/elsewhere is not on this computer/);
   }));
 
 Deno.test("weights that a configuration names are taken along", () =>
@@ -50,7 +50,7 @@ Deno.test("weights that a configuration names are taken along", () =>
       SAMPLE_CONFIG.replace("head_configs", `${weights}\n  head_configs`),
     );
     const flags: TrainingFlags = { ...TRAINING, file, runner: "sleap-nn", configs: [config] };
-    await rejects(prepareTraining(flags), isMistake(3, /no such file here either/));
+    await rejects(prepareTraining(flags), isMistake(3, /The file is not on this computer/));
     await Deno.writeTextFile(join(folder, "best.ckpt"), "weights");
     await using job = await prepareTraining(flags);
     const path = "config/1/1/best.ckpt";

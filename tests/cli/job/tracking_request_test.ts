@@ -63,15 +63,16 @@ Deno.test("predictions are asked for with all models of some results", () =>
       [
         { models: [join(folder, "none")] },
         3,
-        /results of a training at .*none, got no such folder/,
+        /none does not exist/,
       ],
       [
         { models: [join(folder, "run", "1.centroid", "best.ckpt")] },
         3,
-        /got a file; name its folder/,
+        /is a file. Name the model's folder/,
       ],
-      [{ runner: "demo" }, 3, /Expected a trained model \(best_model\.json\)/],
-      [{ frames: "0;rm -rf /" }, 2, /frames: Expected frames such as/],
+      [{ runner: "demo" }, 3, /contains no trained model \(best_model\.json\)/],
+      [{ frames: "0;rm -rf /" }, 2, /Write frames like/],
+      [{ frames: "0-999999999" }, 2, /selects 1000000000 frames/],
       [{ frames: "--help" }, 2, /frames/],
     ];
     for (const [change, exitCode, message] of cases) {

@@ -27,7 +27,7 @@ Deno.test("of the configurations that came along, none is left out for a fault, 
     ok(job.spec.kind === "train" && job.spec.runner === "sleap-nn");
     deepEqual(job.spec["model_types"], ["centered_instance"]);
     const faulty: [string, RegExp][] = [
-      [configOf("centroid", "wing"), /got "wing" \(centroid\.yaml, line 7\)$/],
+      [configOf("centroid", "wing"), /^centroid\.yaml, line 7: .*"wing"/],
       [configOf("centroid").replace("centroid:", "centroid: ["), /got text that is not/],
       [
         JSON.stringify({ model_config: {} }),
@@ -48,7 +48,7 @@ Deno.test("a configuration may not name files of this machine, but for those tha
       configOf("centroid").replace("trainer_config: {}", `trainer_config: {${key}}`);
     const flags: TrainingFlags = { ...TRAINING, file, configs: [config] };
     await Deno.writeTextFile(config, saying("resume_ckpt_path: /home/ann/best.ckpt"));
-    await rejects(prepareTraining(flags), isMistake(3, /--resume FILE \(.*a\.yaml, line 8\)$/));
+    await rejects(prepareTraining(flags), isMistake(3, /a\.yaml, line 8: .*--resume FILE/));
     const checkpoint = join(folder, "best.ckpt");
     await Deno.writeTextFile(checkpoint, "");
     await using _job = await prepareTraining({ ...flags, resume: checkpoint });
@@ -89,7 +89,11 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
       [{ file: text }, 3, /Expected/],
       [{ file: outside }, 3, /labels whose frames are elsewhere, in "\/home\/ann\/clip\.mp4"/],
       [{ file: join(folder, "none.slp") }, 3, /no such file/],
-      [{ runner: "sleap-nn", configs: [join(folder, "none.yaml")] }, 3, /from --config/],
+      [
+        { runner: "sleap-nn", configs: [join(folder, "none.yaml")] },
+        3,
+        /none\.yaml does not exist/,
+      ],
       [{ runName: "../up" }, 2, /run_name/],
       [{ maps: ["nothing"] }, 2, /Expected FROM=TO for --map, got `nothing`/],
     ];
@@ -113,7 +117,7 @@ Deno.test("several configurations are several models, and each is checked", () =
     await Deno.writeTextFile(centered, configOf("centered_instance", "wing"));
     await rejects(
       prepareTraining({ ...TRAINING, file, configs: [centroid, centered] }),
-      isMistake(3, /Expected parts of the skeleton \(head, .*got "wing" \(.*b\.json, line 7\)$/),
+      isMistake(3, /b\.json, line 7: .*"wing", which is not in the skeleton/),
     );
   }));
 
@@ -194,7 +198,7 @@ Deno.test("a training goes on from a checkpoint of earlier results, and says so"
     const run = join(folder, "results", "fly");
     await Deno.mkdir(run, { recursive: true });
     const flags = { ...TRAINING, file, configs: [config], resume: join(folder, "results") };
-    await rejects(prepareTraining(flags), isMistake(3, /Expected a trained model \(best\.ckpt/));
+    await rejects(prepareTraining(flags), isMistake(3, /contains no trained model \(best\.ckpt/));
     await Deno.writeTextFile(join(run, "best.ckpt"), "weights");
     await using job = await prepareTraining(flags);
     ok(job.spec.kind === "train" && job.spec.runner === "sleap-nn");
@@ -203,9 +207,9 @@ Deno.test("a training goes on from a checkpoint of earlier results, and says so"
     match(job.facts.join("\n"), /Going on from .*best\.ckpt/);
     await Deno.mkdir(join(folder, "results", "other"));
     await Deno.writeTextFile(join(folder, "results", "other", "best.ckpt"), "weights");
-    await rejects(prepareTraining(flags), isMistake(3, /results of one model.*fly.*other/));
+    await rejects(prepareTraining(flags), isMistake(3, /contains several models.*fly.*other/));
     const astray = { ...flags, resume: join(folder, "none") };
-    await rejects(prepareTraining(astray), isMistake(3, /at .*none, got no such file or folder/));
+    await rejects(prepareTraining(astray), isMistake(3, /none does not exist/));
   }));
 
 Deno.test("a model that has had all its epochs is refused before anything is sent", () =>

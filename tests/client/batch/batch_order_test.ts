@@ -9,6 +9,7 @@ import {
   type RetryDecision,
   type Standing,
   TRIES_MAX,
+  triesAfter,
 } from "../../../lib/client/batch/batch_order.ts";
 
 Deno.test("one video at a time is on its way, in the order in which they were named", () => {
@@ -53,4 +54,14 @@ Deno.test("a lost worker costs a try, an empty room a while, and a bad video onl
       `${kind} ${JSON.stringify(change)}`,
     );
   }
+});
+
+Deno.test("an outage uses none of a video's tries", () => {
+  const kinds = ["no_worker", "server_unreachable", "no_worker", "worker_lost"] as const;
+  const tries = kinds.reduce(triesAfter, 0);
+  equal(tries, 1);
+  equal(
+    decideRetry("worker_lost", { tries, absences: 0, hasBegun: true, mustStay: false }),
+    "again",
+  );
 });

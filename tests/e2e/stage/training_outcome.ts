@@ -63,7 +63,7 @@ export async function assertWhole(
   assert.equal(folder, stage.results);
   assert.ok(files.some(({ path }) => path === "training_log.csv"));
   const here = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
-  assert.deepEqual(here, files.map(({ path }) => path).sort());
+  assert.deepEqual(here, [...files.map(({ path }) => path), "provenance.json"].sort());
   const there = join(stage.folder, "home", "workers", worker, "jobs", id, "output");
   for (const { path, sha256, bytes } of files) {
     const got = await digestFile(join(folder, path));

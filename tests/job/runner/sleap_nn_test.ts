@@ -152,7 +152,7 @@ Deno.test("files that a configuration names are taken from the inputs, each for 
   equal(first?.command.args.includes(override), false);
   equal(second?.command.args.includes(override), true);
   equal(runnerJobOf(spec).objection(EXECUTABLES), undefined);
-  match(runnerJobOf({ ...spec, config_files: [] }).objection(EXECUTABLES) ?? "", /got "a\.ckpt"/);
+  match(runnerJobOf({ ...spec, config_files: [] }).objection(EXECUTABLES) ?? "", /is "a\.ckpt"/);
 });
 
 Deno.test("a configuration of SLEAP 1.4 is converted by the worker's own sleap-nn first", () => {
@@ -181,9 +181,12 @@ Deno.test("results on a package that was made for the job name its videos, by th
   const executables = { ...EXECUTABLES, programs: { "sleap-nn": sleapNn } };
   const wish = { restore_source_videos: true };
   const jobs: [spec: JobSpec, titles: RegExp][] = [
-    [{ ...SLEAP_NN, ...wish }, /^Training [^,]+,Naming the videos$/],
-    [{ ...SLEAP_NN, ...wish, predict: true }, /^Training [^,]+,Predicting[^,]*,Naming the videos$/],
-    [{ ...TRACK, ...wish, export: ["csv"] }, /^Predicting,Naming the videos,Writing csv$/],
+    [{ ...SLEAP_NN, ...wish }, /^Training [^,]+,Restoring the video paths$/],
+    [
+      { ...SLEAP_NN, ...wish, predict: true },
+      /^Training [^,]+,Predicting[^,]*,Restoring the video paths$/,
+    ],
+    [{ ...TRACK, ...wish, export: ["csv"] }, /^Predicting,Restoring the video paths,Writing csv$/],
   ];
   for (const [spec, titles] of jobs) {
     const stages = stagesOf(runnerJobOf(spec), PATHS, executables);
@@ -198,7 +201,10 @@ Deno.test("results on a package that was made for the job name its videos, by th
   const other = { ...TRACK, restore_source_videos: "if_possible" };
   equal(runnerJobOf(other).objection(EXECUTABLES), undefined);
   equal(stagesOf(runnerJobOf(other), PATHS, EXECUTABLES).length, 1);
-  equal(stagesOf(runnerJobOf(other), PATHS, executables).at(-1)?.title, "Naming the videos");
+  equal(
+    stagesOf(runnerJobOf(other), PATHS, executables).at(-1)?.title,
+    "Restoring the video paths",
+  );
 });
 
 Deno.test("predictions are written as other files by the Python of sleap-nn, and refused without it", () => {

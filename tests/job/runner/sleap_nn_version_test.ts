@@ -1,11 +1,8 @@
 /** What each sleap-nn is called with, and what is said of what it lacks. */
 
-import { equal, throws } from "node:assert/strict";
-import {
-  framesArgument,
-  predictionProgramOf,
-  versionFault,
-} from "../../../lib/job/runner/sleap_nn_version.ts";
+import { equal } from "node:assert/strict";
+import { framesArgument } from "../../../lib/job/runner/frame_selection.ts";
+import { predictionProgramOf, versionFault } from "../../../lib/job/runner/sleap_nn_version.ts";
 
 const programs: [version: string | undefined, program: string][] = [
   ["0.0.5", "track"],
@@ -67,9 +64,3 @@ for (const [asked, argument] of frames) {
     equal(framesArgument(asked), argument);
   });
 }
-
-Deno.test("more frames in several ranges than an argument holds are refused", () => {
-  equal(framesArgument("0-11998,20000").split(",").length, 12_000);
-  throws(() => framesArgument("0-11998,20000-20001"), /at most 12000 frames in several, got 12001/);
-  throws(() => framesArgument("0-999999997,999999999"), /each range in a job of its own/);
-});

@@ -19,7 +19,12 @@ function test(what: string, body: (folder: string) => Promise<void>): void {
 /** Writes a plan of these scripts. Gives its path. */
 async function planOf(folder: string, scripts: readonly string[]): Promise<string> {
   const stages = scripts.map((script, index) => {
-    return { title: `Stage ${index + 1}`, executable: "/bin/sh", args: ["-c", script] };
+    return {
+      title: `Stage ${index + 1}`,
+      executable: "/bin/sh",
+      args: ["-c", script],
+      is_cleanup: script.endsWith("# cleanup"),
+    };
   });
   const plan = join(folder, "stages.json");
   await Deno.writeTextFile(plan, JSON.stringify({ stages }));
@@ -37,6 +42,18 @@ const runs: [string, (folder: string) => string[], number, string[]][] = [
     "none after one that failed",
     (folder) => [`echo a > ${folder}/a; exit 3`, `echo b > ${folder}/b`],
     3,
+    ["a"],
+  ],
+  [
+    "cleanup follows a failure, which still counts",
+    (folder) => ["exit 3", `touch ${folder}/a`, `touch ${folder}/b # cleanup`],
+    3,
+    ["b"],
+  ],
+  [
+    "a failed cleanup does not fail the job",
+    (folder) => [`touch ${folder}/a`, "kill -KILL $$ # cleanup"],
+    0,
     ["a"],
   ],
   [

@@ -1,5 +1,7 @@
 /** Numbers and signatures in the structures of HDF5. Knows none of the structures. */
 
+import { LabelsDamaged } from "./refusal.ts";
+
 /**
  * The number of `size` bytes at `at`, the last byte first.
  *
@@ -19,5 +21,5 @@ export function startsWith(bytes: Uint8Array, signature: string): boolean {
 
 /** What is thrown where a file is not as HDF5 has it, but as `got` says. */
 export function damaged(got: string): Error {
-  return new Error(`Expected HDF5 that is whole, got ${got}; save it again`);
+  return new LabelsDamaged(`The HDF5 file is damaged: it has ${got}. Copy or save it again.`);
 }

@@ -5,7 +5,7 @@
 
 import { File, Module, ready } from "h5wasm/node";
 import { ObjectHeaders } from "./object_headers.ts";
-import { LabelsRefused } from "./refusal.ts";
+import { LabelsDamaged, LabelsRefused } from "./refusal.ts";
 
 /** Members of one file that are looked at. SLEAP writes a dozen, and five a video. */
 const MEMBERS_MAX = 50_000;
@@ -17,7 +17,7 @@ const DEPTH_MAX = 16;
  *
  * @param mode `a` to write into it as well.
  * @throws {LabelsRefused} Where it leads to other files.
- * @throws {Error} Where it is no HDF5.
+ * @throws {LabelsDamaged} If it is not valid HDF5.
  */
 export async function withLabelsFile<T>(
   path: string,
@@ -37,9 +37,8 @@ export async function withLabelsFile<T>(
     }
   } catch (cause) {
     if (!isOfLibrary(cause)) throw cause;
-    throw new Error(`Expected HDF5 that is whole at ${path}, got damaged; save it again`, {
-      cause,
-    });
+    // No cause: the library's message is a page of its own stack trace.
+    throw new LabelsDamaged(`${path} is damaged or incomplete. Copy or save it again.`);
   } finally {
     Module.deactivate_throwing_error_handler();
   }

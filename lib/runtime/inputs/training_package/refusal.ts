@@ -23,6 +23,11 @@ export class LabelsRefused extends Error {
   override readonly name: string = "LabelsRefused";
 }
 
+/** A truncated or corrupt HDF5 file. The HDF5 library may be in any state after reading it. */
+export class LabelsDamaged extends LabelsRefused {
+  override readonly name = "LabelsDamaged";
+}
+
 /** A file that is no training package. The message says what it is, and what to do next. */
 export class PackageRefused extends LabelsRefused {
   override readonly name = "PackageRefused";

@@ -1,5 +1,6 @@
 /** Reads a command line the way Click does, which is sleap-nn's parser. Knows no option. */
 
+import { quote } from "../../base/text.ts";
 import { LOCAL_VARIABLE } from "../../job/runner/inherited_variable.ts";
 import { Mistake } from "../terminal/mistake.ts";
 
@@ -38,15 +39,17 @@ export function readClickLine(args: readonly string[], grammar: ClickGrammar): C
     const arity = arities.get(name);
     if (arity === undefined) {
       throw new Mistake(
-        `Expected an option that workers take, got ${typed}; check its spelling, or ${RUN_LOCALLY}`,
+        `Workers do not support the option ${quote(typed)}. Check its spelling, or ${RUN_LOCALLY}.`,
       );
     }
     const values = attached === undefined ? [] : [attached];
     values.push(...rest.splice(0, arity - values.length));
     if (values.length !== arity) {
       const wanted = ["no value", "a value"][arity] ?? `${arity} values`;
-      throw new Mistake(`Expected ${wanted} after ${typed}, got ${values.length}`);
+      throw new Mistake(`${typed} takes ${wanted}.`);
     }
+    // Of `--flag` and `--no-flag`, the last one counts.
+    options.delete(name.startsWith("no-") ? name.slice("no-".length) : `no-${name}`);
     options.set(name, [...options.get(name) ?? [], ...values]);
   }
   return { options, positionals };

@@ -1,0 +1,158 @@
+/** Defines, writes and reads the record next to a job's results that says how they were made. */
+
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
+import { z } from "zod";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
+import { readText, TextFileError } from "../../disk/text_file.ts";
+import { makeWhole } from "../../disk/whole_file.ts";
+import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import type { Properties } from "../../protocol/worker/worker.ts";
+import type { HomeResults } from "./result_folder.ts";
+
+/** The record in a folder that belongs to one job. */
+export const PROVENANCE_NAME = "provenance.json";
+/** Files per list. Higher: records of image folders grow; lower: fewer files are named. */
+export const LISTED_FILES_MAX = 100;
+const RECORD = { what: "provenance record", bytesMax: 4 * 1024 * 1024 };
+const MODEL_FILE = /\.ckpt$|(^|\/)training_log\.csv$/;
+
+const fileGroupSchema = z.object({
+  files: z.array(z.object({
+    path: z.string(),
+    bytes: z.number(),
+    modified: z.string().nullable(),
+    fingerprint: z.string(),
+    /** Null for a video that was not uploaded, and so was never read completely. */
+    sha256: z.string().nullable(),
+  })),
+  /** One digest for the files beyond {@linkcode LISTED_FILES_MAX}. */
+  more: z.object({ files: z.int(), fingerprint: z.string() }).optional(),
+});
+/** Files that a job read, identified by content. */
+export type FileGroup = z.infer<typeof fileGroupSchema>;
+
+/** The part of the record that is known at submission. */
+export const requestFactsSchema = z.object({
+  submitted_at: z.string(),
+  sleap_rtc_version: z.string(),
+  inputs: fileGroupSchema,
+  models: fileGroupSchema,
+  videos: fileGroupSchema,
+  /** Videos that only the worker has, as the labels name them. */
+  worker_videos: z.array(z.string()),
+  options: z.record(z.string(), z.unknown()),
+});
+/** The part of the record that is known at submission. */
+export type RequestFacts = z.infer<typeof requestFactsSchema>;
+
+/** A worker's id, with its name, GPU and software versions at the time of the job. */
+export const workerFactsSchema = z.looseObject({ id: z.string() });
+type WorkerFacts = z.infer<typeof workerFactsSchema>;
+
+const provenanceSchema = z.object({
+  format: z.literal(1),
+  job_id: z.string(),
+  /** Null if this computer has no details of the submission. */
+  request: requestFactsSchema.nullable(),
+  worker: workerFactsSchema,
+  /** Paths are relative to the record. */
+  results: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),
+});
+/** A provenance record. */
+export type Provenance = z.infer<typeof provenanceSchema>;
+
+/** Returns the path of the record for a result that shares its folder with other jobs' results. */
+export function provenancePathOf(result: string): string {
+  return `${result}.${PROVENANCE_NAME}`;
+}
+
+/** Selects the properties of a worker that can affect results. */
+export function workerFactsOf(id: PeerId, properties: Properties): WorkerFacts {
+  const kept = Object.entries(properties).filter(([name]) =>
+    /^(worker_name|gpu_model)$|_version$/.test(name)
+  );
+  return { id, ...Object.fromEntries(kept) };
+}
+
+/** Writes the records for downloaded results. A failure is logged, because the results are safe. */
+export async function saveProvenance(
+  { jobId, worker, folder, files }: HomeResults & {
+    readonly jobId: JobId;
+    readonly worker: PeerId;
+  },
+  known: { readonly request_facts?: RequestFacts; readonly worker_facts?: WorkerFacts },
+  { isShared, log }: { readonly isShared: boolean; readonly log: Log },
+): Promise<void> {
+  const facts = {
+    format: 1,
+    job_id: jobId,
+    request: known.request_facts ?? null,
+    worker: known.worker_facts?.id === worker ? known.worker_facts : { id: worker },
+  } as const;
+  const depth = ({ path }: FileEntry) => path.split("/").length;
+  const groups = isShared ? groupByRecord(files) : new Map([[PROVENANCE_NAME, files]]);
+  for (const [name, group] of groups) {
+    const results = group.toSorted((one, other) => depth(one) - depth(other))
+      .slice(0, LISTED_FILES_MAX)
+      .map((file) => ({ ...file, path: posix.relative(posix.dirname(name), file.path) }));
+    const wanted = join(folder, name);
+    try {
+      const isTaken = files.some(({ path }) => path === name) ||
+        existsSync(wanted) && await readProvenance(wanted) === undefined;
+      await write(isTaken ? wanted.replace(/json$/, `${jobId}.json`) : wanted, {
+        ...facts,
+        results,
+      });
+    } catch (error) {
+      log.write("warning", `The results are saved, but ${wanted} cannot be written: ${error}`);
+    }
+  }
+}
+
+/** Gives each model folder its own record, and the predictions one next to them. */
+function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEntry[]> {
+  const paths = files.map(({ path }) => path);
+  const models = paths.filter((path) => MODEL_FILE.test(path))
+    .map((path) => path.slice(0, path.lastIndexOf("/") + 1));
+  const modelOf = (path: string) => models.find((model) => path.startsWith(model));
+  const loose = paths.filter((path) => modelOf(path) === undefined);
+  const main = loose.find((path) => !/\.(csv|h5|nwb)$/.test(path)) ?? loose[0] ?? "";
+  return Map.groupBy(files, ({ path }) => {
+    const model = modelOf(path);
+    return model === undefined ? provenancePathOf(main) : `${model}${PROVENANCE_NAME}`;
+  });
+}
+
+/** Returns the record at `path`, or `undefined` if there is no readable one. */
+export async function readProvenance(path: string): Promise<Provenance | undefined> {
+  try {
+    const decoded = decodeJson(await readText(path, RECORD), provenanceSchema);
+    return decoded.ok ? decoded.value : undefined;
+  } catch (error) {
+    if (error instanceof TextFileError) return undefined;
+    throw error;
+  }
+}
+
+/** Moves a record along with its results, which `rename` gives their new names. */
+export async function moveProvenance(
+  from: string,
+  to: string,
+  rename: (path: string) => string,
+): Promise<void> {
+  const record = await readProvenance(from);
+  if (record === undefined) return;
+  const results = record.results.map((file) => ({ ...file, path: rename(file.path) }));
+  await write(to, { ...record, results });
+  if (from !== to) await Deno.remove(from);
+}
+
+async function write(path: string, record: Provenance): Promise<void> {
+  await makeWhole(
+    path,
+    (aside) => Deno.writeTextFile(aside, `${JSON.stringify(record, null, 2)}\n`),
+  );
+}

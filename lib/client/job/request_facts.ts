@@ -1,0 +1,156 @@
+/** Identifies a job's inputs, models and options by content, and compares them with a recorded job's. */
+
+import { isDeepStrictEqual } from "node:util";
+import type { JobSpec } from "../../protocol/job/job_spec.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
+import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
+import { fingerprintFile } from "../../runtime/inputs/fingerprint.ts";
+import { evenSample } from "../../runtime/inputs/videos/resolver.ts";
+import { digestFile, sha256OfBytes } from "../../runtime/transfer/file_digest.ts";
+import { inputFiles, type JobRequest, type OriginalJob, placeHere } from "./job_request.ts";
+import { type FileGroup, LISTED_FILES_MAX, type RequestFacts } from "./provenance.ts";
+
+/** Unlisted images that are read. Higher: jobs on long mounted sequences start later. */
+const SAMPLED_FILES_MAX = 4_000;
+/** Fields of a specification that only say how files travel. */
+const TRANSFER_FIELDS = ["package", "models", "videos", "restore_source_videos", "long_frames"];
+/** Options that do not change predictions. */
+const NEUTRAL_OPTIONS = ["run_name", "batch_size", "maps"];
+
+/** Describes a job that is about to be sent. `manifest` has the digests of its uploads. */
+export async function describeRequest(
+  request: JobRequest,
+  manifest: Manifest,
+): Promise<RequestFacts> {
+  const job: OriginalJob = request.original ?? request;
+  const digests = new Map(
+    inputFiles(request).map(({ local }, index) => [local, manifest.files[index]?.sha256]),
+  );
+  for (const labels of request.madeOf?.values() ?? []) {
+    digests.set(labels, (await digestFile(labels)).sha256);
+  }
+  const { inputs, models, videos } = localFiles(job);
+  return {
+    submitted_at: new Date().toISOString(),
+    sleap_rtc_version: SOFTWARE_VERSION,
+    inputs: await describeFiles(inputs, job, digests),
+    models: await describeFiles(models, job, digests),
+    videos: await describeFiles(videos, job, digests),
+    worker_videos: (job.videos ?? []).filter(({ isNeeded, local }) => isNeeded && !local)
+      .flatMap(({ files }) => files.slice(0, 1)).slice(0, LISTED_FILES_MAX),
+    options: optionsOf(job.spec),
+  };
+}
+
+/** Returns the files on this computer that `job` reads. */
+export function localFiles(
+  job: OriginalJob,
+): Record<"inputs" | "models" | "videos", readonly string[]> {
+  const { inputs = [], models = [] } = Object.groupBy(
+    inputFiles(job),
+    ({ path }) =>
+      /^models\/\d+[^/]*\//.test(path) && path !== job.spec.package ? "models" : "inputs",
+  );
+  return {
+    inputs: inputs.map(({ local }) => local),
+    models: models.map(({ local }) => local),
+    videos: job.sources ?? [],
+  };
+}
+
+/** Compares jobs with recorded ones. It reads a file that several jobs share completely only once. */
+export class RequestComparison {
+  readonly #digests = new Map<string, string>();
+
+  /** Returns words to follow "was made", or `undefined` if `job` asks for the recorded results. */
+  async difference(recorded: RequestFacts, job: OriginalJob): Promise<string | undefined> {
+    const files = localFiles(job);
+    for (
+      const [group, words] of [
+        ["inputs", "from a different input"],
+        ["videos", "from a different video"],
+        ["models", "with a different model"],
+      ] as const
+    ) {
+      const changed = await this.#changedFile(recorded[group], files[group], job);
+      if (changed !== undefined) return `${words} (${changed})`;
+    }
+    const options = optionsOf(job.spec);
+    const changed = Object.keys({ ...recorded.options, ...options }).filter((name) =>
+      !NEUTRAL_OPTIONS.includes(name) && !isDeepStrictEqual(recorded.options[name], options[name])
+    );
+    return changed.length === 0 ? undefined : `with different options (${changed.join(", ")})`;
+  }
+
+  async #changedFile(
+    recorded: FileGroup,
+    paths: readonly string[],
+    job: OriginalJob,
+  ): Promise<string | undefined> {
+    const current = await describeFiles(paths, job);
+    for (const [index, then] of recorded.files.entries()) {
+      const now = current.files[index];
+      const name = now?.path === then.path ? `an earlier version of ${then.path}` : then.path;
+      if (now?.fingerprint !== then.fingerprint) return name;
+      // Samples can miss a small edit, so a file that was moved or written to is read completely.
+      const isUntouched = now.path === then.path && now.modified === then.modified;
+      if (isUntouched || then.sha256 === null) continue;
+      if (await this.#digest(paths[index] ?? "") !== then.sha256) return name;
+    }
+    const added = current.files[recorded.files.length];
+    if (added !== undefined) return `without ${added.path}`;
+    return isDeepStrictEqual(recorded.more, current.more) ? undefined : "other images";
+  }
+
+  async #digest(path: string): Promise<string> {
+    const digest = this.#digests.get(path) ?? (await digestFile(path)).sha256;
+    this.#digests.set(path, digest);
+    return digest;
+  }
+}
+
+async function describeFiles(
+  paths: readonly string[],
+  { unpacked }: OriginalJob,
+  digests?: ReadonlyMap<string, string | undefined>,
+): Promise<FileGroup> {
+  const files: FileGroup["files"] = [];
+  for (const path of paths.slice(0, LISTED_FILES_MAX)) {
+    const { size, mtime } = await Deno.stat(path);
+    files.push({
+      path: placeHere(path, unpacked),
+      bytes: size,
+      modified: mtime?.toISOString() ?? null,
+      fingerprint: await fingerprintFile(path),
+      sha256: digests?.get(path) ?? null,
+    });
+  }
+  const rest = paths.slice(LISTED_FILES_MAX);
+  if (rest.length === 0) return { files };
+  const fingerprints: string[] = [];
+  for (const path of evenSample(rest, SAMPLED_FILES_MAX)) {
+    fingerprints.push(await fingerprintFile(path));
+  }
+  return { files, more: { files: rest.length, fingerprint: digestText(fingerprints.join()) } };
+}
+
+/** Configurations are recorded by digest: the trainer saves their text in the model folder. */
+function optionsOf(spec: JobSpec): Record<string, unknown> {
+  const {
+    config_content: first,
+    next_config_contents: next = [],
+    options,
+    export: formats,
+    ...rest
+  } = spec;
+  return Object.assign(
+    Object.fromEntries(Object.entries(rest).filter(([name]) => !TRANSFER_FIELDS.includes(name))),
+    options,
+    Array.isArray(formats) && { export: formats.toSorted() },
+    first !== undefined && { config_sha256: [first, next].flat().map(String).map(digestText) },
+  );
+}
+
+function digestText(text: string): string {
+  return sha256OfBytes(new TextEncoder().encode(text));
+}

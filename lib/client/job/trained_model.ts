@@ -1,0 +1,42 @@
+/** Downloads a trained model even if a later step of its job fails. */
+
+import { Failure, TrainerFailure } from "../../base/failure.ts";
+import type { JobId } from "../../base/id.ts";
+import { showsTrainedModel } from "../../job/runner/stage_title.ts";
+import type { JobResult } from "./following.ts";
+import { type AttachOptions, fetchResults, type FollowRequest } from "./job_attachment.ts";
+
+/**
+ * Runs or follows a job. If evaluation, prediction or a second training fails, the job still fails,
+ * but its files are downloaded first.
+ */
+export async function keepingTrainedModel(
+  request: Pick<FollowRequest, "outputFolder" | "layout"> & { readonly jobId?: JobId },
+  options: AttachOptions,
+  run: (watch: AttachOptions["watch"]) => Promise<JobResult>,
+): Promise<JobResult> {
+  let { jobId } = request;
+  let isTrained = false;
+  try {
+    return await run((event) => {
+      if (event.type === "started") jobId = event.jobId;
+      if (event.type === "output" && showsTrainedModel(event.text)) isTrained = true;
+      options.watch(event);
+    });
+  } catch (failure) {
+    if (!(failure instanceof TrainerFailure) || !isTrained || jobId === undefined) throw failure;
+    const quietly = { ...options, layout: request.layout, watch: () => {} };
+    const where = await fetchResults(jobId, request.outputFolder, quietly).then(
+      ({ folder }) => `saved in ${folder}`,
+      (error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        options.log.write("warning", `Cannot download the model: ${error.message}`);
+        return "still on the worker";
+      },
+    );
+    throw new TrainerFailure(
+      `A step after training failed. The trained model is ${where}. ${failure.message}`,
+      failure.exitCode,
+    );
+  }
+}

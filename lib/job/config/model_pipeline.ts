@@ -1,0 +1,43 @@
+/** Decides which trained models can predict together. */
+
+import { z } from "zod";
+import { readLegacyConfig } from "./legacy_config.ts";
+import { readYaml } from "./yaml_text.ts";
+
+/** The type of an ONNX or TensorRT export, which contains a complete pipeline. */
+export const EXPORTED = "exported";
+
+/** Model types that need no other model. */
+const COMPLETE = [
+  "single_instance",
+  "bottomup",
+  "multi_class_bottomup",
+  "bottomup_segmentation",
+  "semantic_segmentation",
+  EXPORTED,
+];
+/** The two steps of a top-down pipeline. Each takes one model. */
+const STEPS = [
+  [...COMPLETE, "centroid", "bbox_centernet", "bbox_ssd"],
+  [...COMPLETE, "centered_instance", "multi_class_topdown", "centered_instance_segmentation"],
+];
+
+const headsSchema = z.object({
+  model_config: z.object({ head_configs: z.record(z.string(), z.unknown()) }),
+});
+
+/** Returns the type that a trained model's configuration names, such as `centroid`. */
+export function modelTypeIn(config: string): string | undefined {
+  const yaml = readYaml(config);
+  if ("reason" in yaml) return undefined;
+  const legacy = readLegacyConfig(yaml);
+  if (legacy !== undefined && "modelType" in legacy) return legacy.modelType;
+  const heads = headsSchema.safeParse(yaml.value).data?.model_config.head_configs ?? {};
+  return Object.keys(heads).find((name) => heads[name] !== null);
+}
+
+/** Whether two model types do the same step. sleap-nn would silently use only one of them. */
+export function areRivals(one: string | undefined, other: string | undefined): boolean {
+  if (one === undefined || other === undefined) return false;
+  return one === other || STEPS.some((step) => step.includes(one) && step.includes(other));
+}

@@ -1,0 +1,75 @@
+/** Passes a selection of frames to sleap-nn, which takes either one range or a plain list. */
+
+import { z } from "zod";
+import { formatFrames, type FrameRange, frameRanges } from "../../base/frames.ts";
+
+/** sleap-nn lists every selected frame in memory, at about 40 bytes each, before it opens the video. */
+const SELECTED_MAX = 20_000_000;
+/** Frames that fit into one command-line argument on Linux (128 KiB). */
+const LISTED_MAX = 12_000;
+/** Frames that fit into a command line on Windows (32 KiB). */
+const PORTABLY_LISTED_MAX = 2_000;
+
+/** The file from which the Python entry point reads a long selection. */
+export const FRAMES_FILE = "frames.txt";
+
+/** Frames in a job specification. */
+export const framesSchema = z.string().max(256 * 1024).refine(
+  (text) => text.split(",").every((part) => /^\d{1,9}(-\d{1,9})?$/.test(part)),
+  "Write frames like 0-99,150",
+);
+
+/**
+ * Returns the fields of a job that selects `frames`. Older workers drop the connection on a list
+ * that is too long for an argument. They do not know `long_frames`, so they refuse the job instead.
+ */
+export function frameFields(frames: string | undefined): { frames?: string; long_frames?: true } {
+  if (frames === undefined) return {};
+  return listLength(frames) > LISTED_MAX ? { frames, long_frames: true } : { frames };
+}
+
+/** Returns why a worker cannot predict on `frames`, or `undefined` if it can. */
+export function framesFault(frames: string | undefined, hasPython: boolean): string | undefined {
+  if (frames === undefined) return undefined;
+  const selected = countFrames(frameRanges(frames));
+  if (selected > SELECTED_MAX) {
+    return `--frames selects ${selected} frames, and the limit is ${SELECTED_MAX}. ` +
+      "End the range at the last frame, or omit --frames to track the whole video.";
+  }
+  if (hasPython || listLength(frames) <= LISTED_MAX) return undefined;
+  return `This worker starts sleap-nn through a script, which limits several ranges to ${LISTED_MAX} ` +
+    "frames. Track one range at a time, or install sleap-nn there with uv, pip or conda.";
+}
+
+/** Returns the content of {@linkcode FRAMES_FILE}, or `undefined` if an argument is enough. */
+export function framesFileText(frames: string | undefined): string | undefined {
+  if (frames === undefined || listLength(frames) <= PORTABLY_LISTED_MAX) return undefined;
+  return formatFrames(frameRanges(frames));
+}
+
+/**
+ * Returns the value of sleap-nn's `--frames`.
+ *
+ * @example
+ * ```ts
+ * import { equal } from "node:assert/strict";
+ * equal(framesArgument("0-2,7"), "0,1,2,7");
+ * equal(framesArgument("0-99,100-199"), "0-199");
+ * ```
+ */
+export function framesArgument(frames: string): string {
+  const ranges = frameRanges(frames);
+  if (ranges.length === 1) return formatFrames(ranges);
+  return ranges.flatMap(({ from, to }) =>
+    Array.from({ length: to - from + 1 }, (_, index) => from + index)
+  ).join();
+}
+
+function listLength(frames: string): number {
+  const ranges = frameRanges(frames);
+  return ranges.length === 1 ? 1 : countFrames(ranges);
+}
+
+function countFrames(ranges: readonly FrameRange[]): number {
+  return ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
+}

@@ -1,0 +1,31 @@
+"""Makes a training save its splits with the packed videos in their original order.
+
+sleap-io saves a frame's video as the N of the dataset `videoN/video`. If a file uses every N, it
+reads them back as list positions. A shuffled split would then be evaluated on the wrong videos.
+"""
+
+import re
+from typing import Any
+
+import sleap_io
+
+plain_save = sleap_io.Labels.save
+
+
+def packed_number(video: Any) -> int:
+    dataset = getattr(video.backend, "dataset", None) or ""
+    match = re.match(r"video(\d+)/", dataset)
+    return int(match[1]) if match else -1
+
+
+def save_in_order(labels: Any, *args: Any, **options: Any) -> Any:
+    videos = list(labels.videos)
+    if all(packed_number(video) >= 0 for video in videos):
+        labels.videos.sort(key=packed_number)
+    try:
+        return plain_save(labels, *args, **options)
+    finally:
+        labels.videos[:] = videos
+
+
+sleap_io.Labels.save = save_in_order
