@@ -56,7 +56,7 @@ Deno.test({
       const tracking = ["track", file, "--runner", "demo", "--model", stage.results];
       const { stdout, stderr } = await endsWith(stage.lab.start(tracking), 0, LIMIT_MS);
       const [name = "", ...others] = await names(join(stage.folder, "predictions"));
-      assert.deepEqual(others, []);
+      assert.deepEqual(others, [`${name}.provenance.json`]);
       assert.match(name, /^animal\.pkg\.slp\.\d{6}_\d{6}\.predictions\.slp$/);
       const predictions = join(stage.folder, "predictions", name);
       assert.deepEqual((await listVideos(predictions)).map(({ files }) => files), [[file]]);
