@@ -48,12 +48,12 @@ const parser = merge(
     ),
     only: optional(
       option("--only", wordValue(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
-        description: message`Only suggested, user-labeled or previously predicted frames`,
+        description: message`Only suggested, user-labelled or previously predicted frames`,
       }),
     ),
     excludeUserLabeled: withDefault(
-      flag("--exclude-user-labeled", {
-        description: message`Skip user-labeled frames`,
+      flag("--exclude-user-labelled", {
+        description: message`Skip user-labelled frames`,
       }),
       false,
     ),

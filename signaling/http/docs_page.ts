@@ -54,12 +54,12 @@ export function docsPage(document: Readonly<Record<string, Json>>): string {
 <p>${prose(info.description)}</p>
 <p>For programs: <a href="openapi.json">openapi.json</a></p>
 <h2>Credentials</h2>
-<p>Shown as <code>Authorization: Bearer …</code>.</p>
+<p>Sent as <code>Authorization: Bearer …</code>.</p>
 <table>${
       Object.entries(components.securitySchemes)
         .map(([name, { description }]) => row(name, prose(description))).join("")
     }</table>
-<h2>Refusals of every route</h2>
+<h2>Errors that any route can return</h2>
 <table>${[...everywhere].map(([status, text]) => row(status, prose(text))).join("")}</table>
 <h2>Routes</h2>
 ${routes.join("\n")}

@@ -33,6 +33,6 @@ Deno.test("e2e: a package with five more frames is sent again, and only what is 
     assert.match(first, /^Uploaded 12\.\d MB of 12\.\d MB \(100 %\)$/m);
     assert.match(
       second,
-      /^Uploaded (\d+\.\d kB) of \1 \(100 %\) {2}the worker had the other 1[12]\.\d MB$/m,
+      /^Uploaded (\d+\.\d kB) of \1 \(100 %\) {2}the worker already had the other 1[12]\.\d MB$/m,
     );
   }));

@@ -74,7 +74,7 @@ export function liveLines(view: JobView, screen: LiveScreen, now: Instant): stri
   } else if (view.stalled !== undefined) lines.push(label("link", stallText(view.stalled)));
   else if (view.link !== undefined) lines.push(label("link", linkText(view.link)));
   if (view.lostForMs !== undefined) {
-    lines.push(label("lost", `the link to the worker; ${lostText(view, view.lostForMs)}`));
+    lines.push(label("lost", `the connection to the worker; ${lostText(view, view.lostForMs)}`));
   }
   if (view.gathering !== undefined) {
     const text = transferText(view.gathering, barColumns, "");
@@ -125,7 +125,7 @@ export function plainLines(
     case "waiting":
       return [
         ...(before.waiting === undefined
-          ? [`${event.jobId} waits for its turn; Ctrl-C leaves the queue`]
+          ? [`${event.jobId} is queued. Press Ctrl-C to leave the queue.`]
           : []),
         `Waiting for a free worker: ${waitingText(event.queueStatus)}`,
       ];
@@ -136,7 +136,7 @@ export function plainLines(
     case "stalled":
       return [stallText(event.worker)];
     case "answering":
-      return ["The worker answers again"];
+      return ["The worker is responding again"];
     case "linked": {
       // That it goes on by a better path is no news where people have one word for both.
       const isKnown = before.link?.path === event.path && before.lostForMs === undefined;
@@ -167,7 +167,7 @@ export function plainLines(
     }
     case "worker_lost":
       if (before.lostForMs !== undefined) return [];
-      return [`Lost the link to the worker; ${lostText(after, event.leftMs)}`];
+      return [`Lost the connection to the worker; ${lostText(after, event.leftMs)}`];
     case "trained":
       return [`${workText(after)} ${formatDuration(event.durationMs)}`];
     case "downloaded":
@@ -188,9 +188,9 @@ function workText(view: JobView): string {
 /** What is tried, and what becomes of the job meanwhile. */
 function lostText({ training }: JobView, leftMs: number): string {
   const meanwhile = training === undefined
-    ? "the worker keeps what has arrived"
-    : "the job goes on there";
-  return `trying again for ${formatDuration(leftMs)}; ${meanwhile}`;
+    ? "the worker keeps the partial upload"
+    : "the job keeps running";
+  return `retrying for ${formatDuration(leftMs)}; ${meanwhile}`;
 }
 
 /** What stays above the lines that are drawn again: what they don't say, or not for long. */
@@ -231,7 +231,7 @@ function workerText({ worker, available }: JobView): string {
 /** Why so little is sent; nothing where that says itself. */
 function hadText({ upload, bytesHad = 0 }: JobView): string {
   if (bytesHad === 0 || upload?.max === 0) return "";
-  return `the worker had the other ${formatBytes(bytesHad)}`;
+  return `the worker already had the other ${formatBytes(bytesHad)}`;
 }
 
 function lossText(view: JobView): string {
@@ -270,8 +270,11 @@ function epochLines(
 /** Told once, whatever is left out: each further epoch holds a GPU for nothing. */
 function divergenceLines(before: JobView, after: JobView): string[] {
   if (after.isDiverged !== true || before.isDiverged === true) return [];
-  const end = after.jobId === undefined ? "End it" : `End it: sleap-rtc stop ${after.jobId};`;
+  const end = after.jobId === undefined
+    ? "Stop the job,"
+    : `Stop the job with \`sleap-rtc stop ${after.jobId}\`,`;
   return [
-    `The training has diverged, and more epochs will not mend that. ${end} then train again with a lower --learning-rate`,
+    "The training has diverged, and more epochs will not fix it. " +
+    `${end} then train again with a lower --learning-rate.`,
   ];
 }

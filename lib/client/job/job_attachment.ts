@@ -92,7 +92,8 @@ async function folderOf(
     return await ResultFolder.prepare(outputFolder, jobId, layout);
   } catch (error) {
     if (!(error instanceof Failure) || known?.standing !== "done") throw error;
-    const message = `${jobId} is done, and its results may be home already: ${error.message}`;
+    const message =
+      `${jobId} has finished, and its results may already be downloaded: ${error.message}`;
     throw new Failure(error.kind, message, { cause: error });
   }
 }
@@ -154,7 +155,7 @@ function remember(record: JobRecord, { records, log }: AttachOptions): void {
     records.save(record);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    log.write("warning", `The job's end cannot be remembered: ${reason}`, {
+    log.write("warning", `Cannot save the job's final status: ${reason}`, {
       job_id: record.job_id,
     });
   }
@@ -212,7 +213,8 @@ async function askHolder<T extends object>(
   if (known !== undefined && known.room_id !== roomId) {
     throw new Failure(
       "no_worker",
-      `Expected the room ${known.room_id}, where ${jobId} was sent, got ${roomId}; give the invite to that one`,
+      `${jobId} was submitted to room ${known.room_id}, but you are using room ${roomId}. ` +
+        "Use the invite for the job's room.",
     );
   }
   const workers = known === undefined
@@ -227,8 +229,8 @@ async function askHolder<T extends object>(
   }
   const [only] = objections;
   if (objections.length === 1 && only !== undefined) throw only;
-  const reasons = objections.map(({ message }) => message).join("; ") || "no worker responds";
-  throw new Failure("no_worker", `Expected a worker that knows ${jobId}, got none: ${reasons}`);
+  const reasons = objections.map(({ message }) => message).join("; ") || "no worker is responding";
+  throw new Failure("no_worker", `Cannot find ${jobId} on any worker: ${reasons}`);
 }
 
 async function recordedWorker({ worker }: JobRecord, session: Session): Promise<PeerId> {
@@ -243,7 +245,8 @@ async function placesOf(jobId: JobId, session: Session): Promise<readonly PeerId
   if (!isWaiting || holderOf(list, jobId) !== undefined) return placesToAsk(list.workers, jobId);
   throw new Failure(
     "no_worker",
-    `Expected a job that has begun, got ${jobId}, which waits in the queue; its own \`train\` goes on with it, and \`sleap-rtc why ${jobId}\` says why it waits`,
+    `${jobId} is still queued. The command that submitted it will start it. ` +
+      `Run \`sleap-rtc why ${jobId}\` to see why it is waiting.`,
   );
 }
 

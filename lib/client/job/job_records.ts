@@ -20,7 +20,7 @@ import { datedEntries, removeTree } from "../../runtime/system/folder_content.ts
 const jobRecordSchema = z.object({
   version: z.literal(1, {
     error: ({ input }) =>
-      Number(input) > 1 ? "a later version of sleap-rtc wrote it; update this one" : undefined,
+      Number(input) > 1 ? "it was written by a newer version; update sleap-rtc" : undefined,
   }),
   /** Of the newest known run: all runs of a job share one record. */
   job_id: jobIdSchema,
@@ -84,7 +84,7 @@ export class JobRecords {
     return await readJsonFile(
       path,
       jobRecordSchema,
-      `a job's record in ${path} (remove the file if it is spoilt)`,
+      `the job record ${path} (delete the file if it is damaged)`,
     );
   }
 

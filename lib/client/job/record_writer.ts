@@ -74,7 +74,7 @@ export class RecordWriter {
     } catch (error) {
       this.#isBroken = true;
       const reason = error instanceof Error ? error.message : String(error);
-      this.#log.write("warning", `The job cannot be remembered: ${reason}`, {
+      this.#log.write("warning", `Cannot save the job record: ${reason}`, {
         job_id: this.#record.job_id,
       });
     }

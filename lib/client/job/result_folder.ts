@@ -72,7 +72,7 @@ export class ResultFolder {
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw new Failure(
         "no_place",
-        `Expected a place for the results at ${folder.path}, got an error: ${reason}; give another --output`,
+        `Cannot create the results folder ${folder.path}: ${reason}. Choose another --output.`,
         { cause },
       );
     }
@@ -173,7 +173,8 @@ export class ResultFolder {
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw new Failure(
         "no_place",
-        `The results are whole, but cannot be moved to ${this.path}; they are in ${this.files}: ${reason}`,
+        `The results were downloaded to ${this.files}, but cannot be moved to ${this.path}: ` +
+          `${reason}`,
         { cause },
       );
     }
@@ -204,7 +205,7 @@ export class ResultFolder {
       await Deno.mkdir(dirname(place), { recursive: true });
       if (await moveToFree(from, place)) return place;
     }
-    throw new Error("something else is there by now");
+    throw new Error("another file or folder is already there");
   }
 
   /** Where a part may come to stand: by its own name, or with the job's id. */

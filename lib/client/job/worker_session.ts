@@ -152,7 +152,7 @@ export class WorkerSession {
     if (!isFresh) {
       const files = { jobId: this.#jobId, manifest, pathOf, hint };
       const granted = grantNearbyFiles(this.#open(), this.#answers, files);
-      await asFailure(granted, "job_refused", "The worker did not get the inputs");
+      await asFailure(granted, "job_refused", "The upload failed");
     }
     if (this.#failure !== undefined) throw this.#failure;
     this.#sender = new FileSender(this.#open().link, {
@@ -166,7 +166,7 @@ export class WorkerSession {
         watch({ type: "uploaded", bytes, bytesMax, bytesHad });
       },
     });
-    await asFailure(this.#sender.done, "job_refused", "The worker did not get the inputs");
+    await asFailure(this.#sender.done, "job_refused", "The upload failed");
   }
 
   /**
@@ -232,7 +232,7 @@ export class WorkerSession {
     this.#receiver = receiver;
     // The link may have ended while the folder was looked into.
     if (this.#failure !== undefined) receiver.end(this.#failure);
-    await asFailure(receiver.done, "corrupt", "The results did not come home whole");
+    await asFailure(receiver.done, "corrupt", "The download of the results failed");
     this.#isComplete = true;
     await receiver.closed;
     await foreign.requireSafe(folder.files);
@@ -266,7 +266,7 @@ export class WorkerSession {
 
   #open(): WorkerLink {
     if (this.#link === undefined) {
-      throw new Error("Expected an open session, got one without a link");
+      throw new Error("The session is not connected to a worker");
     }
     return this.#link;
   }

@@ -94,7 +94,7 @@ class Job(_ResultFuture):
 
     def _known_id(self) -> str:
         if self.id is None or not self._has_started:
-            raise SleapRtcError(f"Expected a job that has started, got one that is at: {self.status}")
+            raise SleapRtcError(f"The job has not started (status: {self.status}).")
         return self.id
 
     def _follow(self) -> None:
@@ -102,7 +102,7 @@ class Job(_ResultFuture):
             for event in self._run.events():
                 self._hear(event)
             if not self.done():
-                raise SleapRtcError("Expected results of the job, got none")
+                raise SleapRtcError("The job ended without results. Run `sleap-rtc jobs` to check it.")
         except SleapRtcError as error:
             self._fail(error)
         except BaseException as error:  # Whoever waits for the result hears of it.

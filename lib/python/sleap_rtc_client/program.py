@@ -97,7 +97,7 @@ class Run:
         if last.get("event") == "error":
             raise SleapRtcError(last["message"], last["error"], last["exit_code"])
         if exit_code != 0:
-            said = "\n".join(self._said) or f"sleap-rtc ended with exit code {exit_code}"
+            said = "\n".join(self._said) or f"sleap-rtc exited with code {exit_code}"
             raise SleapRtcError(said, exit_code=exit_code)
 
     def end(self) -> None:
@@ -121,8 +121,8 @@ def _find(words: Union[str, Path, Sequence[str], None]) -> List[str]:
         found = shutil.which("sleap-rtc", path=_search_path())
         if found is None:
             raise SleapRtcError(
-                "Expected the program sleap-rtc on PATH, got none; install it as its README says, "
-                "or give Room(program=…)",
+                "The sleap-rtc program was not found. Install it as described in the README, "
+                "or pass its path with Room(program=...).",
                 "settings",
                 2,
             )

@@ -54,5 +54,5 @@ class Result(os.PathLike):  # type: ignore[type-arg]
         import sleap_io  # type: ignore
 
         if not self.predictions:
-            raise FileNotFoundError(f"Expected predictions in {self.folder}, got none")
+            raise FileNotFoundError(f"No predictions found in {self.folder}.")
         return sleap_io.load_slp(str(self.predictions[0]))

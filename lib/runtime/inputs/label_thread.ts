@@ -90,7 +90,7 @@ function limitMemory(): void {
     if (this.buffer.byteLength + pages * PAGE_BYTES <= HDF5_BYTES_MAX) {
       return grow.call(this, pages);
     }
-    throw new RangeError(`Expected labels that take at most ${HDF5_BYTES_MAX} bytes, got more`);
+    throw new RangeError(`The labels need more than ${HDF5_BYTES_MAX} bytes of memory`);
   };
 }
 

@@ -97,7 +97,7 @@ export class JobFolder {
     } catch (cause) {
       if (!(cause instanceof Deno.errors.AlreadyExists)) throw cause;
       if (await this.#isUnused(owner.client_id)) return await this.#fill(spec, owner, inputs);
-      throw new Error("Expected a new job id, got one that is taken; choose another", { cause });
+      throw new Error("The job ID is already in use; submit the job again", { cause });
     }
     await this.#fill(spec, owner, inputs);
   }
@@ -194,7 +194,7 @@ export class JobFolder {
 
   async #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const path = join(this.path, name);
-    return await readJsonFile(path, schema, `${path} as a worker writes it`);
+    return await readJsonFile(path, schema, `the worker file ${path}`);
   }
 
   async #isUnused(client: PeerId): Promise<boolean> {

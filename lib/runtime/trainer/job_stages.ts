@@ -40,7 +40,7 @@ export async function runStages(
   { out }: { out(line: string): void },
 ): Promise<number> {
   const decoded = decodeJson(await Deno.readTextFile(plan), planSchema);
-  if (!decoded.ok) throw new Error(`Expected the stages of a job in ${plan}: ${decoded.reason}`);
+  if (!decoded.ok) throw new Error(`Cannot read the job's stages from ${plan}: ${decoded.reason}`);
   let isEnding = false;
   const onSignal = () => isEnding = true;
   // Windows has no SIGTERM to listen for: there it ends the process without asking.

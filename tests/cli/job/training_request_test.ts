@@ -86,8 +86,8 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
     const cases: [Partial<TrainingFlags>, number, RegExp][] = [
       [{ configs: ["c.yaml"] }, 2, /no --config with --runner demo/],
       [{ resume: "c.ckpt" }, 2, /no --resume with --runner demo/],
-      [{ file: text }, 3, /Expected/],
-      [{ file: outside }, 3, /labels whose frames are elsewhere, in "\/home\/ann\/clip\.mp4"/],
+      [{ file: text }, 3, /as SLEAP labels: it is a (text|JSON) file/],
+      [{ file: outside }, 3, /it does not include the images from "\/home\/ann\/clip\.mp4"/],
       [{ file: join(folder, "none.slp") }, 3, /no such file/],
       [
         { runner: "sleap-nn", configs: [join(folder, "none.yaml")] },

@@ -42,7 +42,7 @@ Deno.test("who waits learns the job's name, to ask why or to cancel it from else
   const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
   for (const event of waits) screen.watch(event);
   deepEqual(io.outLines, [
-    "job-12345678 waits for its turn; Ctrl-C leaves the queue",
+    "job-12345678 is queued. Press Ctrl-C to leave the queue.",
     "Waiting for a free worker: 2nd of 3 in line",
     "Waiting for a free worker: next in line",
   ]);
@@ -127,12 +127,12 @@ Deno.test("an upload of less than the package says why, once", () => {
   for (const event of events) screen.watch(event);
   deepEqual(io.outLines, [
     "Uploaded 600 kB of 1.2 MB (50 %)",
-    "Uploaded 1.2 MB of 1.2 MB (100 %)  the worker had the other 28.8 MB",
+    "Uploaded 1.2 MB of 1.2 MB (100 %)  the worker already had the other 28.8 MB",
   ]);
   const view = events.reduce((before, event) => advance(before, event, 0), BLANK_VIEW);
   match(
     liveLines(view, { columns: 100, rows: 24, isColored: false }, 0)[0] ?? "",
-    /^upload .* 100 % {2}1\.2 MB of 1\.2 MB {2}the worker had the other 28\.8 MB$/,
+    /^upload .* 100 % {2}1\.2 MB of 1\.2 MB {2}the worker already had the other 28\.8 MB$/,
   );
 });
 
@@ -185,7 +185,8 @@ Deno.test("a training that diverges is told once, with what to do", () => {
   screen.close();
   deepEqual(io.outLines.slice(-3), [
     "Epoch 2/3: the loss is not a number",
-    "The training has diverged, and more epochs will not mend that. End it: sleap-rtc stop job-12345678; then train again with a lower --learning-rate",
+    "The training has diverged, and more epochs will not fix it. Stop the job with " +
+    "`sleap-rtc stop job-12345678`, then train again with a lower --learning-rate.",
     "Epoch 3/3: the loss is not a number",
   ]);
   const view = astray.reduce((before, event) => advance(before, event, 0), BLANK_VIEW);

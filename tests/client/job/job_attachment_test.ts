@@ -164,7 +164,7 @@ test("who comes back hears the rest, and gets the results", LEARNS, async (scene
   equal(twice.kind, "no_place");
   match(
     twice.message,
-    /^job-\w+ is done, and its results may be home already: .*something in it; choose another `--output`$/,
+    /^job-\w+ has finished, and its results may already be downloaded: .*is not empty\. Choose a new or empty folder with --output\.$/,
   );
 
   // Again, after all was heard: everything is told from the start, and it does not hang.

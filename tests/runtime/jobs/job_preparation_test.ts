@@ -275,7 +275,7 @@ for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "m
     await Deno.writeFile(video, labelsLeadingOut("a virtual dataset"));
     await rejects(
       preparation.prepareLabels(ANN, SPEC, job, NEVER),
-      /frames\.h5 has a virtual dataset, which is read from other files, at video0\/video/,
+      /frames\.h5 has a virtual dataset \(data in other files\) at video0\/video/,
     );
   });
 }

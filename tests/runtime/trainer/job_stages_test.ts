@@ -114,5 +114,5 @@ test("none after the one that was stopped, which may end in its own way", async 
 test("what is no plan is refused", async (folder) => {
   const plan = join(folder, "stages.json");
   await Deno.writeTextFile(plan, '{"stages": []}');
-  await rejects(runStages(plan, { out: () => {} }), /Expected the stages of a job/);
+  await rejects(runStages(plan, { out: () => {} }), /Cannot read the job's stages/);
 });

@@ -9,7 +9,7 @@ import { LabelsDamaged } from "./refusal.ts";
  */
 export function numberAt(bytes: Uint8Array, at: number, size: number): number {
   if (!(size >= 1 && size <= 8 && at + size <= bytes.length)) {
-    throw damaged("a structure that breaks off");
+    throw damaged("incomplete structure");
   }
   return bytes.subarray(at, at + size).reduceRight((number, byte) => number * 256 + byte, 0);
 }

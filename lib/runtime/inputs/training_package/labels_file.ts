@@ -55,7 +55,8 @@ function requireOneFile(file: File, path: string): void {
   using headers = new ObjectHeaders(path);
   const refuse = (name: string, got: string): never => {
     throw new LabelsRefused(
-      `Expected labels in one file, got ${path} with ${got} at ${name}; save it again in SLEAP`,
+      `The labels file ${path} has ${got} at ${name}, which is not supported; save it again ` +
+        "in SLEAP",
     );
   };
   const top = addressOf(file, "/");
@@ -72,7 +73,7 @@ function requireOneFile(file: File, path: string): void {
       const name = `${next.name}${key}`;
       if (++members > MEMBERS_MAX) refuse(name, `more than ${MEMBERS_MAX} members`);
       if (Object.keys(file.get_external_link(name)).length > 0) {
-        refuse(name, "a link to another");
+        refuse(name, "a link to another file");
       }
       // What a link within the file leads to has a name of its own.
       if (file.get_link(name) !== null) continue;
@@ -82,10 +83,10 @@ function requireOneFile(file: File, path: string): void {
       seen.add(address);
       const { isGroup, names, foreignData } = headers.look(address);
       if (foreignData !== undefined) {
-        refuse(name, `${foreignData}, which is read from other files,`);
+        refuse(name, `${foreignData} (data in other files)`);
       }
       if (!isGroup) continue;
-      if (next.depth === DEPTH_MAX) refuse(name, `more than ${DEPTH_MAX} groups in each other`);
+      if (next.depth === DEPTH_MAX) refuse(name, `more than ${DEPTH_MAX} levels of nested groups`);
       groups.push({ name: `${name}/`, depth: next.depth + 1, names });
     }
   }

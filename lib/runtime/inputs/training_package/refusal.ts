@@ -16,7 +16,7 @@ export type RefusalReason =
 
 /** How one gets what we can train on. */
 export const EXPORT_ADVICE =
-  "export a training package (`.pkg.slp`), in SLEAP: Predict → Export Training Package";
+  "Export a training package (`.pkg.slp`) in SLEAP: Predict → Export Training Package";
 
 /** Labels that cannot be read or written. The message says what was found and what to do next. */
 export class LabelsRefused extends Error {
@@ -43,7 +43,7 @@ export class PackageRefused extends LabelsRefused {
   ) {
     const advice = options.advice ?? EXPORT_ADVICE;
     super(
-      `Expected a SLEAP training package at ${path}, got ${options.got}; ${advice}`,
+      `Cannot use ${path} as SLEAP labels: ${options.got}. ${advice}.`,
       options.cause === undefined ? undefined : { cause: options.cause },
     );
     this.reason = reason;
