@@ -124,6 +124,8 @@ Deno.test({
       await Deno.writeTextFile(join(lab, "mice.slp"), "");
       await Deno.chmod(lab, 0o500);
       const naming = { spec: one, runName: undefined, now };
-      deepEqual((await resultPlaceFor(join(lab, "mice.slp"), naming)).outputFolder, Deno.cwd());
+      const place = await resultPlaceFor(join(lab, "mice.slp"), naming)
+        .finally(() => Deno.chmod(lab, 0o700));
+      deepEqual(place.outputFolder, Deno.cwd());
     }),
 });

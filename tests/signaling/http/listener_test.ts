@@ -170,8 +170,11 @@ Deno.test({
         const connecting = Deno.connect({ hostname, port: Number(port) });
         crowd.push(
           await connecting.catch((error: unknown) => {
-            // In the moment in which a deaf port is opened again.
-            if (!(error instanceof Deno.errors.ConnectionRefused)) throw error;
+            // Reopening the port resets queued connections and briefly refuses new ones.
+            const { ConnectionRefused, ConnectionReset } = Deno.errors;
+            if (!(error instanceof ConnectionRefused || error instanceof ConnectionReset)) {
+              throw error;
+            }
           }),
         );
       }
