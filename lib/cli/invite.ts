@@ -68,10 +68,12 @@ export const inviteCommand = defineCommand({
     if (given.json) io.out(jsonText({ ...invitation, room_id: room.roomId, ...told }));
     else {
       io.out(file === undefined ? text : `The invite for ${name.data} is in ${file.path}`);
-      io.err(`Send it where only ${name.data} can read it; \`sleap-rtc room kick\` takes it back`);
+      io.err(
+        `Send it privately. ${name.data} runs \`sleap-rtc join\` and pastes it. To revoke it, use \`sleap-rtc room kick\`.`,
+      );
       if (isSecond) {
         io.err(
-          `There are others for ${name.data}, which it takes back, too: give each person a name`,
+          `${name.data} already has an invite, and \`room kick\` revokes both. Give each person a different name.`,
         );
       }
     }

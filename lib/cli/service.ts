@@ -7,8 +7,9 @@ import { formatMessage, message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
+import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
-import { defineCommand } from "./command/command.ts";
+import { type Command, defineCommand } from "./command/command.ts";
 import { wordValue } from "./option/typed_value.ts";
 import {
   MANAGERS,
@@ -41,7 +42,7 @@ const parser = object({
     description: message`Command that the service runs`,
   }),
   args: multiple(argument(string({ metavar: "OPTIONS" }), {
-    description: message`Options for that command, after --`,
+    description: message`Options for that command`,
   })),
   user: withDefault(
     flag("--user", {
@@ -68,14 +69,13 @@ const parser = object({
   json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
 });
 
-/** `sleap-rtc service`. */
-export const serviceCommand = defineCommand({
+const command = defineCommand({
   name: "service",
   purpose: "Run up, worker or signal as a background service",
   examples: [
     "sleap-rtc service install up",
-    "sleap-rtc service install worker -- --gpu 0 --mount lab=/mnt/lab",
-    "sudo sleap-rtc service install signal -- --port 9000",
+    "sleap-rtc service install worker --gpu 0 --mount lab=/mnt/lab",
+    "sudo sleap-rtc service install signal --port 9000",
     "sleap-rtc service install worker --print",
     "sleap-rtc service uninstall worker",
   ],
@@ -91,7 +91,7 @@ export const serviceCommand = defineCommand({
     };
     if (given.action === "uninstall") {
       if (given.args.length > 0) {
-        throw new Mistake("Uninstall one service at a time, without options after --.");
+        throw new Mistake("Uninstall one service at a time, without its command's options.");
       }
       if (given.print) return report({ removed: false }, cleanText(path));
       if (!await uninstallService(id, host)) {
@@ -116,6 +116,24 @@ export const serviceCommand = defineCommand({
     );
   },
 });
+
+/** `sleap-rtc service`. */
+export const serviceCommand: Command = {
+  ...command,
+  execute: (args, io) => command.execute(separateOptions(args), io),
+};
+
+/** Moves the options of the service's command behind `--`, so that users need not type it. */
+function separateOptions(args: readonly string[]): readonly string[] {
+  const start = args.findIndex((word) => SERVICE_KINDS.some((kind) => kind === word));
+  if (start === -1 || args.includes("--")) return args;
+  const names = ["--help", "-h", ...extractOptionNames(parser.usage)];
+  const isOwn = (word: string, index: number): boolean =>
+    index <= start || names.includes(word.replace(/=.*/s, "")) ||
+    ["--run-as", "--manager"].includes(args[index - 1] ?? "");
+  const others = args.filter((word, index) => !isOwn(word, index));
+  return others.length === 0 ? args : [...args.filter(isOwn), "--", ...others];
+}
 
 function thisHost({ env, err }: Io): Host {
   const domain = Deno.build.os === "windows" ? env("USERDOMAIN") : undefined;

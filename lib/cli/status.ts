@@ -115,6 +115,11 @@ function hasGpu(slot: WorkerView): boolean {
   return !isPool(slot) && gpuMemoryMb(slot.metadata) > 0;
 }
 
+function gpuModel({ properties }: WorkerView["metadata"]): string | null {
+  const model = properties["gpu_model"];
+  return typeof model === "string" && model !== "none" ? model : null;
+}
+
 function online({ workers }: WorkerList): WorkerView[] {
   return workers.filter(({ alive, status }) => alive && status !== "left");
 }
@@ -124,7 +129,7 @@ function capacityFacts(list: WorkerList): { workers: number; gpus: number; free_
   const gpus = workers.flatMap(slotsOf).filter(hasGpu);
   const free_gpus = gpus.filter(isAvailable).map(({ peer_id, metadata }) => ({
     worker: peer_id,
-    model: metadata.properties["gpu_model"] ?? null,
+    model: gpuModel(metadata),
     memory_mb: gpuMemoryMb(metadata),
   }));
   return { workers: workers.length, gpus: gpus.length, free_gpus };
@@ -152,7 +157,7 @@ function describeSlot(slot: WorkerView): string {
   if (isPool(slot)) return "pool, starts workers on demand";
   const { metadata } = slot;
   const device = hasGpu(slot)
-    ? `${metadata.properties["gpu_model"] ?? "GPU"} (${formatMemory(gpuMemoryMb(metadata))})`
+    ? `${gpuModel(metadata) ?? "GPU"} (${formatMemory(gpuMemoryMb(metadata))})`
     : "CPU";
   return `${device}, ${statusText(slot)}`;
 }

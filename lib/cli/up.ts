@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
+import type { Log } from "../base/log.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions } from "./option/log_option.ts";
 import { rtcLayer } from "./option/rtc_option.ts";
@@ -62,8 +63,18 @@ export const upCommand = defineCommand({
     held.use(await lockUpFolder(installationFolder(io.env)));
     const lifetime = { idleTimeoutMs: Infinity, timeLimitMs: Infinity, startedBy: undefined };
     return await serveRoom({ ...given, ...lifetime }, config, io, async (log) => {
+      // The server logs every connection, which would scroll the invite off the screen.
+      const isQuiet = io.isErrTerminal && !given.verbose && given.logLevel === undefined;
+      const serverLog: Log = {
+        write: (level, ...rest) => {
+          if (!isQuiet || level !== "info") log.write(level, ...rest);
+        },
+      };
       const hosted = await hostRoom(given, io, async (place) => {
-        const server = await startServer({ ...place, store: "sqlite", stunPort: place.port }, log);
+        const server = await startServer(
+          { ...place, store: "sqlite", stunPort: place.port },
+          serverLog,
+        );
         held.defer(() => server.stop());
         return server.url;
       });
@@ -85,5 +96,6 @@ ${invite}
 Then, on a laptop:        sleap-rtc train labels.pkg.slp
 On another GPU computer:  sleap-rtc worker
 To run in the background: press Ctrl-C, then \`sleap-rtc service install up\`
+                          with the same options
 `);
 }

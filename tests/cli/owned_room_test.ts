@@ -51,17 +51,17 @@ test("who is invited is listed until nobody is left by that invite", async (type
   match(invited.out, /^sleap1\./);
   match(
     (await type("invite", "--for", "ann")).err,
-    /There are others for ann, which it takes back/,
+    /ann already has an invite/,
   );
   equal((await type("room", "members")).out.match(/^ann /gm)?.length, 2);
   const kicked = await type("room", "kick", "ann");
   deepEqual(kicked.out.split("\n").slice(0, 2), [
-    "The room lets ann in no more; 0 connections ended",
-    "There is no worker in the room that would have to know",
+    "Removed ann and closed 0 connections.",
+    "No workers are online to notify.",
   ]);
   const left = (await type("room", "members")).out;
   equal(left.includes("ann"), false, left);
-  match(left, /^2 invites taken back, with nobody left$/m);
+  match(left, /^2 invites revoked, with no members left$/m);
   const again = await type("room", "kick", "ann");
   match(again.err, /called `ann`, got none; there are invites for everyone$/m);
 });

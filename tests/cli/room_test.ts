@@ -55,5 +55,5 @@ Deno.test("room wants to know what, and whom", async () => {
   }
   const io = fakeIo();
   equal(await enter(["room", "forget"], io), 2);
-  match(io.errLines.join(), /Expected the workers that are gone for good, got none/);
+  match(io.errLines.join(), /Name the workers that are permanently offline/);
 });

@@ -16,7 +16,7 @@ import { withRoomLinks } from "./room_links.ts";
 export async function forget(given: RoomGiven, io: Io): Promise<number> {
   if (given.names.length === 0) {
     throw new Mistake(
-      "Expected the workers that are gone for good, got none; `sleap-rtc discover` lists workers",
+      "Name the workers that are permanently offline. See `sleap-rtc discover`.",
     );
   }
   const { forgetWorkers } = await import("../../client/room/gone_workers.ts");

@@ -71,8 +71,8 @@ function memberLines(found: RoomMembers, io: Io): readonly string[] {
   const all = memberFacts(found);
   const rows = all.filter(({ is_out, machines }) => !is_out || machines > 0);
   const over = all.length - rows.length;
-  const footer = over === 0 ? [] : ["", `${count(over, "invite")} taken back, with nobody left`];
-  if (rows.length === 0) return ["Nobody has an invite but the room's owner", ...footer];
+  const footer = over === 0 ? [] : ["", `${count(over, "invite")} revoked, with no members left`];
+  if (rows.length === 0) return ["Only the room's owner has an invite", ...footer];
   const table = tableLines(rows, [
     { head: "INVITE FOR", droppedAt: 0, cell: ({ name }) => cleanText(name) },
     {

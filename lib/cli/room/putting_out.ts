@@ -16,7 +16,7 @@ import { toldText, type ToldWorkers, toldWorkers } from "./told_workers.ts";
 export async function kick(given: RoomGiven, io: Io): Promise<number> {
   if (given.names.length === 0) {
     throw new Mistake(
-      "Expected whom to put out of the room, got nobody; `sleap-rtc room members` lists them",
+      "Name the member to remove. See `sleap-rtc room members`.",
     );
   }
   const { RoomOwner } = await import("../../client/room/room_owner.ts");
@@ -28,9 +28,9 @@ export async function kick(given: RoomGiven, io: Io): Promise<number> {
   if (failure !== undefined) throw halfPutOut(names, failure, told);
   if (given.json) io.out(jsonText({ removed: peers, ...toldFacts(told) }));
   else {
-    io.out(`The room lets ${names} in no more; ${count(peers.length, "connection")} ended`);
+    io.out(`Removed ${names} and closed ${count(peers.length, "connection")}.`);
     io.out(toldText(told));
-    io.out("Whoever is to come back needs a new invite: `sleap-rtc invite --for NAME`");
+    io.out("To rejoin, they need a new invite: `sleap-rtc invite --for NAME`");
   }
   return EXIT.ok;
 }
@@ -38,12 +38,11 @@ export async function kick(given: RoomGiven, io: Io): Promise<number> {
 /** Why somebody is not out for everybody: the server did not take it, whatever the workers did. */
 function halfPutOut(names: string, { kind, message }: Failure, told: ToldWorkers): Failure {
   const workers = told === undefined || told instanceof Failure
-    ? "no worker has heard of it either"
-    : `the workers let ${names} in no more`;
-  const again = "run it again when the server takes it";
+    ? "The workers were not notified either."
+    : `The workers already refuse ${names}.`;
   return new Failure(
     kind,
-    `Expected the server to put ${names} out, got: ${message}; ${workers}; ${again}`,
+    `The server did not remove ${names}. ${workers} Fix this error and run the command again: ${message}`,
   );
 }
 
@@ -59,7 +58,9 @@ export async function rotate(given: RoomGiven, io: Io): Promise<number> {
   const told = await toldWorkers(removals, room, given, io);
   if (given.json) io.out(jsonText({ staying, ...place, ...toldFacts(told) }));
   else {
-    io.err(`Earlier invites let in no new machine; ${count(staying, "machine")} may stay`);
+    io.err(
+      `Earlier invites no longer admit new computers. ${count(staying, "computer")} kept access.`,
+    );
     io.err(toldText(told));
     io.out(file === undefined ? text : `The new invite is in ${file.path}`);
   }

@@ -31,9 +31,11 @@ export async function toldWorkers(
 
 /** What came of it, for a person. */
 export function toldText(told: ToldWorkers): string {
-  if (told === undefined) return "There is no worker in the room that would have to know";
+  if (told === undefined) return "No workers are online to notify.";
   if (!(told instanceof Failure)) {
-    return `The workers know it from here, too: ${cleanText(workerName(told))} tells the others`;
+    return `Notified ${cleanText(workerName(told))}, which tells the other workers.`;
   }
-  return `The workers know it from the server alone: ${cleanText(told.message)}`;
+  return `Could not notify the workers directly, so they depend on the server: ${
+    cleanText(told.message)
+  }`;
 }

@@ -22,7 +22,7 @@ class Room:
 
     Args:
         invite: The invite, or the file that holds it; by default what the program finds in
-            ``SLEAP_RTC_INVITE`` or its configuration.
+            ``SLEAP_RTC_INVITE`` or its configuration, or the room saved by ``sleap-rtc join``.
         program: ``sleap-rtc``, where it is not on ``PATH``; or the words that call it.
 
     Other arguments of its methods are the program's options: ``min_gpu_memory=16000`` is

@@ -171,7 +171,7 @@ test("a worker is pinned to its room, and no secret is in the file", async ({ ho
   match(err, /Not copied into the service: WANDB_API_KEY.*\.config\/sleap-rtc\/worker\.env/);
   env["SLEAP_RTC_INVITE"] = encodeInvite(INVITE);
   match((await run("install worker -- --runner demo")).err, /Error: .*cannot use SLEAP_RTC_INVITE/);
-  const up = (await run("install up --print -- --drain-timeout 600")).out;
+  const up = (await run("install up --manager systemd --drain-timeout 600 --print")).out;
   match(up, /up --drain-timeout 600 --no-invite$[^]*TimeoutStopSec=660[^]*KillMode=mixed/m);
   doesNotMatch(out + err + up, /hunter2|sleap1\.|t{26}|s{26}/);
   deepEqual([calls(), existsSync(join(host.home, ".config"))], [[], false]);
@@ -181,7 +181,7 @@ test("a service that could not start is not installed", async ({ run, calls }) =
   const cases: [string, RegExp][] = [
     ["worker -- --runner demo", /Not in a room/],
     ["up", /sleap-nn/],
-    ["up -- --prot 1", /--port/],
+    ["up --prot 1", /--port/],
     ["up -- --leave-jobs --drain-timeout 5", /--leave-jobs/],
     ["up -- --runner demo --tag a\nUser=root", /line break/],
     ["worker -- --invite-file=-", /pipe/],
