@@ -1,7 +1,7 @@
 /** Runs generated projects through sleap-nn directly and through sleap-rtc, and compares what happened. */
 
 import { rm } from "node:fs/promises";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { Lab } from "../../lib/lab/lab.ts";
@@ -13,6 +13,7 @@ const WARM_PYTHON = fileURLToPath(new URL("warm_python.py", import.meta.url));
 const LIMIT_MS = 120_000;
 /** The project whose reference training gives the model for all predictions. */
 const MODEL_SEED = 0;
+const LEGACY_EVERY = 5;
 
 const projectSchema = z.object({
   direct: z.array(z.string()),
@@ -53,12 +54,21 @@ export async function* compareProjects(
   const bench = new Bench(lab, bin);
   await bench.runDirectly(MODEL_SEED);
   await Deno.rename(bench.path("reference/results/model"), join(folder, "model"));
-  // The sandbox would hide the socket of the warm Python.
-  const trainer = [
-    ...["--sleap-nn", join(folder, "sleap-nn"), "--untried", "--sandbox", "off"],
-    ...["--mount", `lab=${bench.path("mount")}`],
-  ];
-  const workers = await lab.addWorkers([{ name: "gpu", gpuMemoryMb: 0, trainer }]);
+  // A worker that cannot tell the version of its sleap-nn predicts with the older `track` command.
+  await Deno.mkdir(join(folder, "bin"));
+  await Deno.copyFile(join(folder, "sleap-nn"), join(folder, "bin/sleap-nn"));
+  await Deno.symlink(join(dirname(python), "../lib"), join(folder, "lib"));
+  const workers = await lab.addWorkers(
+    Object.entries({ current: "bin/sleap-nn", legacy: "sleap-nn" }).map(([name, program]) => ({
+      name,
+      gpuMemoryMb: 0,
+      // The sandbox would hide the socket of the warm Python.
+      trainer: [
+        ...["--sleap-nn", join(folder, program), "--untried", "--sandbox", "off"],
+        ...["--mount", `lab=${bench.path("mount")}`],
+      ],
+    })),
+  );
   await lab.listed(workers, LIMIT_MS, new AbortController().signal);
   for (const seed of seeds) yield await bench.compare(seed);
 }
@@ -113,7 +123,11 @@ class Bench {
       const model = join(folder, "model");
       project.direct.push("-m", model, "--peak_threshold", "0", "-o", "results/predictions.slp");
       project.remote.push("--model", model, "--peak-threshold", "0");
+      if (seed % LEGACY_EVERY === 0) project.direct[0] = "track";
     }
+    const worker = project.direct[0] === "track" ? "legacy" : "current";
+    project.remote.push("--worker", worker);
+    project.traits.push(`${worker} worker`);
     await this.#takeReads();
     await this.#python([join(folder, "sleap-nn"), ...project.direct], "reference");
     return { ...project, reads: await this.#takeReads() };
@@ -133,10 +147,10 @@ class Bench {
       bin: this.#bin,
     });
     const { code } = await program.exited(LIMIT_MS).finally(() => program.end());
-    const { stderr } = program.text;
+    const { stdout, stderr } = program.text;
     const reads = await this.#takeReads();
     if (stderr.includes("only these frames")) traits.push("frames packed");
-    if (stderr.includes("Using lab:")) traits.push("read from mount");
+    if (stdout.includes("Using lab:")) traits.push("read from mount");
     if (code !== 0) {
       // With validation labels, sleap-nn itself requires even the videos that it reads no frame of.
       const isJustified = Object.entries(broken).some(([video, path]) =>

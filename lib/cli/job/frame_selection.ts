@@ -4,15 +4,17 @@ import { z } from "zod";
 import { readYaml } from "../../job/config/yaml_text.ts";
 import type { VideoUsage } from "../../runtime/inputs/training_package/video_usage.ts";
 import type { EmbeddedFrames } from "../../runtime/trainer/frame_embedding.ts";
+import { opensWhenEmpty } from "../../runtime/inputs/resolved_labels.ts";
 
 /** Predicted frames that are packed. Higher: a day of predictions fills the laptop's memory. */
 const PACKED_PREDICTIONS_MAX = 10_000;
 
 /**
  * From the most to the least demanding. `opened`: the trainer only checks that the video exists, which
- * a package of the needed frames satisfies too. `optional`: sent if this computer has it.
+ * a package of the needed frames satisfies too. `legacy`: only `sleap-nn track`, the predecessor of
+ * `predict`, opens it.
  */
-const NEEDS = ["frames", "opened", "optional", "none"] as const;
+const NEEDS = ["frames", "opened", "legacy", "none"] as const;
 /** How much a job depends on a video. */
 export type Need = typeof NEEDS[number];
 
@@ -58,16 +60,16 @@ const predictionSchema = z.object({
 export function predictionSelection(prediction: unknown): FrameSelection {
   const { kind, models, frame_filter: filter, frames: ranges, video_index: only, options = {} } =
     predictionSchema.parse(prediction);
-  // Whether tracking alone opens videos that it does not use depends on the version of sleap-nn.
-  const isOptional = kind === "track" && models?.length === 0 && !options["use_flow"] &&
+  const usesPosesOnly = kind === "track" && models?.length === 0 && !options["use_flow"] &&
     options["features"] !== "image";
   const other = kind === "track" ? undefined : "all";
   const packed = filter === "user" ? "user" : filter === "suggested" ? "suggestions" : other;
   return {
-    need: ({ frames }, index) => {
+    need: ({ frames, ...video }, index) => {
       const selected = filter ? frames[filter] : frames.user + frames.predicted + frames.empty;
-      if (only === undefined ? selected === 0 : index !== only) return "none";
-      return isOptional ? "optional" : "frames";
+      if (only !== undefined && index !== only) return "none";
+      if (only === undefined && selected === 0) return opensWhenEmpty(video) ? "none" : "legacy";
+      return usesPosesOnly ? "legacy" : "frames";
     },
     packed: ranges === undefined && only === undefined ? packed : undefined,
   };

@@ -235,7 +235,7 @@ export async function jobAsSeen(
   const { deliverVideos } = await import("./video_delivery.ts");
   const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
   return await deliverVideos(job, {
-    support: room.support,
+    ...room,
     ask: (sent) => room.ask(requestFor(sent)),
     env: io.env,
     signal: options.signal,

@@ -1,7 +1,7 @@
 /** Lists the external videos of a job's labels, with what the job needs and this computer has of each. */
 
 import { basename, dirname, resolve } from "node:path";
-import { mappedPaths, nameOf } from "../../job/runner/foreign_path.ts";
+import { foreignPathOf, mappedPaths, nameOf } from "../../job/runner/foreign_path.ts";
 import {
   type InputBundle,
   type InputFile,
@@ -55,9 +55,8 @@ export async function findJobVideos(
   const notes = new Set<string>();
   for (const found of await findLocalVideos(listed, { ...search, archive })) {
     const { match, rejected, isAmbiguous, ...video } = found;
-    const isNeeded = video.isNeeded && (video.need !== "optional" || match !== undefined);
-    videos.push({ ...video, isNeeded, local: match?.paths });
-    if (!isNeeded) continue;
+    videos.push({ ...video, local: match?.paths });
+    if (!video.isNeeded || video.need === "legacy" && match === undefined) continue;
     const { files: [first = ""], labels, folder } = video;
     if (match !== undefined) {
       if (match.name !== resolve(folder, first)) notes.add(describeSubstitution(video, match));
@@ -67,7 +66,10 @@ export async function findJobVideos(
     if (isAmbiguous) {
       throw new InputRefused(
         `${subject} could be any of these different files: ` +
-          `${rejected.map(({ name }) => name).join(", ")}. Choose one with --map "${first}=FILE".`,
+          `${rejected.map(({ name }) => name).join(", ")}. ` +
+          (foreignPathOf(first).root === "" && rejected.some(({ name }) => name === resolve(first))
+            ? "Run the command from a folder that has no such file."
+            : `Choose one with --map "${first}=FILE".`),
       );
     }
     const [moved] = mappedPaths(first, search.moved ?? []);

@@ -35,6 +35,8 @@ const JOB_SAMPLES_MAX = 1_000;
 /** The room that a job goes to, and where progress is reported. */
 export interface DeliveryOptions extends Omit<EmbeddingOptions, "limitMs"> {
   readonly support: VideoSupport;
+  /** Whether a worker may predict with `sleap-nn track`, which opens more videos than it reads. */
+  readonly hasLegacyPredictor: boolean;
   /** Asks the workers whether their mounts have the videos of `job`. */
   ask(job: SentJob): Promise<MountAnswer>;
   tell(sentence: string): void;
@@ -46,11 +48,14 @@ export interface DeliveryOptions extends Omit<EmbeddingOptions, "limitMs"> {
  * @throws {Mistake} If the videos have too many files to upload and cannot be packed.
  */
 export async function deliverVideos(
-  job: PreparedJob,
+  prepared: PreparedJob,
   options: DeliveryOptions,
 ): Promise<SentJob & AsyncDisposable> {
-  const { videos = [] } = job;
-  const { support, tell } = options;
+  const { support, hasLegacyPredictor, tell } = options;
+  const videos = (prepared.videos ?? []).map((video) =>
+    video.need === "legacy" ? { ...video, isNeeded: hasLegacyPredictor } : video
+  );
+  const job = { ...prepared, videos };
   const needed = videos.filter(({ isNeeded }) => isNeeded);
   // Older workers insist on every video.
   let uploads = (support === "outdated" ? videos : needed).filter(({ local }) => local);

@@ -11,6 +11,7 @@ import { addressedRequest, describeInputs, type JobRequest, wishOf } from "./job
 import { serversOf } from "./queue_status.ts";
 import type { SubmissionOptions } from "./submission.ts";
 import { chooseWorkers, needsOf } from "./worker_choice.ts";
+import { predictionProgramOf } from "../../job/runner/sleap_nn_version.ts";
 
 /** The best that the workers that fit a job can do. `outdated` ones cannot verify videos. */
 export type VideoSupport = "mounts" | "uploads" | "outdated" | "no_worker";
@@ -26,7 +27,13 @@ export interface MountAnswer {
 export async function inquireVideoSupport(
   request: JobRequest,
   options: SubmissionOptions,
-): Promise<{ support: VideoSupport; ask(request: JobRequest): Promise<MountAnswer> }> {
+): Promise<
+  {
+    support: VideoSupport;
+    hasLegacyPredictor: boolean;
+    ask(request: JobRequest): Promise<MountAnswer>;
+  }
+> {
   const session = await Session.open(options);
   try {
     const wish = wishOf(await addressedRequest(request, session, options.signal));
@@ -38,9 +45,14 @@ export async function inquireVideoSupport(
     const mounted = capable.filter(({ metadata }) =>
       request.isFresh !== true && "mounts" in metadata.properties
     );
-    const ask = (request: JobRequest) => askWorkers(mounted, request, options);
-    if (capable.length > 0) return { support: mounted.length > 0 ? "mounts" : "uploads", ask };
-    return { support: fitting.length > 0 ? "outdated" : "no_worker", ask };
+    const room = {
+      hasLegacyPredictor: fitting.some(({ metadata }) =>
+        predictionProgramOf(metadata.properties["sleap_nn_version"]?.toString()) === "track"
+      ),
+      ask: (request: JobRequest) => askWorkers(mounted, request, options),
+    };
+    if (capable.length > 0) return { support: mounted.length > 0 ? "mounts" : "uploads", ...room };
+    return { support: fitting.length > 0 ? "outdated" : "no_worker", ...room };
   } finally {
     await session.close();
   }

@@ -33,6 +33,7 @@ import {
 } from "../inputs/videos/worker_videos.ts";
 import { totalBytes } from "../inputs/fingerprint.ts";
 import { placeOf } from "../../job/output/origin.ts";
+import { predictionProgramOf } from "../../job/runner/sleap_nn_version.ts";
 
 /** For a worker's disks to tell of a job's videos: less than clients wait for an answer. */
 const LOOK_MS = 8 * SECOND_MS;
@@ -197,13 +198,15 @@ export class JobPreparation {
     for (const video of videos) await requireSameSize(video);
     await reader.requireWhole(await hdf5Among(videos.flatMap(({ match }) => match?.paths ?? [])));
     const copies = new Map<string, string>();
+    const opensUnread = predictionProgramOf(this.#programs["sleap-nn"]?.version) === "track";
     const names: SharedName[][] = [];
     const { origins = [] } = await folder.manifest() ?? {};
     const origin = (path: string | undefined) =>
       path && placeOf(relative(folder.inputs, path).replaceAll(sep, "/"), origins);
     for (const [labels, own] of Map.groupBy(videos, (video) => video.labels)) {
       const target = join(folder.path, RESOLVED_NAME, String(copies.size), basename(labels));
-      const placed = own.map(({ index, files, source, match }) => ({
+      const placed = own.map(({ index, files, shape, source, match }) => ({
+        shape,
         index,
         files: files.length === 1 && source?.place
           ? [source.place]
@@ -211,7 +214,7 @@ export class JobPreparation {
         paths: match?.paths,
       }));
       const source = join(folder.inputs, labels);
-      names.push(await writeResolved({ source, target }, placed, reader));
+      names.push(await writeResolved({ source, target }, placed, { reader, opensUnread }));
       copies.set(labels, target);
     }
     const notes = new Set<string>();

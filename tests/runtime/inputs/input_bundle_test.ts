@@ -77,11 +77,11 @@ Deno.test("what is neither a folder nor an archive is taken for labels", () =>
 
 const refused: [string, Record<string, Uint8Array>, RegExp][] = [
   ["nothing", { "a.txt": bytesOf("x") }, /contains no labels/],
-  ["several labels", { "a.slp": HDF5, "b.slp": HDF5 }, /Expected one file.*"a\.slp", "b\.slp"/],
+  ["several labels", { "a.slp": HDF5, "b.slp": HDF5 }, /several labels files.*"a\.slp", "b\.slp"/],
   [
     "several packages",
     { "a.pkg.slp": HDF5, "b.pkg.slp": HDF5, "c.slp": HDF5 },
-    /Expected one file/,
+    /several labels files/,
   ],
 ];
 for (const [what, files, message] of refused) {
