@@ -165,7 +165,7 @@ function roomLines(
 ): string[] {
   const end = facts.expires_at === null
     ? "never"
-    : `${new Date(facts.expires_at * SECOND_MS).toISOString()} if nobody is in it then`;
+    : `${new Date(facts.expires_at * SECOND_MS).toISOString()} if it is empty at that time`;
   return [
     `Room     ${facts.name === null ? "" : `${cleanText(facts.name)}, `}${facts.room_id}`,
     `Expires  ${end}`,

@@ -25,11 +25,11 @@ export async function dropIn(name: string, args: readonly string[], io: Io): Pro
     return EXIT.ok;
   }
   const why = isLocal
-    ? `${LOCAL_VARIABLE} is set, as it is in a job`
+    ? `${LOCAL_VARIABLE} is set (as it is inside a job)`
     : "workers only train and predict";
   io.err(
-    `Error: Expected the real ${name} on this computer, got only sleap-rtc under its name, and ${why}; ` +
-      'install it with `uv tool install "sleap[nn]"`',
+    `Error: This command needs the real ${name} because ${why}, but only the sleap-rtc ` +
+      'symlink was found. Install it with `uv tool install "sleap[nn]"`.',
   );
   return EXIT_NOT_FOUND;
 }

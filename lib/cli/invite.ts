@@ -52,7 +52,7 @@ export const inviteCommand = defineCommand({
   async run(given, io) {
     const name = memberNameSchema.safeParse(given.name);
     if (!name.success) {
-      throw new Mistake(`${name.error.issues[0]?.message} for --for, got \`${given.name}\``);
+      throw new Mistake(`Invalid --for \`${given.name}\`. ${name.error.issues[0]?.message}.`);
     }
     const expires_at = given.expires === undefined ? null : endOf(given.expires);
     const { RoomOwner } = await import("../client/room/room_owner.ts");

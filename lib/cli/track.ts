@@ -30,7 +30,7 @@ const parser = merge(
       }),
       {
         min: 1,
-        errors: { tooFew: message`Expected a ${metavar("FILE")}, but too few arguments.` },
+        errors: { tooFew: message`Missing ${metavar("FILE")}. Name the video or labels to track.` },
       },
     ),
     models: multiple(option("--model", path({ metavar: "FOLDER" }), {

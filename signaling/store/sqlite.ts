@@ -184,7 +184,7 @@ export class SqliteStore implements Store {
       } catch (cause) {
         if (!isLocked(cause)) throw cause;
         if (performance.now() >= deadline) {
-          const text = `Expected the rooms' file to be free within ${LOCKED_MS_MAX} ms, got locked`;
+          const text = `The room database was locked for more than ${LOCKED_MS_MAX} ms`;
           throw new StoreUnavailable(text, { cause, retryAfterMs: LOCKED_MS_MAX });
         }
         this.#pause = new Promise<void>((resolve) => setTimeout(resolve, LOCKED_POLL_MS))
@@ -198,7 +198,8 @@ export class SqliteStore implements Store {
     if (version === SCHEMA_VERSION) return;
     if (version > SCHEMA_VERSION) {
       throw new SetupError(
-        `Expected rooms of version ${SCHEMA_VERSION} in ${path}, got version ${version}; use the newer program or another data folder`,
+        `The room database ${path} has version ${version}, but this program supports version ` +
+          `${SCHEMA_VERSION}. Update sleap-rtc, or use another --data folder.`,
       );
     }
     const steps = version === 0 ? [SCHEMA, ...MIGRATIONS] : MIGRATIONS.slice(version - 1);
@@ -217,7 +218,8 @@ function opened(path: string): DatabaseSync {
 function unusable(path: string, cause: unknown): SetupError {
   const why = cause instanceof Error ? cause.message : String(cause);
   return new SetupError(
-    `Expected to keep rooms in ${path}, got "${why}"; put the file, its folder or the disk right, or move the file away: every room in it is lost then`,
+    `Cannot use the room database ${path}: ${why}. Check the file, its folder and the disk, ` +
+      "or move the file away to start again without its rooms.",
     { cause },
   );
 }

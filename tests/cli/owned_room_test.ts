@@ -63,7 +63,7 @@ test("who is invited is listed until nobody is left by that invite", async (type
   equal(left.includes("ann"), false, left);
   match(left, /^2 invites revoked, with no members left$/m);
   const again = await type("room", "kick", "ann");
-  match(again.err, /called `ann`, got none; there are invites for everyone$/m);
+  match(again.err, /named `ann`\. There are invites for: everyone$/m);
 });
 
 test("an action does not pass over what it cannot heed", async (type, server) => {

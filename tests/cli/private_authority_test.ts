@@ -76,7 +76,7 @@ Deno.test("a private authority is trusted by option, variable and file, over HTT
     }
     const stranger = await run(["discover"], { SLEAP_RTC_HOME, SLEAP_RTC_INVITE });
     equal(stranger.code, 4);
-    match(stranger.err, /: a certificate of an authority that is not trusted .*--ca FILE/);
+    match(stranger.err, /: a certificate from an untrusted authority.*--ca FILE/);
     ok(!/hang up|check the address/.test(stranger.err), stranger.err);
 
     await Deno.writeTextFile(`${ca}.invite`, SLEAP_RTC_INVITE);
@@ -109,8 +109,8 @@ Deno.test({
 });
 
 const distrusted: [string, Parameters<typeof withServer>[0], string | undefined, RegExp][] = [
-  ["no authority", GOOD, undefined, /authority that is not trusted here; if it is your lab's own/],
-  ["another authority", GOOD, OTHER_AUTHORITY, /not trusted here; the file in --ca .* another/],
+  ["no authority", GOOD, undefined, /untrusted authority; if it is your lab's own/],
+  ["another authority", GOOD, OTHER_AUTHORITY, /untrusted authority; the file in --ca .* another/],
   ["a certificate of 2020", EXPIRED, OTHER_AUTHORITY, /a certificate that has expired; .*renew/],
   ["another name", ELSEWHERE, OTHER_AUTHORITY, /a certificate for elsewhere\.example; use the/],
 ];

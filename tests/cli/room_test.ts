@@ -44,7 +44,7 @@ Deno.test("afterwards the room has an admin, or it is said that it has none", ()
   ]);
   const others = list([view("gpu-1"), view("gpu-3", silent)], [], true);
   deepEqual(forgottenLines({ workers, list: others }).slice(1), [
-    "The remaining workers still wait for others",
+    "The remaining workers are still waiting for other missing workers",
     "If the missing workers are permanently offline, run `sleap-rtc room forget gpu-3`",
   ]);
 });

@@ -34,7 +34,7 @@ Deno.test("version names the program, what it runs on, and that no trainer is he
   const { version, deno, v8, sleap_nn, sleap_nn_reason } = facts;
   deepEqual([version, deno, v8], [SOFTWARE_VERSION, Deno.version.deno, Deno.version.v8]);
   equal(sleap_nn, null);
-  match(sleap_nn_reason, /^Expected sleap-nn on PATH, .*got none; install it/);
+  match(sleap_nn_reason, /^Cannot find sleap-nn on PATH, .*: install it/);
 });
 
 Deno.test({

@@ -84,7 +84,7 @@ Deno.test("e2e: after Ctrl-C, --resume does what is missing, and nothing twice",
     const { stderr, stdout } = await endsWith(first, 130, SOON_MS);
     assert.match(
       stderr,
-      /of 5 videos have predictions; workers go on with [12], and [12] are still/,
+      /of 5 videos tracked; [12] still running on workers, and [12] not yet/,
     );
     assert.match(stderr, /the same command with --resume/);
     assert.match(stdout, /"event":"detached","video":".*trial4\.mp4"/);

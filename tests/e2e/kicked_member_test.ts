@@ -166,7 +166,7 @@ Deno.test("e2e: while the server is away nobody is put out, and the owner is tol
     await endsWith(ann.start(["discover"]), 0);
     await stage.lab.killServer();
     const kick = stage.lab.start(["room", "kick", "ann", "--json"]);
-    assert.match(failed(await endsWith(kick, 4)).message, /nobody was put out/);
+    assert.match(failed(await endsWith(kick, 4)).message, /Nobody was removed/);
     await stage.lab.restartServer();
     await endsWith(ann.start(["discover"]), 0);
     await owner(stage, ["room", "kick", "ann"], kickedSchema);

@@ -154,9 +154,9 @@ Deno.test({
         stage,
         client,
         6,
-        /gpu failed its sleap-nn self-test: .*has nothing for this GPU/,
+        /gpu failed its sleap-nn self-test: .*does not support the GPU/,
       );
       const { stdout } = await endsWith(stage.lab.start(["discover"]), 0);
-      assert.match(stdout, /no kernel image|has nothing for this GPU/);
+      assert.match(stdout, /no kernel image|does not support the GPU/);
     }),
 });

@@ -38,7 +38,7 @@ class RoomTest(unittest.TestCase):
     def test_a_job_is_let_go_of_and_cancelled(self):
         job = self.begun(lambda hear: self.room.train(LABELS, runner="demo", epochs=9_000, on_event=hear))
         job_id = job.detach()
-        with self.assertRaisesRegex(SleapRtcError, "goes on"):
+        with self.assertRaisesRegex(SleapRtcError, "still running"):
             job.result(timeout=30)
         again = self.begun(lambda hear: self.room.follow(job_id, on_event=hear))
         self.assertTrue(again.cancel())

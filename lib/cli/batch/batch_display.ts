@@ -46,12 +46,12 @@ export function plainBatchLines(event: BatchEvent, after: BatchView): string[] {
     case "predicted": {
       const over = after.videos.filter(({ standing }) => standing === "predicted").length;
       const worker = cleanText(workerName(event.result.worker));
-      return [`${name}: predicted on by ${worker} (${over} of ${after.videos.length})`];
+      return [`${name}: finished on ${worker} (${over} of ${after.videos.length})`];
     }
     case "again":
-      return [`${name} is sent again: ${cleanText(event.reason)}`];
+      return [`Resubmitting ${name}: ${cleanText(event.reason)}`];
     case "paused":
-      return [`Nobody to predict on ${name}, trying again: ${cleanText(event.reason)}`];
+      return [`No worker is available for ${name}, retrying: ${cleanText(event.reason)}`];
     case "failed":
       return [`${name} has failed`];
     default:
@@ -89,7 +89,7 @@ function stateText({ name, worker, job }: VideoView, now: Instant): string {
 }
 
 function progressText(job: JobView, worker: PeerId | undefined, now: Instant): string {
-  if (job.lostForMs !== undefined) return "the link is lost; looking for the worker";
+  if (job.lostForMs !== undefined) return "connection lost, reconnecting";
   if (job.download !== undefined) return transferText(job.download, BAR_COLUMNS, NOTHING_FETCHED);
   if (job.tracking !== undefined) return framesText(job, job.tracking, BAR_COLUMNS, now);
   if (job.training !== undefined) return "predicting";

@@ -175,8 +175,8 @@ function refuseTwice(videos: readonly Video[]): void {
 
 function tellFacts(videos: number, missing: number, { facts }: PreparedJob, io: Io): void {
   const kept = videos - missing;
-  const rest = kept === 0 ? "" : `, of which ${kept} have predictions already`;
-  io.err(`${count(videos, "video")}${rest}; the first:`);
+  const rest = kept === 0 ? "" : ` (${kept} already tracked)`;
+  io.err(`${count(videos, "video")}${rest}, starting with:`);
   for (const fact of facts) io.err(cleanText(fact));
 }
 

@@ -41,9 +41,8 @@ export function tellSummary(videos: readonly VideoView[], io: Io): void {
   const empty = videos.filter(({ found }) => found?.animals === 0);
   if (empty.length > 0) {
     io.err(
-      `No animal was found in ${
-        namesOf(empty)
-      }; try a lower --peak-threshold, or a model that was trained for longer`,
+      `No animals were found in ${namesOf(empty)}. ` +
+        "Try a lower --peak-threshold, or train the model for more epochs.",
     );
   }
   for (const { name, error, standing } of videos) {
@@ -106,16 +105,18 @@ export function tellLeft(videos: readonly VideoView[], isJson: boolean, io: Io):
   const done = videos.filter(({ standing }) => standing === "predicted").length;
   const others = videos.length - done - running.length;
   io.err(
-    `${done} of ${count(videos.length, "video")} have predictions; ${
-      running.length === 0 ? "" : `workers go on with ${running.length}, and `
-    }${others} are still to be sent`,
+    `${done} of ${count(videos.length, "video")} tracked; ` +
+      `${
+        running.length === 0 ? "" : `${running.length} still running on workers, and `
+      }${others} ` +
+      "not yet submitted",
   );
-  io.err("Go on with what is missing: the same command with --resume");
+  io.err("To track the rest, run the same command with --resume");
 }
 
 function predictionsText({ standing, predictions }: VideoView): string {
   if (standing === "predicted") return predictions;
-  return standing === "failed" ? "failed" : "not begun";
+  return standing === "failed" ? "failed" : "not started";
 }
 
 function namesOf(videos: readonly VideoView[]): string {

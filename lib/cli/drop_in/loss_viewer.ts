@@ -29,7 +29,8 @@ export class LossViewer implements Disposable {
   /** @param stop Called when somebody presses Stop. */
   constructor({ controller_port, publish_port }: ViewerPorts, stop: () => void, log: Log) {
     // Configurations keep the ports of the window that wrote them, so mostly nobody listens.
-    const failed = ({ message }: Error) => log.write("debug", `No loss window: ${message}`);
+    const failed = ({ message }: Error) =>
+      log.write("debug", `Cannot update SLEAP's loss window: ${message}`);
     const message = (text: string) => void (decodeJson(text, stopSchema).ok && stop());
     if (controller_port) {
       this.#controller = new ZmqSocket("SUB", controller_port, { failed, message });

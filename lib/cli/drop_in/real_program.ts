@@ -50,7 +50,7 @@ export async function runRealProgram(
   try {
     child = new Deno.Command(path, { args: [...args], env }).spawn();
   } catch (error) {
-    io.err(`Error: Expected ${path} to start, got: ${await startFault(path, error)}`);
+    io.err(`Error: Cannot start ${path}: ${await startFault(path, error)}`);
     return EXIT_CANNOT_RUN;
   }
   // Ctrl-C reaches the whole process group, and a second one would cut the child's clean-up short.

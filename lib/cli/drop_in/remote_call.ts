@@ -71,7 +71,8 @@ function flagsIn(text: string) {
   const { output, runName, json, reattach } = parsed.value;
   if (output !== undefined || runName !== undefined || json) {
     throw new Mistake(
-      `Expected no --output, --run-name or --json in ${OPTIONS_VARIABLE}, got one; the trainer's own command line decides those`,
+      `${OPTIONS_VARIABLE} cannot contain --output, --run-name or --json. ` +
+        "Remove them, and use the sleap-nn options instead.",
     );
   }
   return { ...parsed.value, reattach: Math.max(reattach, UNATTENDED_REATTACH) };

@@ -63,7 +63,7 @@ export class RemoteTrainer {
     const watch = (event: SubmissionEvent) => {
       if (event.type === "started") this.#end = () => this.#askToEnd(call, options);
       if (event.type === "trained") {
-        this.#end = () => this.io.err("Fetching the results; Ctrl-C again leaves");
+        this.#end = () => this.io.err("Downloading the results. Press Ctrl-C again to exit now.");
       }
       detachment.watch(event);
       viewer.watch(event);
@@ -87,7 +87,9 @@ export class RemoteTrainer {
     const { jobId } = this.#view;
     if (jobId === undefined) return this.leave();
     this.#asked = jobId;
-    this.io.err(`Asking the worker to ${ending} ${jobId}; Ctrl-C again leaves without waiting`);
+    this.io.err(
+      `Asking the worker to ${ending} ${jobId}. Press Ctrl-C again to exit without waiting.`,
+    );
     endMovingJob(jobId, ending, { ...options, watch: () => {} }).catch((error: unknown) => {
       if (!options.signal.aborted) this.io.err(cleanText(`Could not ${ending} ${jobId}: ${error}`));
     });

@@ -68,7 +68,7 @@ export async function configsOf(
   }
   const animals = Math.ceil(facts.instances / facts.labelledFrames);
   return defaultConfigs({ animals, nodes: facts.nodes.length }).map(({ modelType, text }) => ({
-    file: "of SLEAP's own, since none was given (--config)",
+    file: "from SLEAP's defaults (no --config was given)",
     text,
     modelType,
     epochsMax: undefined,

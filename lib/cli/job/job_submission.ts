@@ -181,7 +181,7 @@ export async function submissionSettings(
   io: Pick<Io, "env">,
 ): Promise<SubmissionSettings> {
   if (given.wait && given.noWait) {
-    throw new Mistake("Expected --wait or --no-wait, got both; leave one out");
+    throw new Mistake("--wait and --no-wait cannot be used together. Remove one of them.");
   }
   const { loadConfig } = await import("../../runtime/config/config.ts");
   const { openMounts } = await import("../option/worker_setup.ts");

@@ -30,8 +30,9 @@ export async function requireEpochsLeft(
   const trained = await epochsIn(join(dirname(local), "training_log.csv"));
   if (epochsMax === undefined || trained < epochsMax) return;
   throw new Mistake(
-    `Expected more than the ${count(trained, "epoch")} that ${local} has had, got at most ` +
-      `${epochsMax} in all; --epochs ${trained + epochsMax} trains it for ${epochsMax} more`,
+    `${local} was already trained for ${count(trained, "epoch")}, and the limit is ` +
+      `${epochsMax} in total. ` +
+      `Use --epochs ${trained + epochsMax} to train it for ${epochsMax} more.`,
     { exitCode: EXIT.badInput },
   );
 }

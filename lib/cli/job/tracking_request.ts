@@ -52,8 +52,8 @@ export async function prepareTracking(
 ): Promise<PreparedJob> {
   if (flags.models.length === 0 && flags.options["tracking"] !== true) {
     throw new Mistake(
-      "Expected --model FOLDER, the results of a training, got none; it may be repeated " +
-        "(--tracking alone gives identities to predictions that there are)",
+      "No model was given. Add --model FOLDER with a trained model, or use --tracking to " +
+        "track existing predictions.",
     );
   }
   return await withBundle(flags.file, async (bundle) => {
@@ -112,5 +112,5 @@ function setOptions(
 function trackerCalled(name: string): Runner & { readonly modelFiles: ModelFiles } {
   const runner = runnerCalled(name);
   if (runner?.modelFiles !== undefined) return { ...runner, modelFiles: runner.modelFiles };
-  throw new Mistake(`Expected a runner that predicts for --runner, got ${name}`);
+  throw new Mistake(`The ${name} runner cannot make predictions. Choose another --runner.`);
 }

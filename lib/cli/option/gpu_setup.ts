@@ -84,9 +84,14 @@ async function findSlots(
     );
   }
   const wanted = isAll ? visible : indexes.map((index) => gpuNumbered(index, inventory));
-  if (wanted.length === 0) return none(`${by ?? "the environment"} shows none of ${gpus.length}`);
+  if (wanted.length === 0) {
+    return none(`${by ?? "the environment"} hides every GPU (${gpus.length} installed)`);
+  }
   return (await lockGpus(wanted, isAll, search)).map((gpu) => {
-    search.log.write("info", `GPU ${gpu.index} (${gpu.model}, ${gpu.uuid}), by ${source.way}`);
+    search.log.write(
+      "info",
+      `GPU ${gpu.index} (${gpu.model}, ${gpu.uuid}), detected by ${source.way}`,
+    );
     return {
       memoryMb: memoryMb ?? gpu.memoryTotalMb,
       model: model ?? gpu.model,
@@ -114,8 +119,8 @@ async function lockGpus(
   }
   for (const gpu of skipped) {
     if (!maySkip || locked.length === 0) throw unusable(gpu);
-    const why = gpu.state === "well" ? "another worker of this machine offers it" : gpu.reason;
-    log.write("warning", `GPU ${gpu.index} is left out: ${why}`);
+    const why = gpu.state === "well" ? "another worker on this computer is using it" : gpu.reason;
+    log.write("warning", `Skipping GPU ${gpu.index}: ${why}`);
   }
   return locked;
 }

@@ -34,7 +34,7 @@ export function forgottenLines({ workers, list }: Forgotten): readonly string[] 
   const names = workers.map((peerId) => cleanText(workerName(peerId))).join(", ");
   const admin = list.admin_peer_id;
   const after = list.stale || admin === null
-    ? "The remaining workers still wait for others"
+    ? "The remaining workers are still waiting for other missing workers"
     : `The remaining workers have an admin: ${cleanText(workerName(admin))}`;
   const hint = missingHint(list, "worker");
   return [`The room no longer waits for ${names}`, after, ...(hint === undefined ? [] : [hint])];

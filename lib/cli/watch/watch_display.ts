@@ -113,7 +113,7 @@ function stateOf(worker: WorkerView): string {
   const states = slotsOf(worker).map((slot) =>
     `${gpuText(worker, slot)}${slot.status}${jobText(slot.current_job)}`
   );
-  return `${states.join(", ")}${worker.alive ? "" : ", silent"}`;
+  return `${states.join(", ")}${worker.alive ? "" : ", offline"}`;
 }
 
 /** `GPU 2 `, where the worker has several. */

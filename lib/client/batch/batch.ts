@@ -116,7 +116,7 @@ class Batch {
     const { signal, watch } = this.#options;
     try {
       const result = await this.#result(index, video);
-      if (result === undefined) return this.#sendAgain(index, "The job that had begun is lost");
+      if (result === undefined) return this.#sendAgain(index, "The job that was running was lost");
       // Before they take their place: what cannot be read is not done.
       const found = await countForeignPredictions(join(result.folder, PREDICTIONS_NAME));
       await video.place.fill(result);

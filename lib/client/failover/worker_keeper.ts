@@ -44,7 +44,7 @@ export class WorkerKeeper implements CopyKeeper {
   /** Copies that are not whole yet. */
   readonly #coming = new Map<JobId, CurrentTask>();
   readonly #heartbeat = new CurrentTask((reason) =>
-    this.#host.log.write("warning", `Cannot record that this keeper is running: ${reason}`)
+    this.#host.log.write("warning", `Cannot record that this backup worker is running: ${reason}`)
   );
 
   private constructor(host: CopyHost) {

@@ -9,7 +9,7 @@ import { type DeclaredCommand, type Executables, pythonCommand } from "./runner_
 /** What an owner may call a program. */
 export const commandNameSchema = z.string().regex(
   /^[a-z0-9][a-z0-9_-]{0,31}$/,
-  "Expected a command's name of 1 to 32 of a-z 0-9 _ -",
+  "A command name must be 1 to 32 characters (a-z 0-9 _ -)",
 );
 
 /** Files besides the first. */
@@ -29,7 +29,7 @@ type CommandJob = z.infer<typeof schema>;
 /** A program of the worker's owner. */
 export const command = defineRunner<CommandJob>({
   name: "command",
-  purpose: "a program that the worker's owner has named",
+  purpose: "a custom command from the worker's settings",
   kinds: ["run"],
   freeGpuMemoryMb: 0,
   hasConfigurations: false,
@@ -49,12 +49,12 @@ function commandJob(spec: CommandJob): RunnerJob {
     objection: (executables) => {
       if (declared(spec, executables) !== undefined) return undefined;
       const names = Object.keys(executables.commands ?? {});
-      return `The worker has no command ${spec.command}; it has ${names.join(", ") || "none"}`;
+      return `The worker has no command ${spec.command} (available: ${names.join(", ") || "none"})`;
     },
     stages: (paths, executables) => {
       const found = declared(spec, executables);
       if (found === undefined) {
-        throw new Error(`Expected the command ${spec.command} on this worker, found none`);
+        throw new Error(`The command ${spec.command} is not configured on this worker`);
       }
       const args = found.args.flatMap((arg) => {
         if (arg === "{files}") return files.map((file) => paths.inputOf(file));

@@ -41,7 +41,7 @@ type Tracking = z.infer<typeof trackingSchema>;
 /** The demo. */
 export const demo = defineRunner<Training | Tracking>({
   name: "demo",
-  purpose: "a small model for trying things out",
+  purpose: "a small model for testing",
   kinds: ["train", "track"],
   freeGpuMemoryMb: 0,
   hasConfigurations: false,

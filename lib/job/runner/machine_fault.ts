@@ -7,31 +7,34 @@
 const FAULTS: readonly [complaint: RegExp, advice: string][] = [
   [
     /bwrap: .*/,
-    "it does not begin within its sandbox; start the worker with `--sandbox off`, and tell us of it",
+    "it cannot start inside the sandbox; start the worker with `--sandbox off` and report " +
+    "the problem",
   ],
   [
     // From CUDA 12.8 on PyTorch has nothing for GPUs older than Turing (capability 7.5).
     /no kernel image is available.*/,
-    "its PyTorch has nothing for this GPU; install another: `uv tool install --reinstall " +
-    '--torch-backend auto "sleap[nn]"`, with cu126 and not auto for a GPU from before 2018',
+    "this PyTorch build does not support the GPU; reinstall with `uv tool install " +
+    '--reinstall --torch-backend auto "sleap[nn]"` (use cu126 instead of auto for a GPU ' +
+    "from before 2018)",
   ],
   [
     /driver version is insufficient|The NVIDIA driver on your system is too old/,
-    "update the NVIDIA driver, or install the PyTorch for this one: " +
-    '`uv tool install --reinstall --torch-backend auto "sleap[nn]"`',
+    "update the NVIDIA driver, or install the PyTorch build for this driver: `uv tool " +
+    'install --reinstall --torch-backend auto "sleap[nn]"`',
   ],
   [
     /[^\s:]+: cannot open shared object file|GLIBC(XX)?_[\d.]+' not found|undefined symbol.*/,
-    "a library of the system is missing or too old; load the modules of the cluster before the worker, " +
-    "or install sleap-nn again",
+    "a system library is missing or too old; load the cluster's modules before starting the " +
+    "worker, or reinstall sleap-nn",
   ],
   [
     /(ModuleNotFound|Import)Error\b.*/,
-    'its packages do not fit together; install them again: `uv tool install --reinstall "sleap[nn]"`',
+    "its Python packages are incompatible; reinstall them: `uv tool install --reinstall " +
+    '"sleap[nn]"`',
   ],
   [
     /no CUDA-capable device|CUDA-capable device\(s\) is\/are busy|CUDA unknown error|uncorrectable ECC|Unable to determine the device handle/,
-    "the GPU does not answer; look at `nvidia-smi`, and start the machine anew",
+    "the GPU is not responding; check `nvidia-smi` and restart the computer",
   ],
 ];
 /** Characters that are quoted. Higher: the room cuts the advice off; lower: names of packages are cut. */

@@ -23,5 +23,5 @@ export function runnerJobOf(spec: JobSpec): RunnerJob {
   const runner = runnerCalled(spec.runner);
   if (runner !== undefined) return runner.jobOf(spec);
   const known = RUNNERS.map(({ name }) => name).join(", ");
-  throw new Error(`Expected a job for one of ${known}, got one for ${spec.runner}`);
+  throw new Error(`Unknown runner ${spec.runner} (available: ${known})`);
 }

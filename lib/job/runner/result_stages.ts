@@ -44,13 +44,13 @@ export function resultObjection(
   python: string | undefined,
 ): string | undefined {
   if (python !== undefined) return undefined;
-  const wanted = "Expected a sleap-nn that uv, pip or conda has installed";
-  const got = "got a program of this worker's own";
+  const wanted = "sleap-nn must be installed with uv, pip or conda";
+  const got = "but this worker uses a custom program";
   if (restored === true) {
     // Without it they are of a package that nobody has.
-    return `${wanted}, to predict on frames of videos that stay at home, ${got}; ` +
-      "give a .pkg.slp that SLEAP has exported";
+    return `${wanted} to predict on extracted frames, ${got}; use a .pkg.slp exported from SLEAP`;
   }
   if (formats.length === 0) return undefined;
-  return `${wanted} for --export, ${got}; leave --export out, and use \`sio convert\` at home`;
+  return `${wanted} for --export, ${got}; remove --export, and run \`sio convert\` on the ` +
+    "downloaded results";
 }

@@ -122,7 +122,7 @@ export function defineRunner<Spec>(record: RunnerRecord<Spec>): Runner {
     jobOf(spec) {
       const decoded = decode(spec, takenSchema);
       if (decoded.ok) return job(decoded.value);
-      throw new Error(`Expected a job for ${runner.name}, got another: ${decoded.reason}`);
+      throw new Error(`Invalid job for the ${runner.name} runner: ${decoded.reason}`);
     },
   };
 }

@@ -32,9 +32,8 @@ const PROGRAM = {
   name: "sleap-nn",
   besides: ["sleap"],
   tools: ["sleap", "sleap-nn", "sleap-connect"],
-  advice:
-    'install it with `uv tool install "sleap[nn]"`, give --sleap-nn PATH, or try things out ' +
-    "with --runner demo",
+  advice: 'install it with `uv tool install "sleap[nn]"`, use --sleap-nn PATH, or test without ' +
+    "it using --runner demo",
 } as const;
 
 /**
@@ -67,7 +66,7 @@ trainer_config: { min_train_steps_per_epoch: 1, train_steps_per_epoch: 1 }
 /** sleap-nn. */
 export const sleapNn = defineRunner<Training | Tracking>({
   name: "sleap-nn",
-  purpose: "the trainer of SLEAP",
+  purpose: "SLEAP's trainer",
   kinds: ["train", "track"],
   program: PROGRAM,
   freeGpuMemoryMb: FREE_GPU_MEMORY_MB,
@@ -110,7 +109,7 @@ function trainingJob(spec: Training): RunnerJob {
       ...(spec.resume_ckpt === undefined ? [] : [{ path: spec.resume_ckpt, what: "checkpoint" }]),
       ...(spec.config_files ?? []).map(({ path, key }) => ({
         path,
-        what: `file of ${key}`,
+        what: `file for ${key}`,
         isLabels: path.endsWith(".slp"),
       })),
       ...(spec.prediction?.models ?? []).map((path) => ({ path, what: "model" })),
@@ -285,13 +284,13 @@ function configObjection(
     const fault = versionFault(installed, [config.modelType]);
     if (fault !== undefined) return fault;
     if (config.isLegacy && program?.python === undefined) {
-      return "Expected a configuration of sleap-nn, got one of SLEAP 1.4 or older, which this worker's " +
-        "sleap-nn is not installed to convert; export it again in SLEAP 1.5 or newer";
+      return "The configuration is from SLEAP 1.4 or older, and this worker's sleap-nn cannot " +
+        "convert it; export it again in SLEAP 1.5 or newer";
     }
     const { sleapNnVersion: wanted } = config;
     if (wanted === undefined || installed === undefined || !isNewer(wanted, installed)) continue;
-    return `The configuration is of sleap-nn ${wanted}, the worker has ${installed}; ` +
-      "update sleap-nn there, or export the configuration by the older one";
+    return `The configuration is for sleap-nn ${wanted}, but the worker has ${installed}; update ` +
+      "sleap-nn on the worker, or export the configuration with the older version";
   }
   return undefined;
 }
@@ -320,7 +319,7 @@ function commandOf(
 ): RunnerCommand {
   const program = programs[PROGRAM.name];
   if (program === undefined) {
-    throw new Error(`Expected sleap-nn on this worker, found none; ${PROGRAM.advice}`);
+    throw new Error(`sleap-nn is not installed on this worker; ${PROGRAM.advice}`);
   }
   const { path, python } = program;
   if (python === undefined) return pythonCommand(path, args);

@@ -17,8 +17,9 @@ const NEXT_CONFIGS_BYTES_MAX = CONFIG_BYTES_MAX / 2;
 /** Models that one job trains or tracks with. */
 const MODELS_MAX = 8;
 
-const CONFIG_WANTED = "Expected config_content, the YAML of a sleap-nn configuration of at most " +
-  `${CONFIG_BYTES_MAX / 1024} KiB; export one in SLEAP: Predict → Run Training, and pass its file`;
+const CONFIG_WANTED =
+  `config_content must be a sleap-nn YAML configuration of at most ${CONFIG_BYTES_MAX / 1024} ` +
+  "KiB; export one in SLEAP (Predict → Run Training) and pass it with --config";
 
 const configSchema = z.string({ error: CONFIG_WANTED }).refine(
   (text) =>
@@ -64,7 +65,7 @@ export const trainingSchema = z.strictObject({
   /** Configurations of the models that are trained after the first, in their order. */
   next_config_contents: z.array(configSchema).max(MODELS_MAX - 1).refine(
     (texts) => utf8Length(texts.join("")) <= NEXT_CONFIGS_BYTES_MAX,
-    `Expected at most ${NEXT_CONFIGS_BYTES_MAX} bytes of configurations after the first`,
+    `The configurations after the first must total at most ${NEXT_CONFIGS_BYTES_MAX} bytes`,
   ).optional(),
   /** What the configurations train, for people and folders; the configurations decide. */
   model_types: z.array(runNameSchema).min(1).max(MODELS_MAX).optional(),
@@ -89,7 +90,7 @@ export const trainingSchema = z.strictObject({
 }).refine(
   ({ more_packages: { length: more } = [], val_packages: { length } = [""] }) =>
     length === 1 || length === more + 1,
-  "Expected one file of labels to validate on, or one for each to train on, got another number",
+  "Use one validation labels file, or one for each training labels file",
 );
 /** A training. */
 export type Training = z.infer<typeof trainingSchema>;
@@ -109,7 +110,7 @@ export const trackingSchema = z.strictObject({
   export: z.array(z.enum(EXPORT_FORMATS)).min(1).max(EXPORT_FORMATS.length).optional(),
 }).refine(
   ({ models, options }) => models.length > 0 || options?.["tracking"] === true,
-  "Expected a model, or `tracking` for identities on predictions that there are, got neither",
+  "A model is required, unless `tracking` is used on existing predictions",
 );
 /** Predictions by models that are trained. */
 export type Tracking = z.infer<typeof trackingSchema>;

@@ -94,8 +94,8 @@ export function versionFault(
   for (const [since, brought] of Object.entries(LATER)) {
     const word = words.find((word) => brought.includes(word));
     if (word === undefined || !isOlder(version, since)) continue;
-    return `Expected sleap-nn ${since} or newer for ${word}, got ${version}; ` +
-      "update sleap-nn on that worker, or do without";
+    return `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; update ` +
+      "sleap-nn on that worker, or remove the option";
   }
   return undefined;
 }

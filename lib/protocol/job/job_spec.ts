@@ -13,7 +13,7 @@ import { videoSourceSchema } from "./video_source.ts";
 /** A name for people and folders. */
 export const runNameSchema = z.string().regex(
   /^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$/,
-  "Expected a run name of 1 to 64 of A-Z a-z 0-9 . _ - that does not start with `-` or `.`",
+  "A run name must be 1 to 64 characters (A-Z a-z 0-9 . _ -) and must not start with `-` or `.`",
 );
 
 /** What a runner, or a kind of job, is called. */

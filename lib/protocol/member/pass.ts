@@ -22,7 +22,7 @@ export const signatureSchema = z.string().length(86);
 /** Whom an invite is for. */
 export const memberNameSchema = z.string().regex(
   /^[\p{L}\p{N}][\p{L}\p{M}\p{N} ._@-]{0,39}$/u,
-  "Expected a name of 1 to 40 letters, digits, spaces and . _ @ - that starts with a letter or digit",
+  "A name must be 1 to 40 letters, digits, spaces or . _ @ - and start with a letter or digit",
 );
 
 const passFields = {

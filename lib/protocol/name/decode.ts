@@ -24,7 +24,7 @@ export function decodeJson<T>(text: string, schema: z.ZodType<T>): Decoded<T> {
     value = JSON.parse(text);
   } catch {
     const shown = text.length > 40 ? `${text.slice(0, 40)}…` : text;
-    return { ok: false, reason: `Expected JSON, got \`${shown}\`` };
+    return { ok: false, reason: `Invalid JSON: \`${shown}\`` };
   }
   return decode(value, schema);
 }
@@ -37,7 +37,7 @@ export function decode<T>(value: unknown, schema: z.ZodType<T>): Decoded<T> {
   } catch (error) {
     // A schema that follows the value's own depth runs out of stack before it comes to a verdict.
     if (!(error instanceof RangeError)) throw error;
-    return { ok: false, reason: "Expected a value of sensible depth, got a deeper one" };
+    return { ok: false, reason: "The value is nested too deeply" };
   }
   if (result.success) return { ok: true, value: result.data };
   const issue = result.error.issues[0];

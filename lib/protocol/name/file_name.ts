@@ -37,7 +37,7 @@ export function nameFault(name: string): string | undefined {
 
 function plainFault(name: string): string | undefined {
   if (name === "") return "it is empty";
-  if (HIDDEN.test(name)) return "it has control characters or hidden ones";
+  if (HIDDEN.test(name)) return "it has control or invisible characters";
   if (utf8Length(name) > NAME_BYTES_MAX) return `it has more than ${NAME_BYTES_MAX} bytes`;
   if (name.startsWith("/") || name.startsWith("\\")) return "it is absolute";
   if (/^[A-Za-z]:/.test(name)) return "it names a drive";
@@ -56,13 +56,13 @@ function plainFault(name: string): string | undefined {
 
 function partFault(part: string): string | undefined {
   if (part === "") return "it has an empty part";
-  if (part === "..") return "it climbs out with `..`";
+  if (part === "..") return "it uses `..` to leave its folder";
   if (/^\.+$/.test(part)) return "a part of it is only dots";
-  if (/[. ]$/.test(part)) return "a part of it ends in a dot or a space, which Windows leaves out";
+  if (/[. ]$/.test(part)) return "a part of it ends in a dot or a space, which Windows removes";
   if (/^\s/.test(part)) return "a part of it starts with a space";
   if (part.startsWith("-")) return "a part of it starts with `-`, like an option";
   if (part.startsWith("~")) return "a part of it starts with `~`, like a home folder";
-  if (DEVICE.test(part.split(".")[0]?.trim() ?? "")) return "it is a device on Windows";
+  if (DEVICE.test(part.split(".")[0]?.trim() ?? "")) return "it is a reserved name on Windows";
   return undefined;
 }
 

@@ -17,7 +17,7 @@ import {
 } from "../../base/id.ts";
 
 function named<Name extends string>(form: (text: string) => text is Name, wanted: string) {
-  return z.custom<Name>((value) => typeof value === "string" && form(value), `Expected ${wanted}`);
+  return z.custom<Name>((value) => typeof value === "string" && form(value), `Must be ${wanted}`);
 }
 
 /** A {@linkcode PeerId}. */

@@ -38,8 +38,8 @@ function predicate(issue: z.core.$ZodIssue): string {
     case "unrecognized_keys":
       return `has the unknown key ${quote(issue.keys[0] ?? "")}`;
     default:
-      return issue.message.startsWith("Expected ")
-        ? issue.message.replace("Expected", "must be")
+      return issue.message.startsWith("Must be ")
+        ? issue.message.replace("Must", "must")
         : `is not valid. ${issue.message.replace(/\.$/, "")}`;
   }
 }

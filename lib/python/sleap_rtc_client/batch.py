@@ -28,7 +28,7 @@ def _follow(run: Run, futures: "Dict[str, Future[Result]]") -> None:
     try:
         for event in run.events():
             _hear(event, futures)
-        error: BaseException = SleapRtcError("The program ended before these predictions were there")
+        error: BaseException = SleapRtcError("sleap-rtc exited before these predictions were ready.")
     except BaseException as caught:  # Whoever waits for the results hears of it.
         error = caught
     for future in futures.values():

@@ -112,7 +112,7 @@ class Job(_ResultFuture):
 
     def _fail(self, error: SleapRtcError) -> None:
         if self._is_detached:
-            message = f"{self.id} was let go of, and goes on; room.follow({self.id!r}) comes back to it"
+            message = f"{self.id} was detached and is still running. Use room.follow({self.id!r}) to reattach."
             error = SleapRtcError(message, "detached", 0)
         is_cancelled = self._is_withdrawn or error.kind == "job_cancelled"
         self.status = "cancelled" if is_cancelled else str(error)
@@ -172,7 +172,7 @@ def _status_after(event: Event) -> Optional[str]:
     if kind == "epoch":
         return f"epoch {event['epoch'] + 1}"
     if kind == "worker_lost":
-        return "the worker is lost, and looked for"
+        return "reconnecting to the worker"
     return {"started": "started", "trained": "fetching the results", "done": "done"}.get(kind)
 
 

@@ -81,7 +81,7 @@ class Room:
         """Predicts on many videos at once; gives their predictions in the videos' order."""
         paths = [text_of(video) for video in videos]
         if isinstance(videos, str) or any(map(os.path.isdir, paths)):
-            raise ValueError('Expected a list of video files, such as Path("day1").glob("*.mp4")')
+            raise ValueError('Pass a list of video files, such as Path("day1").glob("*.mp4")')
         if len(paths) < 2:
             jobs = [self.track(path, model=model, **options) for path in paths]
             return (job.result() for job in jobs)

@@ -43,7 +43,7 @@ export class IdentityError extends Error {
 
 const FILE_NAME = "identity.json";
 const RESTORE = "Restore it from a backup, or move it away to create a new identity.";
-const key = z.string().regex(/^[A-Za-z0-9_-]{43}$/, "Expected 43 characters of base64url");
+const key = z.string().regex(/^[A-Za-z0-9_-]{43}$/, "Must be 43 characters of base64url");
 const identityFileSchema = z.strictObject({
   version: z.literal(1),
   public_key: key,

@@ -109,7 +109,7 @@ export function tlsTroubleIn(error: unknown, hasAuthority: boolean): ServerTroub
 function troubleOf(fault: string, hasAuthority: boolean): ServerTrouble {
   if (/^UnknownIssuer/.test(fault)) {
     return {
-      reason: "a certificate of an authority that is not trusted here",
+      reason: "a certificate from an untrusted authority",
       next: hasAuthority
         ? "the file in --ca (SLEAP_RTC_CA, ca) belongs to another authority: ask the server's administrator for the right one"
         : "if it is your lab's own, give its certificate with --ca FILE or SLEAP_RTC_CA",
@@ -124,7 +124,7 @@ function troubleOf(fault: string, hasAuthority: boolean): ServerTrouble {
   if (/not valid yet|NotValidYet/i.test(fault)) {
     return {
       reason: "a certificate that is not valid yet",
-      next: "is this computer's clock right?",
+      next: "check this computer's clock",
     };
   }
   if (/not valid for (any )?name|NotValidForName/i.test(fault)) {

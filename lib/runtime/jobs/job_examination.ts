@@ -59,7 +59,10 @@ export class JobExamination {
       return await preparation.objectionTo(client, question);
     } catch (error) {
       tasks.warn("Cannot search for a job's files", error, question.job_id);
-      return { code: "unsuitable", reason: "The worker cannot look for the job's files now" };
+      return {
+        code: "unsuitable",
+        reason: "The worker cannot search for the job's files right now",
+      };
     }
   }
 
@@ -70,7 +73,7 @@ export class JobExamination {
     try {
       return await bytesHad(inputs, places);
     } catch (error) {
-      tasks.warn("Nobody can say which of a job's files are here", error, job_id);
+      tasks.warn("Cannot check which of a job's files are already here", error, job_id);
       return undefined;
     }
   }

@@ -122,9 +122,9 @@ export class JobPreparation {
     );
     const inAll = sent.reduce((sum, file) => sum + file.bytes, 0);
     if (inAll > this.#inputsBytesMax) {
-      const reason = `Expected inputs of at most ${diskAmount(this.#inputsBytesMax)}, which this ` +
-        `worker takes for a job (its --inputs-max), got ${diskAmount(inAll)}; send less, or ` +
-        "name files that it has mounted";
+      const reason =
+        `The inputs are too large for this worker: ${diskAmount(inAll)} (its --inputs-max is ` +
+        `${diskAmount(this.#inputsBytesMax)}); upload less, or use files on its mounts`;
       return { code: "too_large", reason };
     }
     const left = await leftAside(join(this.#folder, "parts"), sent);
@@ -132,8 +132,9 @@ export class JobPreparation {
     const { bavail, bsize } = await statfs(this.#folder);
     const freeBytes = bavail * bsize + this.#spareableBytes() + left.spareableBytes;
     if (bytes + SPARE_BYTES <= freeBytes) return undefined;
-    const reason = `Expected ${diskAmount(bytes)} on the worker's disk, and ` +
-      `${diskAmount(SPARE_BYTES)} to spare, got ${diskAmount(freeBytes)}; make room there`;
+    const reason = `Not enough disk space on the worker: ${diskAmount(bytes)} plus ` +
+      `${diskAmount(SPARE_BYTES)} in reserve needed, ${diskAmount(freeBytes)} free; run ` +
+      "`sleap-rtc clean` on the worker, or free some space there";
     return { code: "too_large", reason };
   }
 
@@ -143,8 +144,9 @@ export class JobPreparation {
     const path = name === undefined ? undefined : this.#programs[name]?.path;
     if (path === undefined) return undefined;
     if (await within(isExecutable(path), LOOK_MS, LATE)) return undefined;
-    const reason = `The worker's ${name} is gone: no program is at ${path} any more; install it ` +
-      "again there, and restart the worker";
+    const reason =
+      `${name} is no longer installed at ${path} on the worker; reinstall it and restart the ` +
+      "worker";
     return { code: "no_runner", reason };
   }
 

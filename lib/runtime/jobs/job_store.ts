@@ -109,7 +109,7 @@ export class JobStore {
 
   #receive({ linkId, jobId, inputs: manifest, ...offer }: Effect<"receive">): void {
     const { folder: { inputs: folder }, ready } = this.#held.get(jobId);
-    this.#parts.tasks.begin("Inputs did not arrive", jobId, async () => {
+    this.#parts.tasks.begin("An upload failed", jobId, async () => {
       await this.#parts.sessions.receive(linkId, { ...offer, jobId, manifest, folder, ready });
       this.#happened({ type: "inputs_complete", jobId });
     });
@@ -119,7 +119,7 @@ export class JobStore {
     const link = this.#parts.sessions.link(linkId);
     if (link === undefined) return;
     const { events } = this.#held.folderOf(jobId);
-    this.#parts.tasks.begin("What was said of a job cannot be said again", jobId, () => {
+    this.#parts.tasks.begin("Cannot replay a job's events", jobId, () => {
       return this.#replays.begin(link, {
         open: () => events.open(),
         afterSequence,
@@ -150,7 +150,7 @@ export class JobStore {
     const job = this.#held.folderOf(jobId);
     const download = { jobId, manifest, folder: job.output };
     this.#downloads.add(download);
-    this.#parts.tasks.begin("Results did not go out", jobId, async () => {
+    this.#parts.tasks.begin("Cannot send the results", jobId, async () => {
       try {
         if (await this.#parts.sessions.send(linkId, download)) await job.markFetched();
       } finally {
@@ -161,7 +161,7 @@ export class JobStore {
 
   #discard(jobId: JobId): void {
     const { sessions, tasks } = this.#parts;
-    sessions.refuseInputs(jobId, "The lease of the job ended");
+    sessions.refuseInputs(jobId, "The job's reservation ended");
     const names = claimsOf(jobId, this.#held.get(jobId).inputs);
     const gone = this.#held.discard(jobId, sessions.claims.released([jobId]));
     sessions.claims.claim(names, gone);
@@ -183,6 +183,6 @@ export class JobStore {
     const { archive, sessions, tasks } = this.#parts;
     const gone = archive.dismiss(archive.folderOf(jobId));
     sessions.claims.claim([jobId], gone);
-    tasks.begin("What is left of a job cannot be removed", jobId, () => gone);
+    tasks.begin("Cannot remove a job's remaining files", jobId, () => gone);
   }
 }

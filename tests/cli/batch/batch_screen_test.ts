@@ -17,9 +17,9 @@ Deno.test("a terminal shows all videos in a line, and each worker in one", () =>
 
 Deno.test("a file gets one line for what counts, and the trackers' own to those who ask", () => {
   deepEqual(showBatch().io.outLines, [
-    "fly1.mp4: predicted on by gpu-a (1 of 3)",
-    "fly2.mp4 is sent again: Link to gpu-b closed",
-    "Nobody to predict on fly2.mp4, trying again: the room has no workers",
+    "fly1.mp4: finished on gpu-a (1 of 3)",
+    "Resubmitting fly2.mp4: Link to gpu-b closed",
+    "No worker is available for fly2.mp4, retrying: the room has no workers",
     "fly2.mp4 has failed",
   ]);
   equal(

@@ -28,7 +28,7 @@ Deno.test("the summary says what was found in each video, and what to do about t
     "fly3.mp4        -          -  not begun",
     "dark.mp4        0          0  /out/dark.predictions.slp",
   ]);
-  match(io.errLines[0] ?? "", /^No animal was found in dark\.mp4; try a lower --peak-threshold/);
+  match(io.errLines[0] ?? "", /^No animals were found in dark\.mp4\. Try a lower --peak-threshold/);
   equal(io.errLines[1], "fly2.mp4: No such codec");
 });
 
@@ -69,7 +69,7 @@ Deno.test("whoever lets go of a batch is told what goes on, and how to come back
     `{"event":"detached","video":"fly2.mp4","job_id":"${JOB}","standing":"running"}`,
   ]);
   deepEqual(io.errLines, [
-    "1 of 3 videos have predictions; workers go on with 1, and 1 are still to be sent",
-    "Go on with what is missing: the same command with --resume",
+    "1 of 3 videos tracked; 1 still running on workers, and 1 not yet submitted",
+    "To track the rest, run the same command with --resume",
   ]);
 });

@@ -95,9 +95,9 @@ Deno.test("videos are taken from where the command line says", () =>
 Deno.test("a wrong line is refused before anything is sent", () =>
   inFolder(async (folder) => {
     const cases = [
-      ["train", /Expected a configuration/],
-      ["train -c training_config -d .", /Expected labels to train on/],
-      ["train -c training_config -d . labels.slp", /Expected an override/],
+      ["train", /No configuration was given/],
+      ["train -c training_config -d .", /names no training labels/],
+      ["train -c training_config -d . labels.slp", /Invalid override/],
       ["train -c training_config -d . trainer_config.ckpt_dir=${x}", /interpolation/],
       ["train --prefix-map a", /--prefix-map takes 2 values/],
       ["predict --head_ckpt_path x", /--head_ckpt_path.*SLEAP_RTC_LOCAL=1/],

@@ -12,7 +12,7 @@ Deno.test("labels without a configuration are trained as SLEAP begins, and it is
     const file = await samplePackage(folder);
     await using job = await prepareTraining({ ...TRAINING, file, runner: "sleap-nn", epochs: 3 });
     deepEqual(job.spec["model_types"], ["single_instance"]);
-    match(job.facts.join("\n"), /none was given \(--config\): single_instance/);
+    match(job.facts.join("\n"), /\(no --config was given\): single_instance/);
   }));
 
 Deno.test("a job package of SLEAP 1.6 is trained and predicted as its script says", () =>

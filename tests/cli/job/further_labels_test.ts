@@ -26,8 +26,8 @@ Deno.test("labels to validate on are looked into and sent along", () =>
     match(job.facts.join("\n"), /Validation .*fly\.pkg\.slp: 3 labelled frames/);
     const wrong: [Partial<TrainingFlags>, number, RegExp][] = [
       [{ valLabels: [config] }, 3, /as SLEAP labels: it is a (text|JSON) file/],
-      [{ valLabels: [] }, 3, /val_labels_path, got a list.*--val-labels/],
-      [{ runner: "demo", configs: [] }, 2, /no --val-labels with --runner demo/],
+      [{ valLabels: [] }, 3, /val_labels_path is a list.*--val-labels/],
+      [{ runner: "demo", configs: [] }, 2, /--runner demo takes no --val-labels/],
       [{ valLabels: [validation] }, 3, /val has the keypoints .*, but .*fly\.pkg\.slp has head/],
     ];
     for (const [change, exitCode, message] of wrong) {
@@ -53,9 +53,9 @@ Deno.test("one model is trained on the labels of several files, also where all h
     deepEqual(judged.spec["val_packages"], names);
     match(job.facts.join("\n"), /monday.*\n.*tuesday.*\n.*friday/);
     const wrong: [Partial<TrainingFlags>, number, RegExp][] = [
-      [{ predict: true }, 2, /one file of labels with --predict/],
-      [{ valLabels: [file, file] }, 2, /one file of labels to validate on, or one for each/],
-      [{ runner: "demo" }, 2, /no second file of labels with --runner demo/],
+      [{ predict: true }, 2, /--predict works with only one labels file/],
+      [{ valLabels: [file, file] }, 2, /one validation labels file, or one for each/],
+      [{ runner: "demo" }, 2, /--runner demo takes no second file of labels/],
       [
         { moreFiles: [join(folder, "none.slp")] },
         3,

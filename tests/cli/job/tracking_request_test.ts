@@ -59,7 +59,7 @@ Deno.test("predictions are asked for with all models of some results", () =>
       "models/2-2.centered/training_config.yaml",
     ]);
     const cases: [Partial<TrackingFlags>, number, RegExp][] = [
-      [{ models: [] }, 2, /Expected --model FOLDER/],
+      [{ models: [] }, 2, /No model was given\. Add --model FOLDER/],
       [
         { models: [join(folder, "none")] },
         3,

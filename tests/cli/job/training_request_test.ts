@@ -84,8 +84,8 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
     const outside = join(folder, "outside.slp");
     await writeOutsideLabels(outside, ["/home/ann/clip.mp4"]);
     const cases: [Partial<TrainingFlags>, number, RegExp][] = [
-      [{ configs: ["c.yaml"] }, 2, /no --config with --runner demo/],
-      [{ resume: "c.ckpt" }, 2, /no --resume with --runner demo/],
+      [{ configs: ["c.yaml"] }, 2, /--runner demo takes no --config/],
+      [{ resume: "c.ckpt" }, 2, /--runner demo takes no --resume/],
       [{ file: text }, 3, /as SLEAP labels: it is a (text|JSON) file/],
       [{ file: outside }, 3, /it does not include the images from "\/home\/ann\/clip\.mp4"/],
       [{ file: join(folder, "none.slp") }, 3, /no such file/],
@@ -95,7 +95,7 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
         /none\.yaml does not exist/,
       ],
       [{ runName: "../up" }, 2, /run_name/],
-      [{ maps: ["nothing"] }, 2, /Expected FROM=TO for --map, got `nothing`/],
+      [{ maps: ["nothing"] }, 2, /--map: .nothing. is incomplete\. Write it as FROM=TO/],
     ];
     for (const [change, exitCode, message] of cases) {
       await rejects(prepareTraining({ ...flags, ...change }), isMistake(exitCode, message));
@@ -204,7 +204,7 @@ Deno.test("a training goes on from a checkpoint of earlier results, and says so"
     ok(job.spec.kind === "train" && job.spec.runner === "sleap-nn");
     equal(job.spec["resume_ckpt"], "resume/checkpoint.ckpt");
     deepEqual(job.others, [{ path: "resume/checkpoint.ckpt", local: join(run, "best.ckpt") }]);
-    match(job.facts.join("\n"), /Going on from .*best\.ckpt/);
+    match(job.facts.join("\n"), /Resuming from .*best\.ckpt/);
     await Deno.mkdir(join(folder, "results", "other"));
     await Deno.writeTextFile(join(folder, "results", "other", "best.ckpt"), "weights");
     await rejects(prepareTraining(flags), isMistake(3, /contains several models.*fly.*other/));
@@ -220,7 +220,7 @@ Deno.test("a model that has had all its epochs is refused before anything is sen
     await Deno.writeTextFile(join(run, "best.ckpt"), "weights");
     await Deno.writeTextFile(join(run, "training_log.csv"), "epoch,val/loss\n0,0.5\n1,0.4\n");
     const flags: TrainingFlags = { ...TRAINING, file, resume: run, epochs: 2 };
-    await rejects(prepareTraining(flags), isMistake(3, /more than the 2 epochs/));
+    await rejects(prepareTraining(flags), isMistake(3, /already trained for 2 epochs/));
   }));
 
 Deno.test("a job package of SLEAP 1.4 is trained by its own configuration", () =>

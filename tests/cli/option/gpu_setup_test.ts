@@ -58,7 +58,7 @@ test("a machine without a driver says so and works", [], async (take, notes) => 
 
 test("all that are visible, or those that are named", [0, 1, 2].map(t4), async (take, notes) => {
   deepEqual(await offered(take([], { visible: "" })), ["- 0 -"]);
-  deepEqual(notes, ["No GPU: CUDA_VISIBLE_DEVICES= shows none of 3"]);
+  deepEqual(notes, ["No GPU: CUDA_VISIBLE_DEVICES= hides every GPU (3 installed)"]);
   deepEqual(await offered(take([], { visible: "2,1" })), ["GPU-1 15360 T4", "GPU-2 15360 T4"]);
   deepEqual(await offered(take([2, 0, 2])), ["GPU-0 15360 T4", "GPU-2 15360 T4"]);
   deepEqual(await offered(take([1], { config: STATED })), ["GPU-1 9 A5000"]);
@@ -70,7 +70,7 @@ test(
   [LOST, t4(1)],
   async (take, notes) => {
     deepEqual(await offered(take([])), ["GPU-1 15360 T4"]);
-    match(notes.join(), /GPU 0 is left out: .*lost/);
+    match(notes.join(), /Skipping GPU 0: .*lost/);
     const broken = { exitCode: 2, message: /GPU 0 does not work: .*lost/ };
     await rejects(take([0, 1]), broken);
     await rejects(take([], { visible: "0" }), broken);
@@ -82,7 +82,7 @@ test("no GPU is offered twice", [0, 1].map(t4), async (take, notes) => {
   await using _perCard = await take([1]);
   await rejects(take([0, 1]), taken);
   deepEqual(await offered(take([])), ["GPU-0 15360 T4"]);
-  match(notes.join(), /GPU 1 is left out: another worker/);
+  match(notes.join(), /Skipping GPU 1: another worker/);
   await using _rest = await take([]);
   await rejects(take([0]), taken);
   await rejects(take([]), taken);

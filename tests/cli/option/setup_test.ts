@@ -113,7 +113,10 @@ Deno.test({
       const env = (name: string) => name === "PATH" ? `/no-such:relative:${folder}` : undefined;
       equal(await findExecutable("sleap-nn", env), undefined);
       const empty = new Config([]);
-      await rejects(runnerSetup([], empty, env), isMistake(2, /try things out with --runner demo/));
+      await rejects(
+        runnerSetup([], empty, env),
+        isMistake(2, /test without it using --runner demo/),
+      );
       deepEqual(await runnerSetup(["demo"], empty, env), {
         runners: ["demo"],
         executables: { programs: {} },

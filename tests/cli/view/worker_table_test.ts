@@ -50,10 +50,10 @@ const ADMIN = { via: "admin", tookMs: 3.21 } as const;
 
 Deno.test("the table tells who is there and who answered", () => {
   deepEqual(workerLines(LIST, ADMIN, { columns: 100, isColored: false }), [
-    "WORKER   STATUS              GPU MEMORY  MODEL      JOB           OWNER       HEARD",
-    "gpu-a *  available              24.5 GB  RTX A5000  -             -           0ms ago",
-    "gpu-b    busy                     16 GB  RTX A5000  job-12345678  ann@laptop  340ms ago",
-    "gpu-c    available (silent)           -  -          -             -           -",
+    "WORKER   STATUS               GPU MEMORY  MODEL      JOB           OWNER       SEEN",
+    "gpu-a *  available               24.5 GB  RTX A5000  -             -           0ms ago",
+    "gpu-b    busy                      16 GB  RTX A5000  job-12345678  ann@laptop  340ms ago",
+    "gpu-c    available (offline)           -  -          -             -           -",
     "",
     "3 workers, 1 available, admin gpu-a, answered by admin in 3.2 ms",
     "* admin",
@@ -112,7 +112,7 @@ Deno.test("a GPU that others use, or that failed, is told beside the status", ()
     [{ gpu_in_use_by_others: true }, true, "available (in use by others)"],
     [{ gpu_in_use_by_others: false }, true, "available"],
     [{ gpu_in_use_by_others: true, gpu_fault: "GPU is lost" }, true, "available (GPU failed)"],
-    [{ gpu_in_use_by_others: true }, false, "available (silent)"],
+    [{ gpu_in_use_by_others: true }, false, "available (offline)"],
     [{ is_trying_trainer: true }, true, "available (self-test running)"],
     [{ trainer_fault: "No module named 'torch'" }, true, "available (trainer failed)"],
   ];
@@ -158,7 +158,7 @@ Deno.test("versions are shown where one is not ours", () => {
 
 Deno.test("on narrow screens the less important columns go first", () => {
   const heads: [number, string[]][] = [
-    [100, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER", "HEARD"]],
+    [100, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER", "SEEN"]],
     [82, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER"]],
     [70, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB", "OWNER"]],
     [56, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB"]],

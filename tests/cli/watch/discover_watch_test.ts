@@ -90,7 +90,7 @@ Deno.test("elsewhere than on a terminal, each change is a line", () => {
     "12:03:07 gpu-b busy → available",
     "12:03:07 gpu-a left",
     "12:03:08 gpu-b has updated its properties",
-    "12:03:08 gpu-c available, silent",
+    "12:03:08 gpu-c available, offline",
   ]);
 });
 
@@ -142,7 +142,7 @@ Deno.test("on a terminal the table changes in place, and the last changes stand 
   match(io.drawn[0] ?? "", /gpu-a \* +available/);
   match(io.drawn[1] ?? "", /gpu-b +busy +16 GB +- +job-12345678/);
   const last = io.drawn.at(-1) ?? "";
-  match(last, /gpu-c +available \(silent\)/);
+  match(last, /gpu-c +available \(offline\)/);
   match(last, /admin gpu-b, answered by the local copy on gpu-a in 0\.0 ms/);
   equal(last.match(/12:03:0\d/g)?.length, 5);
   for (const text of io.drawn) ok(text.split("\n").length <= 24, text);

@@ -72,7 +72,7 @@ Deno.test("doctor: a certificate that is not trusted, and one that is", () =>
     const server = `https://localhost:${port}`;
     assertFound(
       await findingsAt(server),
-      ["error server", /a certificate of an authority that is not trusted here; .*--ca FILE/],
+      ["error server", /a certificate from an untrusted authority; .*--ca FILE/],
     );
     assertFound(
       await findingsAt(server, AUTHORITY),

@@ -89,7 +89,7 @@ test("whoever is put out loses every link at once, and does not come back", asyn
   await rejects(fetchMembers(access, SIGNAL), /ROOM_REFUSED/);
   await owner.invite({ ...ANN, name: "cy" });
   for (const name of ["bob", "ann"]) {
-    await rejects(owner.putOut([name]), /got none; there are invites for cy$/);
+    await rejects(owner.putOut([name]), /No member is named .* There are invites for: cy$/);
   }
 });
 

@@ -32,11 +32,11 @@ Deno.test("a command gets the files and its folder, each as one word, without a 
 Deno.test("a command that the worker does not have is refused with those that it has", () => {
   for (const command of ["rm", "constructor", "to_csv"]) {
     const job = runnerJobOf({ ...SPEC, command });
-    match(job.objection(OFFER) ?? "", new RegExp(`no command ${command}; it has to-csv$`));
-    throws(() => commandOf({ ...SPEC, command }, PATHS, OFFER), /found none/);
+    match(job.objection(OFFER) ?? "", new RegExp(`no command ${command} \\(available: to-csv\\)$`));
+    throws(() => commandOf({ ...SPEC, command }, PATHS, OFFER), /is not configured on this worker/);
   }
   equal(runnerJobOf(SPEC).objection(OFFER), undefined);
-  match(runnerJobOf(SPEC).objection(EXECUTABLES) ?? "", /it has none$/);
+  match(runnerJobOf(SPEC).objection(EXECUTABLES) ?? "", /\(available: none\)$/);
 });
 
 Deno.test("arguments that a client would like to add are refused", () => {

@@ -44,7 +44,7 @@ const refused: [string, unknown, RegExp][] = [
   ["an unknown field", { ...DEMO, max_epoch: 3 }, /max_epoch/],
   ["a configuration for demo", { ...DEMO, config_content: "a: 1" }, /config_content/],
   ["no configuration", { ...SLEAP_NN, config_content: undefined }, /export one in SLEAP/],
-  ["a blank configuration", { ...SLEAP_NN, config_content: " \n" }, /Expected config_content/],
+  ["a blank configuration", { ...SLEAP_NN, config_content: " \n" }, /config_content must be/],
   [
     "a configuration too long in bytes, not in characters",
     { ...SLEAP_NN, config_content: "é".repeat(CONFIG_BYTES_MAX / 2 + 1) },

@@ -6,14 +6,14 @@ import { machineFaultOf } from "../../../lib/job/runner/machine_fault.ts";
 const complaints: [complaint: string, advice: RegExp | undefined][] = [
   [
     "torch.AcceleratorError: CUDA error: no kernel image is available for execution on the device",
-    /execution on the device: its PyTorch has nothing for this GPU; .*cu126/,
+    /execution on the device: this PyTorch build does not support the GPU; .*cu126/,
   ],
   // sleap-nn 0.0.5, installed today.
   ["ImportError: cannot import name 'Tensor' from 'kornia.core'", /--reinstall "sleap\[nn\]"/],
   ["ModuleNotFoundError: No module named 'torch'", /--reinstall "sleap\[nn\]"/],
   [
     "ImportError: libGL.so.1: cannot open shared object file: No such file",
-    /library of the system/,
+    /a system library/,
   ],
   ["RuntimeError: The NVIDIA driver on your system is too old (found version 11040)", /update/],
   ["bwrap: execvp /apps/sleap-nn: No such file or directory", /directory: .*--sandbox off/],

@@ -144,11 +144,11 @@ for (const [what, spec, args] of vectors) {
 Deno.test("a runner's errors say what was wanted and what to do next", () => {
   throws(
     () => commandOf(SLEAP_NN, PATHS, { programs: {}, self: EXECUTABLES.self }),
-    /Expected sleap-nn on this worker, found none; install it with/,
+    /sleap-nn is not installed on this worker; install it with/,
   );
   throws(
     () => runnerJobOf({ ...DEMO, runner: "bash" }),
-    /one of sleap-nn, demo, .* got one for bash/,
+    /Unknown runner bash \(available: sleap-nn, demo, /,
   );
   for (const path of ["/jobs/${oc.env:HOME}/a.slp", "/jobs/a\nb.slp"]) {
     throws(

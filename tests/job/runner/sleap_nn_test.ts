@@ -117,7 +117,7 @@ Deno.test("an option that the worker's version lacks is refused with the version
   const job = runnerJobOf({ ...TRACK, frame_filter: "predicted" });
   match(
     job.objection(withVersion("0.0.5")) ?? "",
-    /0\.1\.0 or newer .*only_predicted.* got 0\.0\.5/,
+    /only_predicted.* needs sleap-nn 0\.1\.0 or newer.* has 0\.0\.5/,
   );
   equal(job.objection(withVersion("0.1.0")), undefined);
   equal(job.objection(EXECUTABLES), undefined);
@@ -195,7 +195,7 @@ Deno.test("results on a package that was made for the job name its videos, by th
   equal(runnerJobOf({ ...TRACK, ...wish }).objection(executables), undefined);
   match(
     runnerJobOf({ ...TRACK, ...wish }).objection(EXECUTABLES) ?? "",
-    /give a \.pkg\.slp/,
+    /use a \.pkg\.slp/,
   );
   // Whoever has it in an archive can bring it back.
   const other = { ...TRACK, restore_source_videos: "if_possible" };

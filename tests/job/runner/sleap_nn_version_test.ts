@@ -41,8 +41,10 @@ for (const [version, word, since] of faults) {
     const fault = versionFault(version, ["track", "--data_path", "fly.slp", word]);
     equal(
       fault,
-      since === undefined ? undefined : `Expected sleap-nn ${since} or newer for ${word}, got ` +
-        `${version}; update sleap-nn on that worker, or do without`,
+      since === undefined
+        ? undefined
+        : `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; update ` +
+          "sleap-nn on that worker, or remove the option",
     );
   });
 }

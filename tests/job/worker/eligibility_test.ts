@@ -136,7 +136,7 @@ for (const [wanted, sleapNnVersion, isRefused] of versions) {
     const objection = refusalFor(spec, inputs("fly.pkg.slp", 7), trainers);
     match(
       objection?.reason ?? "",
-      isRefused ? /^The configuration is of sleap-nn .* has 0\./ : /^$/,
+      isRefused ? /^The configuration is for sleap-nn .* has 0\./ : /^$/,
     );
   });
 }

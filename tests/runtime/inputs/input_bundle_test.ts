@@ -103,7 +103,7 @@ Deno.test("a refused archive leaves nothing behind", () =>
     const before = Deno.env.get("TMPDIR");
     Deno.env.set("TMPDIR", temporary);
     try {
-      await rejects(InputBundle.open(path), /climbs out/);
+      await rejects(InputBundle.open(path), /to leave its folder/);
     } finally {
       if (before === undefined) Deno.env.delete("TMPDIR");
       else Deno.env.set("TMPDIR", before);

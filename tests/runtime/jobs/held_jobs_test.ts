@@ -44,7 +44,7 @@ test("a release in the middle of an upload ends it, and leaves no folder", WRITE
   await client.next("job_lease");
   const upload = await client.upload(ONE);
   client.end.say({ type: "job_release", job_id: ONE });
-  await rejects(upload.done, /The lease of the job ended/);
+  await rejects(upload.done, /The job's reservation ended/);
   await until("the folder's end", () => !existsSync(lab.jobFolder(ONE)));
   await client.reserve(TWO);
   await client.next("job_lease", TWO);

@@ -83,7 +83,7 @@ test("what has arrived already needs no room", async ({ folder, preparation }) =
   await Deno.mkdir(join(folder, "parts"));
   equal((await preparation.objectionOfDisk(inputs))?.code, "too_large");
   const reason = async () => (await preparation.objectionOfDisk(inputs))?.reason ?? "";
-  const toCome = async () => /Expected ([\d.]+) MB/.exec(await reason())?.[1];
+  const toCome = async () => /on the worker: ([\d.]+) MB/.exec(await reason())?.[1];
   const less = (arrived: number) => ((bytes - arrived) / 1e6).toFixed(0);
   await Deno.writeFile(join(folder, "parts", `${sha256}.part`), new Uint8Array(4_096_000));
   equal(await toCome(), less(4_096_000));
@@ -93,7 +93,7 @@ test("what has arrived already needs no room", async ({ folder, preparation }) =
   await Deno.writeFile(join(folder, "parts", `${sha256}.whole`), new Uint8Array(8_192_000));
   equal(await toCome(), less(8_192_000));
   // A whole file of another job that did not run would be given up; it need not be all there.
-  const free = async () => 1e6 * Number(/got ([\d.]+) MB/.exec(await reason())?.[1]);
+  const free = async () => 1e6 * Number(/([\d.]+) MB free/.exec(await reason())?.[1]);
   const before = await free();
   const other = join(folder, "parts", `${"b".repeat(64)}.whole`);
   await Deno.writeTextFile(other, "");
@@ -142,8 +142,9 @@ test("inputs above the worker's own limit are refused, whatever has arrived of t
   equal(await preparation.objectionOfDisk(inputs(1_000_000)), undefined);
   deepEqual(await preparation.objectionOfDisk(inputs(1_100_000)), {
     code: "too_large",
-    reason: "Expected inputs of at most 1.0 MB, which this worker takes for a job (its " +
-      "--inputs-max), got 1.1 MB; send less, or name files that it has mounted",
+    reason:
+      "The inputs are too large for this worker: 1.1 MB (its --inputs-max is 1.0 MB); upload " +
+      "less, or use files on its mounts",
   });
 });
 
@@ -156,7 +157,7 @@ test("inputs that the disk cannot take are refused", async (worker) => {
   equal(objection?.code, "too_large");
   match(
     objection?.reason ?? "",
-    /^Expected 4503599627 MB on the worker's disk, and 100 MB to spare, got [\d.]+ MB; make room/,
+    /^Not enough disk space on the worker: 4503599627 MB plus 100 MB in reserve needed, [\d.]+ MB free/,
   );
 });
 

@@ -99,7 +99,7 @@ test(
     await client.next("job_lease");
     const upload = await client.upload(ONE);
     const stopped = lab.service.stop();
-    await rejects(upload.done, /The lease of the job ended/);
+    await rejects(upload.done, /The job's reservation ended/);
     await stopped;
     client.start(ONE);
     equal((await client.next("job_refused")).code, "unknown_job");

@@ -51,7 +51,7 @@ Deno.test("journal follower: more than it reads at once is read the next time", 
   }));
 
 const spoilt: [string, string, RegExp][] = [
-  ["no JSON", "weights\n", /Invalid line in the supervisor's journal: Expected JSON/],
+  ["no JSON", "weights\n", /Invalid line in the supervisor's journal: Invalid JSON/],
   [
     "another stream",
     '{"stream":"stdin","text":""}\n',

@@ -27,7 +27,7 @@ const trainers: [what: string, script: string, hasGpu: boolean, wanted: RegExp][
     "its PyTorch has nothing for the GPU",
     `echo '${NO_KERNEL}' >&2; echo 'Compile with TORCH_USE_CUDA_DSA' >&2; exit 1`,
     true,
-    /^fails no kernel image .* for execution: its PyTorch has nothing for this GPU/,
+    /^fails no kernel image .* for execution: this PyTorch build does not support the GPU/,
   ],
   [
     "it complains of what may be the trial's fault",

@@ -21,5 +21,5 @@ export function startsWith(bytes: Uint8Array, signature: string): boolean {
 
 /** What is thrown where a file is not as HDF5 has it, but as `got` says. */
 export function damaged(got: string): Error {
-  return new LabelsDamaged(`The HDF5 file is damaged: it has ${got}. Copy or save it again.`);
+  return new LabelsDamaged(`The HDF5 file is damaged (${got}). Copy or save it again.`);
 }

@@ -31,7 +31,7 @@ export async function overwriteTexts(
   using file = await Deno.open(path, { read: true, write: true });
   const found = new Map<number, TextPatch>();
   const start = commonStart(patches.map(({ before }) => before));
-  if (start.length === 0) throw new Error("Expected texts that begin alike, got others");
+  if (start.length === 0) throw new Error("The texts to replace do not share a prefix");
   const longest = Math.max(...patches.map(({ before }) => before.length));
   const buffer = Buffer.alloc(CHUNK_BYTES + longest);
   let [place, kept] = [0, 0];
