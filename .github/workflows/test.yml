@@ -21,6 +21,8 @@ jobs:
         with:
           # The compatibility test runs an earlier release.
           fetch-depth: 0
+      - name: Allow the user namespaces that the job sandbox uses
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run
       - if: always()
         uses: actions/upload-artifact@v4
