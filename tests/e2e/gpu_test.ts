@@ -137,12 +137,16 @@ Deno.test({
       const worker = (more: Readonly<Record<string, string>>, gpu: readonly string[]) =>
         stage.lab.start(["worker", "--runner", "demo", ...gpu], { ...env, ...more });
       const cases: [Record<string, string>, string[], RegExp][] = [
-        [{ CUDA_VISIBLE_DEVICES: "1" }, ["--gpu", "0"], /for --gpu \(1, since CUDA_VIS.* got 0/],
-        [{}, ["--gpu", "7"], /Expected one of this machine's GPUs for --gpu \(0, 1\), got 7/],
+        [
+          { CUDA_VISIBLE_DEVICES: "1" },
+          ["--gpu", "0"],
+          /GPU 0 is not available\. Choices for --gpu: 1, since CUDA_VIS/,
+        ],
+        [{}, ["--gpu", "7"], /GPU 7 is not available\. Choices for --gpu: 0, 1\./],
         [
           { CUDA_VISIBLE_DEVICES: "" },
           ["--gpu", "0"],
-          /for --gpu \(none, since CUDA_VISIBLE_DEVICES= hides the others\), got 0/,
+          /GPU 0 is not available\. .*: none, since CUDA_VISIBLE_DEVICES= hides the others/,
         ],
       ];
       for (const [more, gpu, message] of cases) {
@@ -151,7 +155,10 @@ Deno.test({
       }
       await Deno.writeTextFile(join(stage.folder, "nvidia-smi"), "#!/bin/sh\necho mad\n");
       const { stderr } = await endsWith(worker({}, []), 2);
-      assert.match(stderr, /output "mad"; update the driver; repair the driver, or state the GPU/);
+      assert.match(
+        stderr,
+        /output "mad"; update the driver\. Repair the driver, or give --gpu-memory/,
+      );
 
       const looked = await endsWith(stage.lab.start(["version", "--verbose"], env), 0);
       assert.match(looked.stdout, /^GPUs {6}unknown\n {10}NVML cannot be loaded: /m);

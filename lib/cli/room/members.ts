@@ -76,19 +76,19 @@ function memberLines(found: RoomMembers, io: Io): readonly string[] {
   const table = tableLines(rows, [
     { head: "INVITE FOR", droppedAt: 0, cell: ({ name }) => cleanText(name) },
     {
-      head: "MACHINES",
+      head: "COMPUTERS",
       droppedAt: 0,
       cell: ({ machines, machines_max: max }) =>
         max === null ? `${machines}` : `${machines} of ${max}`,
     },
     {
-      head: "NEWCOMERS",
+      head: "VALID",
       droppedAt: 2,
       cell: ({ is_out, expires_at }) =>
         is_out ? "no" : expires_at === null ? "yes" : `until ${day(expires_at)}`,
     },
-    { head: "MADE", droppedAt: 3, cell: ({ made_at }) => day(made_at) },
-    { head: "HERE", droppedAt: 1, cell: ({ here }) => here.map(cleanText).join(", ") || "-" },
+    { head: "CREATED", droppedAt: 3, cell: ({ made_at }) => day(made_at) },
+    { head: "ONLINE", droppedAt: 1, cell: ({ here }) => here.map(cleanText).join(", ") || "-" },
   ], io);
   return [...table, ...footer];
 }

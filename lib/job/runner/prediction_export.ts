@@ -31,7 +31,7 @@ def said(path):
 def writer(name):
     if hasattr(sio, name):
         return getattr(sio, name)
-    sys.exit(f"Expected a sleap-io with {name}, got {sio.__version__}; update SLEAP on this worker")
+    sys.exit(f"sleap-io {sio.__version__} does not support {name}; update SLEAP on this worker")
 
 labels = sio.load_slp(predictions, open_videos=False)
 for video in labels.videos:

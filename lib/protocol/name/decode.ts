@@ -15,7 +15,7 @@ export type Decoded<T> =
  * import { decodeJson } from "./decode.ts";
  * import { deepEqual } from "node:assert/strict";
  * import { z } from "zod";
- * deepEqual(decodeJson("{", z.object({})), { ok: false, reason: "Expected JSON, got `{`" });
+ * deepEqual(decodeJson("{", z.object({})), { ok: false, reason: "Invalid JSON: `{`" });
  * ```
  */
 export function decodeJson<T>(text: string, schema: z.ZodType<T>): Decoded<T> {

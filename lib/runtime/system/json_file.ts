@@ -6,7 +6,7 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 /**
  * What stands in the file at `path`, as `schema` has it; `undefined` where there is no such file.
  *
- * @param expected What the file should be, to follow "Expected" in a sentence.
+ * @param expected What the file should be, to follow "Cannot read" in a sentence.
  * @throws {Error} Where it cannot be read, or has something else in it.
  */
 export async function readJsonFile<T>(

@@ -22,5 +22,5 @@ Deno.test("a program gets files under their names, and in folders where two have
 
 Deno.test("a name that no program can have is a mistake", () => {
   throws(() => prepareCommand({ ...FLAGS, command: "to csv" }), isMistake(2, /run name/));
-  throws(() => prepareCommand({ ...FLAGS, files: [] }), isMistake(2, /Expected a file/));
+  throws(() => prepareCommand({ ...FLAGS, files: [] }), isMistake(2, /Name at least one file/));
 });

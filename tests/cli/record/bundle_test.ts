@@ -69,5 +69,5 @@ Deno.test("wrong settings are named in a bundle, without their values", () =>
     const secret = newRoomSecret();
     const text = await bundleOf(home, 'ice_servers = ["LEAK"]', [`CUDA out of memory ${secret}`]);
     doesNotMatch(text, new RegExp(`LEAK|${secret}`));
-    match(text, /Skipped settings: .* for ice_servers[^]*CUDA out of memory/);
+    match(text, /Skipped settings: ice_servers[^]*CUDA out of memory/);
   }));

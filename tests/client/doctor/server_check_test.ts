@@ -80,7 +80,7 @@ Deno.test("doctor: a certificate that is not trusted, and one that is", () =>
     );
     assertFound(
       await findingsAt(`http://localhost:${port}`),
-      ["error server", /a server with TLS; begin its address with https/],
+      ["error server", /probably uses TLS; begin its address with https/],
     );
   }, { cert: CERTIFICATE, key: CERTIFICATE_KEY }));
 

@@ -137,6 +137,6 @@ test("an invite whose time is over lets in nobody new", async ({ owner, begin })
 
 test("a member is no owner", async ({ owner }) => {
   const member = new RoomOwner(accessBy(await owner.invite(ANN)), SIGNAL);
-  await rejects(member.invite(ANN), /Expected the room's owner, got one of its members/);
+  await rejects(member.invite(ANN), /Only the room's owner/);
   await rejects(member.rotate(), /Only the room's owner/);
 });

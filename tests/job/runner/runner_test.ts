@@ -153,7 +153,7 @@ Deno.test("a runner's errors say what was wanted and what to do next", () => {
   for (const path of ["/jobs/${oc.env:HOME}/a.slp", "/jobs/a\nb.slp"]) {
     throws(
       () => commandOf(SLEAP_NN, { ...PATHS, inputOf: () => path }, EXECUTABLES),
-      /without control characters and `\$\{`/,
+      /contains a control character or `\$\{`/,
     );
   }
 });

@@ -61,19 +61,19 @@ const configs: [string, JobSpec, RegExp][] = [
   [
     "that is none",
     { ...FRESH, config_content: "a: 1" },
-    /^Expected .* \(configuration 1, line 1\)$/,
+    /^model_config is missing.* \(configuration 1, line 1\)$/,
   ],
   [
     "that names a file of the worker",
     { ...FRESH, config_content: NAMES_A_FILE },
-    /test_file_path, got "\/etc\/shadow".*configuration 1, line 1/,
+    /test_file_path is "\/etc\/shadow".*configuration 1, line 1/,
   ],
   [
     "that does so in a later model",
     { ...FRESH, next_config_contents: [NAMES_A_FILE] },
     /shadow.*configuration 2, line 1/,
   ],
-  ["that goes on from a file", { ...FRESH, config_content: RESUMES }, /resume_ckpt_path, got "a"/],
+  ["that goes on from a file", { ...FRESH, config_content: RESUMES }, /resume_ckpt_path is "a"/],
   ["whose checkpoint was sent", { ...RESUMED, config_content: RESUMES }, /^$/],
 ];
 for (const [what, spec, reason] of configs) {
