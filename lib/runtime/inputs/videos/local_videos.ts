@@ -14,8 +14,8 @@ import {
   type Reference,
   type Resolution,
   resolveVideos,
-  type Route,
   tailRoutes,
+  type VideoRoute,
 } from "./resolver.ts";
 
 /** The formats that SLEAP reads. Labels from someone else could otherwise get any file uploaded. */
@@ -58,13 +58,13 @@ export async function findLocalVideos<Video extends LocalReference>(
 function localRoutes(
   video: LocalReference,
   { moved = [], maps = [], archive }: LocalSearch,
-): Route[][] {
+): VideoRoute[][] {
   const [replaced] = mapRoutes(video, moved, "own");
   if (replaced !== undefined) return [[replaced]];
   const { folder, files: [first = ""] } = video;
   const isUnpacked = archive !== undefined && isWithin(archive.folder, folder);
   // sleap-nn starts relative paths in the current folder, but they were often saved from the labels'.
-  const exact = (isUnpacked ? [folder] : [folder, Deno.cwd()]).map((base): Route => ({
+  const exact = (isUnpacked ? [folder] : [folder, Deno.cwd()]).map((base): VideoRoute => ({
     kind: "own",
     relocate: (file) => {
       if (isAbsolute(file)) return file;

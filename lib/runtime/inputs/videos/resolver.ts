@@ -33,7 +33,7 @@ export interface Reference extends ListedVideo {
 }
 
 /** One way to turn the paths of a reference into paths on this machine. */
-export interface Route {
+export interface VideoRoute {
   /**
    * `own`: the user's own file, which needs no check. `stated`: a substitute at the path that the
    * labels or a map state. `guess`: only the end of the path agrees.
@@ -52,7 +52,7 @@ export interface FoundFile {
 /** The files of one machine. */
 export interface Storage<Video extends Reference> {
   /** Groups of routes. A later group is tried only if the earlier ones give no match. */
-  routes(video: Video): readonly (readonly Route[])[];
+  routes(video: Video): readonly (readonly VideoRoute[])[];
   find(path: string): Promise<FoundFile | undefined>;
   fingerprint(path: string): Promise<string>;
   shapes(path: string, dataset: string | undefined): Promise<readonly VideoShape[]>;
@@ -65,7 +65,7 @@ export interface Match {
   readonly paths: readonly string[];
   /** The first file, for messages. */
   readonly name: string;
-  readonly kind: Route["kind"];
+  readonly kind: VideoRoute["kind"];
   readonly verified: "content" | "shape" | "nothing";
   /** How well it fits; higher is better. */
   readonly rank: number;
@@ -228,8 +228,8 @@ export function evenSample<T>(items: readonly T[], max: number): readonly T[] {
 export function mapRoutes(
   { files }: ListedVideo,
   maps: readonly PathMap[],
-  kind: Route["kind"],
-): Route[] {
+  kind: VideoRoute["kind"],
+): VideoRoute[] {
   const first = files.find((file) => mappedPaths(file, maps).length > 0);
   if (first === undefined) return [];
   return mappedPaths(first, maps).map((_, choice) => ({
@@ -239,7 +239,7 @@ export function mapRoutes(
 }
 
 /** Guesses that append the end of the video's path, at least `partsMin` parts of it, to `prefix`. */
-export function tailRoutes({ files }: ListedVideo, prefix: string, partsMin: number): Route[] {
+export function tailRoutes({ files }: ListedVideo, prefix: string, partsMin: number): VideoRoute[] {
   const parts = partsOf(files[0] ?? "");
   const start = Math.max(parts.lastIndexOf("..") + 1, parts.length - TAIL_PARTS_MAX);
   return Array.from({ length: parts.length - partsMin - start + 1 }, (_, offset) => ({
@@ -252,7 +252,7 @@ export function tailRoutes({ files }: ListedVideo, prefix: string, partsMin: num
 export function packedRoutes(
   { files: [first = ""] }: ListedVideo,
   packed: readonly string[],
-): Route[] {
+): VideoRoute[] {
   const parts = partsOf(first.normalize());
   const namesakes = packed.filter((path) => path.normalize().endsWith(parts.at(-1) ?? ""));
   const byTail = Map.groupBy(namesakes, (path) => sharedTail(parts, partsOf(path.normalize())));

@@ -17,8 +17,8 @@ import {
   type Reference,
   type Resolution,
   resolveVideos,
-  type Route,
   tailRoutes,
+  type VideoRoute,
 } from "./resolver.ts";
 
 /** Candidates listed for each missing video. */
@@ -135,7 +135,7 @@ export class WorkerVideos {
     return { code: "unsuitable", reason, missing };
   }
 
-  #mountRoutes(video: Reference, { maps, learnt }: WorkerSearch): Route[][] {
+  #mountRoutes(video: Reference, { maps, learnt }: WorkerSearch): VideoRoute[][] {
     const { parts } = foreignPathOf(video.files[0] ?? "");
     const isBare = parts.length - parts.lastIndexOf("..") <= 2;
     // A bare name is not enough without the content: many folders have a video.mp4.
