@@ -1,21 +1,20 @@
 /**
- * Tries every attack of `docs/security.md` by the tests that it names, each by itself, and then gives each
+ * Tries every attack of `proof/attack_table.ts` by the tests that it names, each by itself, and then gives each
  * decoder a million hostile inputs. Exit 1 where an attack succeeds or has no test, or a decoder fails.
  */
 
 import { fileURLToPath } from "node:url";
 import { enter } from "./proof/entrance.ts";
-import { type Attack, attacksIn } from "./proof/attack_table.ts";
+import { type Attack, ATTACKS } from "./proof/attack_table.ts";
 import { byteDecoders } from "./proof/decoders/byte_decoders.ts";
 import { textDecoders } from "./proof/decoders/text_decoders.ts";
 import { tryDecoder } from "./proof/decoders/trial.ts";
 
-const TABLE = new URL("../docs/security.md", import.meta.url);
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const HELP = `Usage: deno task prove-security
 
-Tries every attack in docs/security.md, some minutes, and then a million inputs at each decoder, an hour
-or more`;
+Runs the tests of every attack in scripts/proof/attack_table.ts (a few minutes), then fuzzes each decoder
+with a million inputs (an hour or more)`;
 const LAST_CHARACTERS = 2_000;
 const HOSTILE = { inputs: 1_000_000, seed: 1 };
 
@@ -25,7 +24,7 @@ async function prove(args: readonly string[]): Promise<boolean> {
     return true;
   }
   let isRight = true;
-  for (const attack of attacksIn(await Deno.readTextFile(TABLE))) {
+  for (const attack of ATTACKS) {
     isRight = await isStopped(attack) && isRight;
   }
   for (const decoder of [...textDecoders(), ...await byteDecoders()]) {
@@ -37,9 +36,9 @@ async function prove(args: readonly string[]): Promise<boolean> {
 }
 
 /** Runs the tests of one attack. */
-async function isStopped({ who, tests }: Attack): Promise<boolean> {
+async function isStopped({ attack, defense, tests }: Attack): Promise<boolean> {
   let passed = 0;
-  for (const { name, file } of tests) {
+  for (const [file, name] of tests) {
     const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["test", "-A", "--filter", name, file],
       cwd: ROOT,
@@ -48,17 +47,17 @@ async function isStopped({ who, tests }: Attack): Promise<boolean> {
     const said = new TextDecoder().decode(stdout);
     const count = Number(/(\d+) passed/.exec(said)?.[1] ?? 0);
     if (success && count === 0 && /[1-9]\d* ignored/.test(said)) {
-      say(`UNTRIED  ${who}: ${/\(left out: .*\)/.exec(said)?.[0] ?? name}`);
+      say(`UNTRIED  ${attack}: ${/\(left out: .*\)/.exec(said)?.[0] ?? name}`);
       continue;
     }
     if (!success || count === 0) {
-      say(`WRONG  ${who}: ${file}, ${name}`);
+      say(`WRONG  ${attack}: ${file}, ${name}`);
       say((said + new TextDecoder().decode(stderr)).slice(-LAST_CHARACTERS));
       return false;
     }
     passed += count;
   }
-  if (passed > 0) say(`right  ${who} (${passed} tests)`);
+  if (passed > 0) say(`right  ${attack}. ${defense} (${passed} tests)`);
   return true;
 }
 

@@ -41,7 +41,7 @@ export class Housekeeping {
   }
 
   /**
-   * Has the expiry of a room that workers are or were in count from now (decision 12); ends the room
+   * Has the expiry of a room that workers are or were in count from now (docs/design/server.md#rooms); ends the room
    * where it is gone. It may be overdue, after a pause of the machine: a worker was in it all the time.
    */
   keep(roomId: RoomId, rooms: Pick<LiveRooms, "dateRoom" | "removeRoom">): void {

@@ -1,5 +1,5 @@
 /**
- * Keeps the room state as small as the room, however old that is (decision 043): has this worker's history
+ * Keeps the room state as small as the room, however old that is (docs/design/mesh.md#compaction): has this worker's history
  * replaced by snapshots, and forgets the documents of departed workers.
  *
  * Forgetting takes two steps and no agreement. A document is first retired: held, so that it is not fetched

@@ -1,5 +1,5 @@
 /**
- * What a worker does in a room that keeps no registry (decision 011): it has no links to other workers,
+ * What a worker does in a room that keeps no registry (docs/server_deployment.md#turn-off-the-mesh): it has no links to other workers,
  * follows nobody and leads nobody. Clients find it through the server alone.
  */
 

@@ -1,5 +1,5 @@
 /**
- * How the two ends of a link come to know each other, before anything else is read (docs/protocol.md, 2).
+ * How the two ends of a link come to know each other, before anything else is read (docs/protocol.md#handshake).
  * The room's secret proves that both are of the room; a signature of what only this conversation has
  * proves who each of them is. Knows frames; knows nothing of links or time.
  */

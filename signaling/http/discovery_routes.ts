@@ -12,7 +12,7 @@ import { discoverQuerySchema, discoverSchema } from "./request_body.ts";
 /** When it became deprecated (RFC 9745), and six months later, when it may go (RFC 8594). */
 const DEPRECATED_AT = Date.UTC(2026, 10, 20);
 const SUNSET_AT = Date.UTC(2027, 4, 20);
-/** What is told with each answer, and what replaces it. The plan is docs/decisions/013. */
+/** What is told with each answer, and what replaces it. The plan is docs/api_reference.md#deprecations. */
 const DEPRECATION = {
   deprecation: `@${DEPRECATED_AT / SECOND_MS}`,
   sunset: new Date(SUNSET_AT).toUTCString(),

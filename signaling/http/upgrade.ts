@@ -1,6 +1,6 @@
 /**
  * How an HTTP request becomes a socket of the hub. The only file of the server that knows `ws`,
- * which, other than Deno's own WebSocket, ends a frame that is too long at its first bytes (decision 012).
+ * which, other than Deno's own WebSocket, ends a frame that is too long at its first bytes (docs/design/connections.md#websockets).
  */
 
 import { Buffer } from "node:buffer";

@@ -1,6 +1,6 @@
 /**
  * How many bytes each room has put on the bus that no server has read yet. Pub/sub has no backpressure: without
- * this, one room's flood delays lease renewals and overflows Redis's output buffers (decision 058).
+ * this, one room's flood delays lease renewals and overflows Redis's output buffers (docs/design/server.md#shared-buffers).
  */
 
 import type { RoomId } from "../../lib/base/id.ts";

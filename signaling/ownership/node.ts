@@ -1,5 +1,5 @@
 /**
- * One session of a server in a cluster: which rooms it owns, and where inputs and outputs go (decision 048).
+ * One session of a server in a cluster: which rooms it owns, and where inputs and outputs go (docs/design/server.md#clusters).
  * Pure: knows no Redis, no socket but its number, and no clock.
  */
 

@@ -11,7 +11,7 @@ export interface RegistryRollout {
   readonly percent: number;
 }
 
-/** All rooms. Why this is the default: docs/decisions/011. */
+/** All rooms. See docs/server_deployment.md#turn-off-the-mesh. */
 export const EVERY_ROOM: RegistryRollout = { isEnabled: true, percent: 100 };
 
 /**

@@ -156,7 +156,7 @@ export class Room {
     return effects;
   }
 
-  /** Lets `member` go. Does nothing where a newer socket speaks for the peer (decision 11). */
+  /** Lets `member` go. Does nothing where a newer socket speaks for the peer (docs/design/server.md#rooms). */
   leave(member: Member, now: Instant): RoomsEffect[] {
     if (this.#members.get(member.peer_id)?.socket !== member.socket) return [];
     const wasAdmin = this.admin === member;

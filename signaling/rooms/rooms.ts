@@ -238,7 +238,7 @@ export class Rooms {
     return effects;
   }
 
-  /** A room with workers lasts; one with clients alone ends when the stored one does (decision 12). */
+  /** A room with workers lasts; one with clients alone ends when the stored one does (docs/design/server.md#rooms). */
   #expire(room: Room, now: Instant): RoomsEffect[] {
     if (room.workerCount > 0) return [];
     const { expiry, members } = room;

@@ -34,9 +34,9 @@ const BATCH: Readonly<Record<Exclude<BatchEvent["type"], "job" | "failed">, true
 /** What commands say of it themselves. */
 const COMMANDS = ["answer", "missing", "detached", "left_queue", "failed", "done", "error"];
 
-Deno.test("docs/jobs.md names every event", async () => {
-  const text = await Deno.readTextFile(new URL("../../docs/jobs.md", import.meta.url));
-  const [, section = ""] = /\n## For programs\n([^]*?)\n## /.exec(text) ?? [];
+Deno.test("docs/json.md names every event", async () => {
+  const text = await Deno.readTextFile(new URL("../../docs/json.md", import.meta.url));
+  const [, section = ""] = /\n## Job events\n([^]*?)\n## /.exec(text) ?? [];
   const named = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name);
   deepEqual(named, [...Object.keys(SUBMISSION), ...Object.keys(BATCH), ...COMMANDS]);
 });

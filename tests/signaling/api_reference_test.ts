@@ -82,25 +82,26 @@ Deno.test("api reference: every metric has a row", async () => {
 });
 
 Deno.test("api reference: the limits are those that are held", () => {
-  const limits = /\*\*Limits\*\*:([\s\S]+?)\n\n/.exec(REFERENCE)?.[1]?.replace(/\s+/g, " ") ?? "";
-  const { frames, socketsPerAddressMax, authFailures, creations, requestMs, pendingPerAddressMax } =
-    SIGNALING_LIMITS;
-  const { openings, requests } = SIGNALING_LIMITS;
+  const text = /\n## Limits\n([^]+?)\n## /.exec(REFERENCE)?.[1]?.replace(/\s+/g, " ") ?? "";
+  const limits = SIGNALING_LIMITS;
+  const count = (value: number) => value.toLocaleString("en");
+  const rate = ({ capacity, perSecond }: typeof limits.frames, what: string) =>
+    `${count(capacity)} ${what}, then ${perSecond}/s`;
   for (
     const stated of [
-      `${frames.capacity.toLocaleString("en")} frames at once and ${frames.perSecond} a second`,
-      `${SIGNALING_LIMITS.registerMs / 1_000} s to register`,
-      `a ping every ${SIGNALING_LIMITS.pingIntervalMs / 1_000} s`,
-      `after ${SIGNALING_LIMITS.silenceMs / 1_000} s of silence`,
-      `${socketsPerAddressMax.toLocaleString("en")} sockets of one address`,
-      `opens ${openings.capacity.toLocaleString("en")} at once and ${openings.perSecond} a second`,
-      `${
-        requests.capacity.toLocaleString("en")
-      } requests of one address at once and ${requests.perSecond} a second`,
-      `${authFailures.capacity} wrong tokens`,
-      `${pendingPerAddressMax} connections of one address`,
-      `${creations.capacity} sign-ins`,
-      `${requestMs / 1_000} s for a request to arrive`,
+      rate(limits.frames, "frames"),
+      rate(limits.openings, "new sockets"),
+      rate(limits.requests, "requests"),
+      rate(limits.creations, "sign-ins and new rooms"),
+      `${limits.registerMs / 1_000} s to register`,
+      `${limits.requestMs / 1_000} s for a request to arrive`,
+      `a ping every ${limits.pingIntervalMs / 1_000} s`,
+      `after ${limits.silenceMs / 1_000} s of silence`,
+      `${count(limits.socketsPerAddressMax)} open sockets`,
+      `${limits.authFailures.capacity} wrong tokens`,
+      `${limits.pendingPerAddressMax} pending connections`,
+      ...[limits.relaysPerRoomMax, limits.relaysPerAddressMax, limits.relaysMax]
+        .map((links) => `${count(links)} relayed links`),
     ]
-  ) assert(limits.includes(stated), stated);
+  ) assert(text.includes(stated), stated);
 });

@@ -1,5 +1,5 @@
 /**
- * The defects of the original server (docs/original.md), by their letters. Here are those that only a running
+ * The defects of the original server, by their letters. Here are those that only a running
  * server can have; a, c, d, g, h, m and n are in the tests of the parts that prevent them.
  */
 

@@ -19,7 +19,8 @@ import { type ClickLine, readClickLine } from "../job/click_line.ts";
 import { viewerPortsSchema } from "./loss_viewer.ts";
 import type { TrainerCall } from "./trainer_call.ts";
 
-const GRAMMAR = {
+/** The options of `sleap-nn train`. */
+export const GRAMMAR = {
   options: {
     config: 1,
     config_name: 1,

@@ -46,7 +46,7 @@ export interface TrainingFlags {
   readonly maps: readonly string[];
 }
 
-/** A key is its owner's, and does not travel (decision 028). */
+/** A key is its owner's, and does not travel (docs/design/jobs.md#running-sleap-nn). */
 const REPORTED_LATER =
   "Weights & Biases: the run is written offline and comes home with the results; `wandb sync` sends it then";
 

@@ -10,7 +10,7 @@ import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import type { WorkerLink } from "../room/worker_link.ts";
 import { withWorker } from "../room/worker_question.ts";
 
-/** Links that are dialled at once. Higher: handshakes start to fail (decision 000, 10). */
+/** Links that are dialled at once. Higher: handshakes start to fail (docs/design/connections.md#dialing). */
 const DIALS_MAX = 3;
 
 /**

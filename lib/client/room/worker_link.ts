@@ -32,7 +32,7 @@ import { LinkRequests } from "./link_requests.ts";
 import type { Session } from "./session.ts";
 import type { CopyFromWorker } from "../../protocol/link/copy_message.ts";
 
-/** For each attempt to connect; a fresh link each time (decision 000, 10). */
+/** For each attempt to connect; a fresh link each time (docs/design/connections.md#dialing). */
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
 
 /** How to reach a worker. */

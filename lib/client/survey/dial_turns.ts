@@ -1,6 +1,6 @@
 /** Lets a few dials run at a time, in the order in which they come. */
 
-/** Higher: handshakes start to fail (decision 000, 10). */
+/** Higher: handshakes start to fail (docs/design/connections.md#dialing). */
 const DIALS_MAX = 3;
 
 /** The dials of one client. */

@@ -1,6 +1,6 @@
 /**
  * All that a member can learn of a room, kept current over one link to each worker. Once those are
- * open it needs neither the server nor any particular worker (decision 050).
+ * open it needs neither the server nor any particular worker (docs/design/security.md#dashboard).
  */
 
 import { Failure } from "../../base/failure.ts";

@@ -1,6 +1,6 @@
 /**
  * What a configuration says of Weights & Biases, and what becomes of that on a worker: the run is written
- * offline, by nobody's key (decision 028). Knows sleap-nn's keys, and no account.
+ * offline, by nobody's key (docs/design/jobs.md#running-sleap-nn). Knows sleap-nn's keys, and no account.
  */
 
 import { z } from "zod";

@@ -30,7 +30,7 @@ export interface KeeperFacts {
 
 /**
  * The best keeper; `undefined` where no worker can be one. Anybody can start a worker and say anything of it, so
- * only those count that were invited as this worker or the job's owner was, or have the room's key (decision 057).
+ * only those count that were invited as this worker or the job's owner was, or have the room's key (docs/design/jobs.md#failover).
  */
 export function chooseKeeper(
   workers: readonly KeeperCandidate[],

@@ -10,7 +10,7 @@ export interface Candidate {
 }
 
 /**
- * Orders candidates best first: GPU memory descending, then peer id ascending (decision 000, 7).
+ * Orders candidates best first: GPU memory descending, then peer id ascending (docs/design/mesh.md#elections).
  *
  * @example
  * ```ts

@@ -1,4 +1,4 @@
-/** Whether those who live may decide for the room (decision 000, 8). Pure arithmetic. */
+/** Whether those who live may decide for the room (docs/design/mesh.md#partitions). Pure arithmetic. */
 
 import type { PeerId } from "../../base/id.ts";
 

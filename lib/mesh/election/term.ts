@@ -1,5 +1,5 @@
 /**
- * Which term one worker is in, and which it believes that others speak of (decision 010). Knows nothing
+ * Which term one worker is in, and which it believes that others speak of (docs/design/mesh.md#elections). Knows nothing
  * of who leads in it.
  */
 

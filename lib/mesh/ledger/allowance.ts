@@ -1,4 +1,4 @@
-/** What each person may use, and has used of it. The rules are in docs/sharing/priorities.md. */
+/** What each person may use, and has used of it. The rules are in docs/sharing.md#priorities. */
 
 import { DAY_MS, HOUR_MS } from "../../base/time.ts";
 import type { Allowance, LedgerRecord, LimitsRecord } from "../../protocol/record/ledger_record.ts";

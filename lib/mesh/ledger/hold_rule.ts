@@ -1,4 +1,4 @@
-/** Whether a worker grants a hold. The rules are in docs/sharing/holds.md. */
+/** Whether a worker grants a hold. The rules are in docs/sharing.md#holds. */
 
 import type { PeerId } from "../../base/id.ts";
 import { DAY_MS, formatDuration, HOUR_MS } from "../../base/time.ts";

@@ -1,6 +1,6 @@
 /**
  * One copy of a room's ledger: a set of signed records that anybody may pass on, so that it outlives
- * their authors (decision 053). Knows nothing of links or files.
+ * their authors (docs/design/mesh.md#ledger). Knows nothing of links or files.
  *
  * Invariants
  *  1. A run or a hold is signed by the worker that it names; limits are signed with the room's key.

@@ -1,4 +1,4 @@
-/** GPU time by person and week, summed from the ledger. The rules are in docs/sharing/usage.md. */
+/** GPU time by person and week, summed from the ledger. The rules are in docs/sharing.md#usage-records. */
 
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { HoldRecord, LedgerRecord, RunRecord } from "../../protocol/record/ledger_record.ts";

@@ -1,6 +1,6 @@
 /**
  * The order of the queue: fair between people, not between jobs. The rules are in
- * docs/sharing/queue.md. The first one that tells two jobs apart decides:
+ * docs/sharing.md#queue-order. The first one that tells two jobs apart decides:
  *
  *  1. An overdue job goes first; of two, the one that fell due earlier.
  *  2. Higher priority.

@@ -10,7 +10,7 @@
  *  3. Whoever uses (actor, seq) twice with different content is left out, and all that it wrote.
  *  4. A refused change leaves the documents as they were.
  *  5. The log holds exactly the changes that are in the documents.
- *  6. Of each author only the highest generation is held (decision 043).
+ *  6. Of each author only the highest generation is held (docs/design/mesh.md#compaction).
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";

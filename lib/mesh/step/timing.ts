@@ -40,7 +40,7 @@ export interface MeshTiming {
   readonly hearsayMs: number;
 }
 
-/** The durations of production (decision 000, 9 and 10). */
+/** The durations of production (docs/design/mesh.md#failure-detection). */
 export const MESH_TIMING: MeshTiming = {
   heartbeatMs: 1_000,
   turnMs: 3_000,

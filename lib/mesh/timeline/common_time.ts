@@ -1,5 +1,5 @@
 /**
- * One time for the clocks of several workers, from the comparisons in their timelines (decision 055).
+ * One time for the clocks of several workers, from the comparisons in their timelines (docs/design/mesh.md#timelines).
  *
  * The comparisons are replayed in order. One between two groups of clocks that had nothing in common
  * shifts a group onto the other, past included. Any other shows how far its two clocks have drifted

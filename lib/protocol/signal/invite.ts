@@ -1,5 +1,5 @@
 /**
- * An invite: one string that carries all that one needs to enter a room (decision 000, 12).
+ * An invite: one string that carries all that one needs to enter a room (docs/design/server.md#rooms).
  * Knows its form and its limits; where it is kept and who may read it is the runtime's business.
  */
 

@@ -1,5 +1,5 @@
 /**
- * How a peer moves to another server of a cluster without leaving its room (decision 049). The server says `move`,
+ * How a peer moves to another server of a cluster without leaving its room (docs/design/server.md#clusters). The server says `move`,
  * the peer `moving`, and the server closes the socket; the peer registers with `resumes`, and hears `resumed`.
  */
 

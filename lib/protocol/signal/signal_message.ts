@@ -45,7 +45,7 @@ const counted = z.int().min(0).max(1_000_000).default(0);
  * How far above the room's term a claim may reach. An election raises it by one, so a mesh that meets
  * a server without memory is welcome after a million of them: one a minute for two years. Higher: a
  * hostile worker comes nearer to the last whole number, above which nobody could claim any more
- * (decision 010). Lower: a long-lived mesh is refused after a restart of the server.
+ * (docs/design/mesh.md#elections). Lower: a long-lived mesh is refused after a restart of the server.
  */
 export const TERM_JUMP_MAX = 2 ** 20;
 

@@ -1,4 +1,4 @@
-/** How a worker tells its room that one person holds it. The rules are in docs/sharing/holds.md. */
+/** How a worker tells its room that one person holds it. The rules are in docs/sharing.md#holds. */
 
 import { personOf } from "../member/person.ts";
 import type { JobClient } from "../name/peer_name.ts";

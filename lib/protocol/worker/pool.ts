@@ -1,6 +1,6 @@
 /**
  * What a pool tells its room. A pool is listed like a worker that is always in maintenance, so peers that
- * know nothing of pools wait for it and never send it a job (decision 044).
+ * know nothing of pools wait for it and never send it a job (docs/design/jobs.md#pools).
  */
 
 import { z } from "zod";

@@ -6,7 +6,7 @@
 import type { LinkId, Sha256 } from "../../base/id.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 
-/** A WebRTC implementation (decision 000, 1). */
+/** A WebRTC implementation (docs/design/connections.md#webrtc-backends). */
 export type WebRtcName = "native" | "werift";
 /** What carries the frames: WebRTC, a WebSocket by way of the signaling server, another worker, or a port of one end. */
 export type BackendName = WebRtcName | "websocket" | "worker" | "tls";

@@ -81,7 +81,7 @@ export class NativeLink implements Link {
    * Addresses of the offerer that an answerer has yet to try: none before `LEAD_MS`, so that the
    * offerer's path is ready first. The answerer begins the DTLS handshake when its own is. An end that
    * libdatachannel has not made ready by then loses the first flight, which comes again a second later,
-   * or fails alone, and leaves the other one waiting for half a minute (decision 002).
+   * or fails alone, and leaves the other one waiting for half a minute (docs/design/connections.md#webrtc-backends).
    */
   #untried: CandidateSignal[] | undefined;
   #lead: ReturnType<typeof setTimeout> | undefined;

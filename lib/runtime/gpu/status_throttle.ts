@@ -1,6 +1,6 @@
 /**
  * What the room is told of a GPU, and how often: the room state keeps every word for ever
- * (docs/decisions, GPU facts). Knows no driver and no room.
+ * (docs/design/mesh.md#room-state). Knows no driver and no room.
  */
 
 import { type Instant, MINUTE_MS } from "../../base/time.ts";

@@ -1,4 +1,4 @@
-/** Which links of a worker are told of its port, and when (decision 056). Knows nothing of who then comes. */
+/** Which links of a worker are told of its port, and when (docs/design/connections.md#paths). Knows nothing of who then comes. */
 
 import { SECOND_MS } from "../../base/time.ts";
 import type { Hello } from "../../protocol/link/hello.ts";

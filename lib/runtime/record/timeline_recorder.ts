@@ -1,4 +1,4 @@
-/** Records what a worker logs, and how its clock compares with those of the others (decision 055). */
+/** Records what a worker logs, and how its clock compares with those of the others (docs/design/mesh.md#timelines). */
 
 import type { LinkId, PeerId, RequestId } from "../../base/id.ts";
 import type { Log, LogFields, LogLevel } from "../../base/log.ts";

@@ -11,7 +11,7 @@ import { Witness } from "./witness.ts";
 /** What one round of a proof measured: milliseconds and counts. The first is the one to compare. */
 export type Measured = Readonly<Record<string, number>>;
 
-/** For the room to come to what is expected of it; docs/numbers.md has what is usual. */
+/** For the room to come to what is expected of it; docs/benchmarks.md has what is usual. */
 const SETTLE_MS = 60_000;
 /** For a change to be seen over a link. */
 const SEEN_MS = 20_000;

@@ -1,4 +1,4 @@
-/** A room with a pool on the Slurm that the environment points at, set up by the README's own commands. */
+/** A room with a pool on the Slurm that the environment points at, set up by the manual's own commands. */
 
 import { equal, ok } from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -9,6 +9,7 @@ import { delay } from "../../../lib/client/room/delay.ts";
 import { type Line, Program } from "../../../lib/lab/program.ts";
 import { writeSamplePackage } from "../../../lib/runtime/inputs/training_package/label_writer.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "../../../tests/e2e/stage/slow_trainer.ts";
+import { sectionCommands } from "../../docs/markdown.ts";
 
 /** For any one thing to happen, a wait in Slurm's queue included. */
 const STEP_MS = 3 * MINUTE_MS;
@@ -61,15 +62,15 @@ export class PoolLab implements AsyncDisposable {
     await slowTraining({ folder }, 1);
     await Deno.rename(join(folder, "config.yaml"), join(folder, "centroid.yaml"));
     this.release = await holdTrainings({ folder });
-    const created = await this.exit(this.#start(readmeCommand("create-room", { server })));
+    const created = await this.exit(this.#start(documentedCommand("create-room", { server })));
     this.#roomId = String(created.lines.find((line) => "room_id" in line)?.["room_id"]);
   }
 
-  /** Starts the README's pool, with a short `--idle` and these changes. */
+  /** Starts the manual's pool, with a short `--idle` and these changes. */
   startPool(flags: Record<string, string> = {}, ...sbatch: string[]): Program {
     const trainer = { "sleap-nn": join(this.#options.folder, "sleap-nn") };
     return this.#start([
-      ...readmeCommand("pool", { idle: "10s", ...trainer, ...flags }),
+      ...documentedCommand("pool", { idle: "10s", ...trainer, ...flags }),
       ...sbatch,
     ]);
   }
@@ -81,10 +82,10 @@ export class PoolLab implements AsyncDisposable {
     return pool;
   }
 
-  /** Starts the README's training. */
+  /** Starts the manual's training. */
   train(flags: Record<string, string> = {}): Program {
     const output = `model-${this.#programs.length}`;
-    return this.#start(readmeCommand("train", { epochs: String(EPOCHS), output, ...flags }));
+    return this.#start(documentedCommand("train", { epochs: String(EPOCHS), output, ...flags }));
   }
 
   /** Starts any other command in the room. */
@@ -157,12 +158,11 @@ export class PoolLab implements AsyncDisposable {
   }
 }
 
-/** The arguments of a command in the README's section on Slurm, with `--json` and `flags` set. */
-function readmeCommand(name: string, flags: Record<string, string>): readonly string[] {
-  const readme = Deno.readTextFileSync(new URL("../../../README.md", import.meta.url));
-  const section = readme.split("# On a Slurm cluster\n")[1]?.split("\n#")[0] ?? "";
-  const words = new RegExp(`^\\$ sleap-rtc ${name} (.+)$`, "m").exec(section)?.[1]?.split(" ");
-  ok(words, `Expected \`${name}\` in the README under "On a Slurm cluster"`);
+/** The arguments of a command in the manual's first Slurm example, with `--json` and `flags` set. */
+function documentedCommand(name: string, flags: Record<string, string>): readonly string[] {
+  const words = sectionCommands("docs/slurm.md", "Use GPUs from Slurm")
+    .find(([, command]) => command === name)?.slice(2);
+  ok(words, `docs/slurm.md does not start with an example of ${name}`);
   for (const [flag, value] of Object.entries(flags)) {
     const at = words.indexOf(`--${flag}`);
     if (at < 0) words.unshift(`--${flag}`, value);

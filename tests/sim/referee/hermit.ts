@@ -6,7 +6,7 @@ import type { WorkerLife } from "../world/worker_life.ts";
  * Whether a leader rules nobody. A worker that was the first in its room and was cut off before it heard
  * of another is the majority of those it knows, itself, and cannot find out: its own silence and an empty
  * room look the same. It may lead, as long as nobody follows it: it then decides for itself alone, which
- * every worker does (decision 000, 14). To ask for the server's fresh word instead would make
+ * every worker does (docs/design/jobs.md#ownership). To ask for the server's fresh word instead would make
  * the one worker of a small lab read-only whenever the server is away.
  */
 export function isHermit(life: WorkerLife, lives: readonly WorkerLife[]): boolean {

@@ -1,0 +1,35 @@
+# Workers on Kubernetes. Each keeps its name and volume, so results outlive a pod. No Service or Ingress is needed.
+# Set the image below, then:
+#   kubectl create secret generic sleap-rtc --from-file=invite=lab.invite
+#   kubectl apply -f deploy/kubernetes-workers.yaml
+#   kubectl scale statefulset sleap --replicas 6
+# Do not add --idle-timeout: Kubernetes would restart the pod.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: sleap }
+spec:
+  serviceName: sleap
+  replicas: 2
+  podManagementPolicy: Parallel
+  selector: { matchLabels: { app: sleap } }
+  template:
+    metadata: { labels: { app: sleap } }
+    spec:
+      terminationGracePeriodSeconds: 120 # more than --drain-timeout
+      securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
+      containers:
+        - name: worker
+          image: registry.example.org/sleap-rtc-worker
+          args: [worker, --drain-timeout, "60"]
+          env:
+            - name: SLEAP_RTC_INVITE
+              valueFrom: { secretKeyRef: { name: sleap-rtc, key: invite } }
+          resources: { limits: { nvidia.com/gpu: 1 } }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: shm, mountPath: /dev/shm } # for PyTorch's data loaders
+      volumes:
+        - { name: shm, emptyDir: { medium: Memory } }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 100Gi } } }

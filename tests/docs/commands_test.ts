@@ -1,0 +1,95 @@
+/** Checks the manual's commands against the real parsers. */
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { basename } from "node:path";
+import { formatMessage } from "@optique/core/message";
+import { parseSync } from "@optique/core/parser";
+import { extractOptionNames } from "@optique/core/usage";
+import project from "../../deno.json" with { type: "json" };
+import { COMMANDS } from "../../lib/cli/command_list.ts";
+import { readClickLine } from "../../lib/cli/job/click_line.ts";
+import { GRAMMAR as TRAIN } from "../../lib/cli/drop_in/train_call.ts";
+import { standInName } from "../../lib/cli/entrance.ts";
+import { readPredictLine } from "../../lib/cli/job/predict_line.ts";
+import { referencePages } from "../../scripts/docs.ts";
+import { type Page, parsePage, shellCommands } from "../../scripts/docs/markdown.ts";
+import { PAGES } from "./pages.ts";
+
+const PARSERS = new Map(
+  (await Promise.all(COMMANDS.map((entry) => entry.load())))
+    .map(({ name, parser }) => [name, parser]),
+);
+
+/** Throws if `sleap-rtc` would refuse these arguments. */
+function checkArguments([name, ...args]: readonly string[]): void {
+  if (name === undefined || name === "--help") return;
+  if (standInName(name).length > 0) {
+    ok(["train", "predict", "track"].includes(args[0] ?? ""), "not a drop-in command");
+    if (args[0] === "train") readClickLine(args.slice(1), TRAIN);
+    else readPredictLine(args.slice(1));
+    return;
+  }
+  const parser = PARSERS.get(name);
+  ok(parser, "unknown command");
+  // The parser library itself handles these two.
+  if (name === "completion" || args[0] === "--help") return;
+  const result = parseSync(parser, args);
+  if (!result.success) throw new Error(formatMessage(result.error));
+}
+
+/** Checks a whole command, a task, or the flags in a fragment such as `train --gpus`. */
+function checkCommand([program = "", ...args]: readonly string[]): void {
+  const parser = PARSERS.get(program);
+  if (program === "sudo" || /^\w+=/.test(program)) checkCommand(args);
+  else if (basename(program) === "sleap-rtc") checkArguments(args);
+  else if (["deno", "npx"].includes(program) && args.includes("task")) {
+    const task = args[args.indexOf("task") + 1];
+    ok(task === undefined || task in project.tasks, "unknown task");
+  } else if (parser !== undefined) {
+    const known = extractOptionNames(parser.usage).add("--help");
+    ok(args.every((word) => !/^--\w/.test(word) || known.has(word)), "unknown option");
+  }
+}
+
+function problemsIn({ blocks, spans }: Page): string[] {
+  const scripts = blocks.filter(({ language }) => language === "sh").map(({ text }) => text);
+  const inline = spans.filter((span) => span.includes(" "));
+  return [...scripts, ...inline].flatMap(shellCommands).flatMap((words) => {
+    try {
+      checkCommand(words);
+      return [];
+    } catch (error) {
+      return [`${words.join(" ")}: ${error}`];
+    }
+  });
+}
+
+Deno.test("docs: the generated reference is current", async () => {
+  for (const { file, text } of await referencePages()) {
+    ok(await Deno.readTextFile(file) === text, `${file} is out of date. Run \`deno task docs\`.`);
+  }
+});
+
+Deno.test("docs: every documented command line parses", () => {
+  deepEqual([...PAGES].flatMap(([path, page]) => problemsIn(page).map((p) => `${path}: ${p}`)), []);
+});
+
+Deno.test("docs: shell examples are marked `sh`, so none escapes the check", () => {
+  for (const [path, { blocks }] of PAGES) {
+    const others = blocks.filter(({ language }) => language !== "sh");
+    deepEqual(others.filter(({ text }) => /^(\$ )?sleap-rtc /m.test(text)), [], path);
+  }
+});
+
+Deno.test("docs: the command check finds mistakes", () => {
+  for (
+    const markdown of [
+      "`sleap-rtc trian a.slp`",
+      "`train --no-such-option`",
+      "`npx -y deno task none`",
+      "`sleap-rtc sleap-nn predict --no-such-option`",
+      "```sh\ncd mice && sudo sleap-rtc train # no labels\n```",
+      "1. Run:\n\n   ```sh\n   A=1 sleap-rtc train a.slp \\\n   --epochs many | cat\n   ```",
+    ]
+  ) equal(problemsIn(parsePage(markdown)).length, 1, markdown);
+});
