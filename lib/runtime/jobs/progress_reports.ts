@@ -10,7 +10,7 @@ import type { ProgressQuery, ProgressReport } from "../../protocol/link/progress
 import { EventLines } from "./event_replays.ts";
 import { JobFolder } from "./job_folder.ts";
 
-/** Logs whose place is remembered: more than a worker keeps, so that none is read over and over. */
+/** Logs whose place is remembered: more than a page shows, so that none is read over and over. */
 const LOGS_MAX = 128;
 /** One read of a log. Higher: the worker's other work waits longer. */
 const CHUNK_BYTES = 64 * 1024;

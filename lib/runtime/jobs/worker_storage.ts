@@ -42,6 +42,8 @@ export class WorkerStorage {
 
   /** Records the worker's setting, so that `clean` applies the same one. */
   async saveKeepDays(days: number): Promise<void> {
+    // If `sudo sleap-rtc clean` made this folder, the worker could not read it.
+    await Deno.mkdir(join(this.folder, "removed"), { recursive: true, mode: 0o700 });
     await writeWhole(join(this.folder, SETTINGS_NAME), JSON.stringify({ keep_days: days }));
   }
 

@@ -150,7 +150,7 @@ Deno.test("store dynamodb: a service that fails is reported at the start", async
   try {
     await assert.rejects(
       openAt(weather.endpoint),
-      (error) => error instanceof StoreUnavailable && /check the network/.test(error.message),
+      (error) => error instanceof StoreUnavailable && /Check the network/.test(error.message),
     );
   } finally {
     await weather.stop();
