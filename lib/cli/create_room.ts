@@ -58,7 +58,7 @@ export const createRoomCommand = defineCommand({
     const { installationFolder, loadConfig } = await import("../runtime/config/config.ts");
     const { newRoomSecret } = await import("../runtime/config/credentials.ts");
     const { readAuthority } = await import("../runtime/config/server_trust.ts");
-    const { isLoopback } = await import("../runtime/network/lan_address.ts");
+    const { isLoopbackUrl } = await import("../runtime/network/lan_address.ts");
     const { savedRooms, selectRoom } = await import("./room/saved_room.ts");
     const { keepSignIn } = await import("../runtime/config/sign_in.ts");
     const { createRoom } = await import("../client/room/room_api.ts");
@@ -124,7 +124,7 @@ export const createRoomCommand = defineCommand({
         for (const line of qrLines(invite, io)) io.out(line);
       }
     }
-    if (isLoopback(address)) {
+    if (isLoopbackUrl(address)) {
       io.err(
         `Only this computer can reach ${address}. For other computers, give --server an address that they can reach.`,
       );

@@ -20,7 +20,7 @@ import {
   type UpState,
   writeUpState,
 } from "../../runtime/config/up_state.ts";
-import { isLoopback, lanAddresses } from "../../runtime/network/lan_address.ts";
+import { isLoopbackUrl, lanAddresses } from "../../runtime/network/lan_address.ts";
 import { proxyOf } from "../../runtime/path/server_proxy.ts";
 import { addressOf } from "../option/signal_option.ts";
 import type { Io } from "../terminal/io.ts";
@@ -111,7 +111,7 @@ export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promis
       `Warning: the address changed from ${key.server} to ${url}. Members who cannot reach the old one must join again. A DNS name in --public-url avoids this.`,
     );
   }
-  if (isLoopback(url)) {
+  if (isLoopbackUrl(url)) {
     io.err(
       `Warning: other computers cannot reach ${url}. Check the network connection, --host and --public-url.`,
     );

@@ -28,6 +28,6 @@ export function lanAddresses(
 }
 
 /** Whether only this machine can reach `url`. */
-export function isLoopback(url: string): boolean {
+export function isLoopbackUrl(url: string): boolean {
   return /^(localhost|\[::1?\]|0\.0\.0\.0|127(\.\d+){3})$/.test(new URL(url).hostname);
 }
