@@ -42,7 +42,7 @@ const REPLACED_FILES = [
 /** sleap-nn takes an empty text and `None` for nothing. */
 const textSchema = z.union([z.string(), z.number()]).nullish()
   .transform((value) => String(value ?? "").replace(/^None$/, "") || undefined)
-  .refine((text) => !text?.includes("${"), "Expected a plain value, got an interpolation");
+  .refine((text) => !text?.includes("${"), "Use a plain value instead of an interpolation");
 const pathsSchema = z.preprocess((value) => [value].flat(), z.array(textSchema))
   .transform((paths) => paths.filter((path) => path !== undefined)).default([]);
 
@@ -72,7 +72,8 @@ export async function trainCall(args: readonly string[], gpus?: number): Promise
   const [file, ...moreFiles] = data?.train_labels_path ?? [];
   if (file === undefined) {
     throw new Mistake(
-      `Expected labels to train on in ${config}, got none; add 'data_config.train_labels_path=[labels.slp]'`,
+      `${config} names no training labels. ` +
+        "Add 'data_config.train_labels_path=[labels.slp]' to the command.",
     );
   }
   const valLabels = data?.val_labels_path ?? [];
@@ -114,13 +115,13 @@ function configNamedBy({ options, positionals }: ClickLine) {
     .map((option) => options.get(option)?.at(-1));
   const config = path ?? (name && join(folder, YAML_FILE.test(name) ? name : `${name}.yaml`));
   if (config) return { config, overrides: positionals };
-  throw new Mistake("Expected a configuration, got none; run `sleap-nn train CONFIG.yaml`");
+  throw new Mistake("No configuration was given. Run `sleap-nn train CONFIG.yaml`.");
 }
 
 function yamlValue(text: string, file: string): unknown {
   const read = readYaml(text);
   if ("value" in read) return read.value;
-  throw new Mistake(`Expected YAML in ${file}, got an error in line ${read.line}: ${read.reason}`);
+  throw new Mistake(`${file}, line ${read.line}: invalid YAML. ${read.reason}`);
 }
 
 function overridden(text: string, overrides: readonly string[], file: string): string {
@@ -129,12 +130,14 @@ function overridden(text: string, overrides: readonly string[], file: string): s
   const edits = overrides.map((word) => {
     const edit = overrideOf(word);
     if (edit !== undefined) return edit;
-    throw new Mistake(`Expected an override such as trainer_config.max_epochs=5, got \`${word}\``);
+    throw new Mistake(`Invalid override \`${word}\`. Write it like trainer_config.max_epochs=5.`);
   });
   try {
     return editYaml(text, edits);
   } catch (cause) {
-    throw new Mistake(`Expected overrides that fit ${file}, got one that does not`, { cause });
+    throw new Mistake(`An override does not match the structure of ${file}. Check the key names.`, {
+      cause,
+    });
   }
 }
 
@@ -146,7 +149,8 @@ async function movedVideos({ options }: ClickLine, labels: readonly string[]): P
     const videos = await asMistake(file, () => readVideos(file));
     if (videos.length !== paths.length) {
       throw new Mistake(
-        `Expected ${videos.length} --video-paths, one for each video of ${file}, got ${paths.length}`,
+        `--video-paths needs one path per video in ${file}: ${videos.length} needed, ` +
+          `${paths.length} given.`,
       );
     }
     pairs.push(

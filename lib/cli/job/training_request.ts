@@ -48,7 +48,8 @@ export interface TrainingFlags {
 
 /** A key is its owner's, and does not travel (docs/design/jobs.md#running-sleap-nn). */
 const REPORTED_LATER =
-  "Weights & Biases: the run is written offline and comes home with the results; `wandb sync` sends it then";
+  "Weights & Biases: the run is logged offline and downloaded with the results. " +
+  "Upload it afterwards with `wandb sync`.";
 
 /**
  * Looks into the labels and the configurations, and writes the job's specification.
@@ -70,7 +71,8 @@ export async function prepareTraining(
   }
   if (flags.predict && flags.moreFiles.length > 0) {
     throw new Mistake(
-      "Expected one file of labels with --predict, got several; predict with `sleap-rtc track` afterwards",
+      "--predict works with only one labels file. " +
+        "Remove it, and run `sleap-rtc track` after training.",
     );
   }
   return await withBundle(flags.file, async (bundle) => {
@@ -164,9 +166,9 @@ export async function prepareTraining(
         ...more.map((each) => packageFact("Package", each.input.local, each.facts)),
         ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
         ...configs.map(({ file, modelType }) => `Configuration ${file}: ${modelType}`),
-        ...named.map(({ key, input }) => `Taking ${input.local} along (${key})`),
+        ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
         ...(asked?.facts ?? []),
-        ...(resume === undefined ? [] : [`Going on from ${resume.local}`]),
+        ...(resume === undefined ? [] : [`Resuming from ${resume.local}`]),
         ...(configs.some(({ text }) => isReported(text)) ? [REPORTED_LATER] : []),
       ],
     };
@@ -175,7 +177,7 @@ export async function prepareTraining(
 
 function refuse(flag: string, value: string | undefined, runner: string): void {
   if (value === undefined) return;
-  throw new Mistake(`Expected no ${flag} with --runner ${runner}, which reads none; leave it out`);
+  throw new Mistake(`--runner ${runner} takes no ${flag}. Remove it.`);
 }
 
 function packageFact(

@@ -28,18 +28,18 @@ function isServerUrl(text: string): boolean {
 /** The address of a signaling server: `http` or `https`, without slash, query or password. */
 export const serverUrlSchema: z.ZodType<string, string> = z.string().max(512)
   .transform((text) => text.trim().replace(/\/+$/, ""))
-  .refine(isServerUrl, "Expected an address such as http://lab.example.org:8080");
+  .refine(isServerUrl, "Must be an address such as http://lab.example.org:8080");
 
 /** What lets one into a room; the server keeps only its digest. */
 export const roomTokenSchema: z.ZodType<string, string> = z.string().regex(
   /^[\x21-\x7e]{1,128}$/,
-  "Expected a room token (1 to 128 characters without spaces)",
+  "Must be a room token (1 to 128 characters without spaces)",
 );
 
 /** What peers prove each other with: 128 bits in base32. The server never sees it. */
 export const roomSecretSchema: z.ZodType<string, string> = z.string().regex(
   /^[a-z2-7]{26}$/,
-  "Expected a room secret (26 characters of a-z 2-7)",
+  "Must be a room secret (26 characters of a-z 2-7)",
 );
 
 const inviteSchema = z.strictObject({
