@@ -4,6 +4,7 @@
 Every frame that a sleap-nn command decodes is appended to FOLDER/reads.
 """
 
+import gc
 import importlib
 import json
 import os
@@ -15,7 +16,18 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-PRELOADED = ["cli", "train", "inference.run", "inference.predictor"]
+PRELOADED = [
+    "cv2",
+    "imageio.plugins.ffmpeg",
+    "imageio.plugins.pillow",
+    "projects",
+    "sleap_io.io.slp",
+    "sleap_nn.cli",
+    "sleap_nn.inference.predictor",
+    "sleap_nn.inference.run",
+    "sleap_nn.train",
+    "torch._dynamo",
+]
 
 
 def run(folder: Path, args: list[str]) -> int:
@@ -28,7 +40,9 @@ def run(folder: Path, args: list[str]) -> int:
 
 def serve(folder: Path) -> None:
     for module in PRELOADED:
-        importlib.import_module(f"sleap_nn.{module}")
+        importlib.import_module(module)
+    # Otherwise the garbage collector of each fork copies all of these pages.
+    gc.freeze()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     with socket.create_server(str(folder / "socket"), family=socket.AF_UNIX) as server:
         print("ready", flush=True)
