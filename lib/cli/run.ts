@@ -17,7 +17,12 @@ const parser = merge(
     command: argument(string({ metavar: "NAME" }), {
       description: message`Command name, as set in the worker's settings`,
     }),
-    files: multiple(argument(path({ metavar: "FILE", type: "file" })), { min: 1 }),
+    files: multiple(
+      argument(path({ metavar: "FILE", type: "file" }), {
+        description: message`One or more files to pass to the command`,
+      }),
+      { min: 1 },
+    ),
     ...submissionOptions,
   }),
   unattendedOptions,

@@ -97,7 +97,14 @@ Deno.test("a misspelt command or option is refused with the right one", async ()
 
 Deno.test("a wrong value names the option, what was wanted and what was got", async () => {
   const cases: [string[], RegExp][] = [
-    [["train", "x.slp", "--epochs", "0"], /--epochs.*greater than or equal to 1.*"0"/],
+    [["train", "x.slp", "--epochs", "0"], /--epochs.*"0" is too small\. Use at least 1\./],
+    [["train", "x.slp", "--epochs", "ten"], /--epochs.*"ten" is not a whole number/],
+    [["train", "x.slp", "--learning-rate", "fast"], /"fast" is not a number/],
+    [["train", "x.slp", "--priority", "top"], /"top" is not valid\. The choices are .*"high"/],
+    [["signal", "--port", "70000"], /is too large\. Use at most 65,?535/],
+    [["train"], /Missing argument `FILE`/],
+    [["room", "foo"], /"foo" is not valid\. The choices are "list", .*"forget"\./],
+    [["signal", "--port", "9".repeat(30)], /"9{30}" has too many digits\.\n/],
     [["train", "x.slp", "--learning-rate", "0"], /--learning-rate.*greater than 0.*not "0"/],
     [["train", "x.slp", "--rtc", "fast"], /--rtc.*"auto", "native", and "werift".*"fast"/],
     [["signal", "--port", "http"], /--port.*integer.*"http"/],

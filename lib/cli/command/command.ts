@@ -19,6 +19,7 @@ import { cleanText } from "../terminal/terminal_text.ts";
 import { errorObject, tellWrongLine } from "./error_object.ts";
 import { type FailureReport, failureReportOf } from "./failure_report.ts";
 import { packArguments, unpackArguments } from "./long_line.ts";
+import { rewordParserError } from "./parser_error.ts";
 import { withRoomFlags } from "./room_hint.ts";
 
 /** What is written down of a subcommand. */
@@ -107,7 +108,7 @@ async function execute<T extends object>(
     aboveError: "none",
     stdout: io.out,
     stderr: (text) => {
-      const shown = safeMessage(text).slice(0, COMPLAINT_LENGTH_MAX);
+      const shown = rewordParserError(safeMessage(text)).slice(0, COMPLAINT_LENGTH_MAX);
       complaint += `${shown}\n`;
       io.err(shown);
     },

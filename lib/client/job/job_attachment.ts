@@ -7,6 +7,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { JobState, NOTHING_HEARD } from "../../job/client/job_state.ts";
 import type { JobEnding } from "../../job/slot/slot_input.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { systemClock } from "../../runtime/system/clock.ts";
@@ -225,7 +226,9 @@ async function askHolder<T extends object>(
     const result = await ask(worker);
     if (!isRejection(result)) return result;
     const { kind, message } = result.failure;
-    objections.push(new Failure(kind, `${worker}: ${message}`, { cause: result.failure }));
+    objections.push(
+      new Failure(kind, `${workerName(worker)}: ${message}`, { cause: result.failure }),
+    );
   }
   const [only] = objections;
   if (objections.length === 1 && only !== undefined) throw only;

@@ -128,7 +128,7 @@ export class ClientJob {
     if (this.#doing.name !== "fetching") return;
     if (message.type === "transfer_offer") return this.#receive(message.manifest);
     if (message.type !== "transfer_failed") return;
-    this.#turnedDown(new Failure("job_refused", `No results: ${message.reason}`));
+    this.#turnedDown(new Failure("job_refused", message.reason));
   }
 
   #answered(answer: Answer, now: Instant): void {
