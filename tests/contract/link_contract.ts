@@ -222,7 +222,7 @@ export function linkContract(
     await a.until("the end", () => a.closed);
     await b.until("the end", () => b.closed);
     ok(/The peer sent an offer instead of an answer/.test(a.events.join()));
-    ok(/Signal from the other end cannot be used/.test(b.events.join()), b.events.join());
+    ok(/Invalid signal from the peer/.test(b.events.join()), b.events.join());
   }, "signals");
 
   promise("ends its own link where a handler throws", async (backends) => {

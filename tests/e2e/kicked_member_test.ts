@@ -155,7 +155,7 @@ Deno.test("e2e: the workers hear of a removal that the server keeps to itself", 
     await endsWith(lead, 0);
     const again = await ann.train("again");
     const refused = ({ trouble }: { readonly trouble?: unknown }) =>
-      /got one that the room's owner has taken back/.test(String(trouble));
+      /was revoked/.test(String(trouble));
     await again.line(refused, "why no worker lets it wait", SOON_MS);
   }));
 

@@ -100,7 +100,7 @@ Deno.test("e2e: people share a GPU by the rules, and the record outlives the wor
     const timeline = await ann.run("timeline --merge");
     match(
       timeline,
-      /gpu-1 +cat holds[^]*of ann ended[^]*gpu-2 +The worker started[^]*gpu-2 was (1h|59m)/,
+      /gpu-1 +cat holds[^]*from ann ended[^]*gpu-2 +The worker started[^]*gpu-2 was (1h|59m)/,
     );
     gpu.signal("SIGKILL");
     await said(heir, "peer_dead");

@@ -47,7 +47,7 @@ Deno.test("e2e: a worker stopped in the middle of a job says so, and leaves in o
     worker.program.signal("SIGTERM");
     const { error, message } = failed(await endsWith(client, 1, PATIENCE_MS));
     assert.equal(error, "job_failed");
-    assert.match(message, /is lost: The worker was stopped/);
+    assert.match(message, /was lost: The worker was stopped/);
     await endsWith(worker.program, 0);
     assertNoResults(stage);
   }));
@@ -58,7 +58,7 @@ Deno.test("e2e: a trainer that fails is reported with its last words; the worker
     const file = await stage.package();
     const client = stage.train(file, await slowTraining(stage, 5, "fail"));
     const { message } = failed(await endsWith(client, 1));
-    assert.match(message, /exit code 3.*CUDA out of memory/);
+    assert.match(message, /exited with code 3.*CUDA out of memory/);
     assertNoResults(stage);
 
     const next = stage.train(file, await slowTraining(stage, 5));
@@ -153,7 +153,7 @@ Deno.test("e2e: a job that outlasts the time to drain is ended, and its client h
     await client.line(({ event }) => event === "epoch", "its first epoch", FIRST_EPOCH_MS);
     worker.program.signal("SIGTERM");
     const { message } = failed(await endsWith(client, 1, PATIENCE_MS));
-    assert.match(message, /is lost: The worker was stopped/);
+    assert.match(message, /was lost: The worker was stopped/);
     await endsWith(worker.program, 0);
   }));
 
@@ -171,7 +171,7 @@ Deno.test("e2e: a worker that drains and is told again ends its job properly, an
     );
     worker.program.signal("SIGTERM");
     const { message } = failed(await endsWith(client, 1, PATIENCE_MS));
-    assert.match(message, /is lost: The worker was stopped/);
+    assert.match(message, /was lost: The worker was stopped/);
     await endsWith(worker.program, 0);
     assert.deepEqual(await supervisedRuns(stage), []);
   }));

@@ -207,7 +207,7 @@ test("a stranger can do nothing with the job", LEARNS, async (scene) => {
   ) {
     const { kind, message } = await failureOf(attempt());
     equal(kind, "job_refused");
-    match(message, /not on this worker, or (it )?was submitted from another computer/);
+    match(message, / or (it |the job )?was submitted from another computer/);
   }
   equal(scene.worker.status, "busy");
 });

@@ -83,12 +83,12 @@ const unreadable: [string, string[], string][] = [
   [
     "an epoch in words",
     [HEADER, "one,,,,,\n"],
-    'The epoch is not a whole number of 0 or more, got "one,,,,,"',
+    'The epoch is not a whole number of 0 or more: "one,,,,,"',
   ],
   [
     "half an epoch",
     [HEADER, "0.5,,,,,\n"],
-    'The epoch is not a whole number of 0 or more, got "0.5,,,,,"',
+    'The epoch is not a whole number of 0 or more: "0.5,,,,,"',
   ],
   [
     "an endless line",

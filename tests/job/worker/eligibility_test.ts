@@ -23,20 +23,20 @@ const namings: [string, JobSpec, string[], RegExp][] = [
     "a model's folder that is not",
     TRACK,
     ["fly.pkg.slp", "models/10/x"],
-    /^The model models\/1 is not/,
+    /^The model models\/1 is missing/,
   ],
   [
     "labels to validate on that are not there",
     { ...RESUMED, val_packages: ["validation/val.slp"] },
     ["fly.pkg.slp", "resume/best.ckpt"],
-    /^The validation package validation\/val\.slp is not/,
+    /^The validation package validation\/val\.slp is missing/,
   ],
   ["a checkpoint that is there", RESUMED, ["fly.pkg.slp", "resume/best.ckpt"], /^$/],
   [
     "a checkpoint that is not",
     RESUMED,
     ["fly.pkg.slp"],
-    /^The checkpoint resume\/best\.ckpt is not/,
+    /^The checkpoint resume\/best\.ckpt is missing/,
   ],
 ];
 for (const [what, spec, paths, reason] of namings) {
@@ -90,7 +90,13 @@ for (const [what, spec, reason] of configs) {
 
 const cases: [string, Manifest, readonly string[], string | undefined, RegExp][] = [
   ["a job that fits", inputs("fly.pkg.slp", 7), ["demo"], undefined, /^$/],
-  ["another runner", inputs("fly.pkg.slp", 7), ["sleap-nn"], "no_runner", /demo; it has sleap-nn$/],
+  [
+    "another runner",
+    inputs("fly.pkg.slp", 7),
+    ["sleap-nn"],
+    "no_runner",
+    /demo \(available: sleap-nn\)$/,
+  ],
   ["no runner", inputs("fly.pkg.slp", 7), [], "no_runner", /\(available: none\)$/],
   [
     "no package",

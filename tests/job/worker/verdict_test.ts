@@ -42,7 +42,7 @@ const cases: [string, TrainerEnd, Request, string | undefined, Verdict][] = [
     exited(137, "", "SIGKILL"),
     undefined,
     undefined,
-    failed(137, "The trainer by SIGKILL"),
+    failed(137, "The trainer was killed by SIGKILL"),
   ],
   ["one that was asked to stop, however it ends", exited(5), "stop", undefined, done(true)],
   [

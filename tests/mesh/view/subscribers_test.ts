@@ -194,7 +194,9 @@ Deno.test("one watch a client, and a limit for all", () => {
   lab.watch("one-too-many");
   const [refusal, ...more] = lab.news();
   assert.deepEqual(more, []);
-  assert.ok(refusal?.type === "watch_refused" && /32 clients watch/.test(refusal.reason));
+  assert.ok(
+    refusal?.type === "watch_refused" && /32 clients are already watching/.test(refusal.reason),
+  );
   const again = linkOf("again");
   lab.world.worker("w0").take({ type: "watched", linkId: again, peerId: peer("c0"), heads: [] });
   assert.ok(lab.told.every(({ message }) => message.type !== "watch_refused"));

@@ -69,7 +69,10 @@ Deno.test({
       const { follower, losses, complaints } = followed(places.map((place) => [place]));
       follower.end();
       deepEqual(losses, []);
-      deepEqual(complaints.map((complaint) => /got a link$/.test(complaint)), [true, true]);
+      deepEqual(
+        complaints.map((complaint) => /is a symlink, not a regular file$/.test(complaint)),
+        [true, true],
+      );
     }),
 });
 
