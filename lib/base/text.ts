@@ -3,6 +3,12 @@
 const QUOTE_PAIRS = ['""', "''", "``", "“”", "‘’", "„“", "«»"];
 /** An invite, even a damaged one. Paths such as `sleap1.4_models` and `sleap1.slp` do not match. */
 const INVITE = /[Ss]leap\d{1,4}\.(?:A[\w-]{2}7I[\w-]*|[A-Za-z][\w-]{6,}(?![\w./\\-]))/g;
+const PASTE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
+  [/^```/, "Remove the Markdown fences (```)"],
+  [/^\s*\/\//, "Remove the // comment"],
+  [/^[\w ".-]*(?:[:=] ?)?[\u00a0\u200b\u202f\u3000]/, "Retype the non-breaking or invisible space"],
+  [/^[\w ".-]*(?:[:=] ?\[?)?[“”‘’„]/, "Replace the curly quotes with straight ones"],
+];
 /** Characters of a value that an error message repeats. */
 const QUOTED_LENGTH_MAX = 80;
 
@@ -48,6 +54,17 @@ export function unquote(text: string): string {
   const trimmed = text.trim();
   const isQuoted = trimmed.length > 1 && QUOTE_PAIRS.includes(`${trimmed[0]}${trimmed.at(-1)}`);
   return isQuoted ? trimmed.slice(1, -1) : trimmed;
+}
+
+/** Finds the first line with a leftover of copying from a web page or chat, to explain a syntax error. */
+export function pasteProblem(
+  text: string,
+): { readonly line: number; readonly reason: string } | undefined {
+  for (const [index, line] of text.split("\n").entries()) {
+    const reason = PASTE_PROBLEMS.find(([pattern]) => pattern.test(line))?.[1];
+    if (reason !== undefined) return { line: index + 1, reason };
+  }
+  return undefined;
 }
 
 /** Whether the text contains an invite, or the beginning of one. */

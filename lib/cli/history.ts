@@ -7,6 +7,7 @@ import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { formatDuration } from "../base/time.ts";
 import { METER_MS } from "../mesh/ledger/accounting.ts";
+import { matchNames } from "../protocol/name/name_encoding.ts";
 import { namesAmong, workersNamed } from "../protocol/name/peer_name.ts";
 import type { LedgerRecord, RunRecord } from "../protocol/record/ledger_record.ts";
 import { defineCommand } from "./command/command.ts";
@@ -14,7 +15,7 @@ import { ledgerFor, RECORD_EXITS, recordOptions } from "./record/ledger_access.t
 import { localTime } from "./record/local_time.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { fitText, jsonText } from "./terminal/terminal_text.ts";
+import { cleanText, fitText, jsonText } from "./terminal/terminal_text.ts";
 import { tableLines } from "./view/table.ts";
 
 const parser = merge(
@@ -67,8 +68,12 @@ export function pastRuns(
   },
   nowMs: number,
 ): PastRun[] {
-  return records.filter((record) => record.kind === "run")
-    .filter((run) => person === undefined || run.person === person)
+  const runs = records.filter((record) => record.kind === "run");
+  const people = person === undefined
+    ? undefined
+    : matchNames(person, runs.map((run) => run.person));
+  return runs
+    .filter((run) => people?.includes(run.person) ?? true)
     .filter((run) => worker === undefined || workersNamed(worker, [run.worker]).length > 0)
     .sort((one, other) => other.started_at_ms - one.started_at_ms)
     .map(({ kind: _, written_at_ms, ...run }) => {
@@ -84,12 +89,12 @@ function historyLines(runs: readonly PastRun[], total: number, screen: Io): stri
   const nameOf = namesAmong(runs.map(({ worker }) => worker));
   const table = tableLines(runs, [
     { head: "JOB", droppedAt: 0, cell: ({ job_id }) => job_id },
-    { head: "PERSON", droppedAt: 0, cell: ({ person }) => fitText(person, 20) },
+    { head: "PERSON", droppedAt: 0, cell: ({ person }) => fitText(cleanText(person), 20) },
     { head: "STATE", droppedAt: 1, cell: ({ state }) => state },
     { head: "STARTED", droppedAt: 2, cell: (run) => localTime(run.started_at_ms, "minute") },
     { head: "TIME", droppedAt: 3, align: "right", cell: (run) => formatDuration(run.duration_ms) },
     { head: "WORKER", droppedAt: 4, cell: ({ worker }) => nameOf(worker) },
-    { head: "RUN", droppedAt: 5, cell: ({ run_name }) => fitText(run_name, 20) },
+    { head: "RUN", droppedAt: 5, cell: ({ run_name }) => fitText(cleanText(run_name), 20) },
     { head: "GPUS", droppedAt: 6, align: "right", cell: ({ gpus }) => String(gpus) },
   ], screen);
   if (runs.length === total) return table;

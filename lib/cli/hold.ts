@@ -8,7 +8,7 @@ import { string } from "@optique/core/valueparser";
 import { formatDuration } from "../base/time.ts";
 import { LONGEST_HOLD_MS } from "../mesh/ledger/hold_rule.ts";
 import { personOf } from "../protocol/member/person.ts";
-import { workerName } from "../protocol/name/peer_name.ts";
+import { workerArgument, workerName } from "../protocol/name/peer_name.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import { defineCommand } from "./command/command.ts";
 import { requireDuration } from "./option/duration_value.ts";
@@ -65,7 +65,7 @@ export const holdCommand = defineCommand({
       io,
       (options) => holdWorker(given.worker, hold, options),
     );
-    const name = workerName(worker.peer_id);
+    const name = workerName(worker);
     if (given.json) {
       const [held_for, held_until_ms] = given.end ? [null, null] : [person, hold.untilMs];
       io.out(jsonText({ worker: worker.peer_id, held_for, held_until_ms }));
@@ -77,7 +77,7 @@ export const holdCommand = defineCommand({
           `${job.job_id} from ${cleanText(personOf(job))} is still running there and will finish`,
         );
       }
-      io.out(`To end the hold early: sleap-rtc hold ${name} --end`);
+      io.out(`To end the hold early: sleap-rtc hold ${workerArgument(worker.peer_id)} --end`);
     }
     return EXIT.ok;
   },

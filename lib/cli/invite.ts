@@ -7,9 +7,10 @@ import { flag, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
-import { MACHINES_MAX, memberNameSchema } from "../protocol/member/pass.ts";
+import { MACHINES_MAX } from "../protocol/member/pass.ts";
 import { encodeInvite } from "../protocol/signal/invite.ts";
 import { defineCommand } from "./command/command.ts";
+import { parseMemberName } from "./option/given_name.ts";
 import { InviteFile } from "./option/invite_file.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { parseTimeOrDuration } from "./option/time_value.ts";
@@ -17,7 +18,7 @@ import { requireValue } from "./option/typed_value.ts";
 import { ownedRoomAccess } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { Mistake } from "./terminal/mistake.ts";
-import { jsonText } from "./terminal/terminal_text.ts";
+import { cleanText, jsonText } from "./terminal/terminal_text.ts";
 
 const parser = merge(
   object("Invite", {
@@ -50,30 +51,31 @@ export const inviteCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
   async run(given, io) {
-    const name = memberNameSchema.safeParse(given.name);
-    if (!name.success) {
-      throw new Mistake(`Invalid --for \`${given.name}\`. ${name.error.issues[0]?.message}.`);
-    }
+    const name = requireValue("--for", parseMemberName(given.name));
     const expires_at = given.expires === undefined ? null : endOf(given.expires);
     const { RoomOwner } = await import("../client/room/room_owner.ts");
     const room = await ownedRoomAccess(given, io);
     using file = given.output === undefined ? undefined : new InviteFile(given.output);
-    const invitation = { name: name.data, uses: given.uses ?? null, expires_at };
+    const invitation = { name, uses: given.uses ?? null, expires_at };
     const owner = new RoomOwner(room, io.interruption());
-    const isSecond = await owner.hasInvited(name.data);
+    const isSecond = await owner.hasInvited(name);
     const invite = await owner.invite(invitation);
     const text = encodeInvite(invite);
     file?.write(text);
     const told = file === undefined ? { invite: text } : { invite_file: file.path };
     if (given.json) io.out(jsonText({ ...invitation, room_id: room.roomId, ...told }));
     else {
-      io.out(file === undefined ? text : `The invite for ${name.data} is in ${file.path}`);
+      io.out(file === undefined ? text : `The invite for ${cleanText(name)} is in ${file.path}`);
       io.err(
-        `Send it privately. ${name.data} runs \`sleap-rtc join\` and pastes it. To revoke it, use \`sleap-rtc room kick\`.`,
+        `Send it privately. ${
+          cleanText(name)
+        } runs \`sleap-rtc join\` and pastes it. To revoke it, use \`sleap-rtc room kick\`.`,
       );
       if (isSecond) {
         io.err(
-          `${name.data} already has an invite, and \`room kick\` revokes both. Give each person a different name.`,
+          `${
+            cleanText(name)
+          } already has an invite, and \`room kick\` revokes both. Give each person a different name.`,
         );
       }
     }

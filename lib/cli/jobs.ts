@@ -106,7 +106,11 @@ export function jobLines(
       droppedAt: 1,
       cell: ({ worker }) => worker === undefined ? "-" : nameOf(worker),
     },
-    { head: "RUN", droppedAt: 2, cell: ({ runName }) => fitText(runName ?? "-", RUN_COLUMNS) },
+    {
+      head: "RUN",
+      droppedAt: 2,
+      cell: ({ runName }) => fitText(cleanText(runName ?? "-"), RUN_COLUMNS),
+    },
     { head: "SINCE", droppedAt: 3, cell: (job) => formatAge(ageOf(job, now)) },
     { head: "EPOCHS", droppedAt: 4, align: "right", cell: ({ epochs }) => String(epochs ?? "-") },
     { head: "OWNER", droppedAt: 5, cell: ({ isOurs, owner }) => isOurs ? "you" : owner ?? "-" },

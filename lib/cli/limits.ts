@@ -17,6 +17,7 @@ import {
 } from "../protocol/record/ledger_record.ts";
 import { defineCommand } from "./command/command.ts";
 import { hoursValue } from "./option/duration_value.ts";
+import { parseMemberName } from "./option/given_name.ts";
 import {
   ledgerFor,
   RECORD_EXITS,
@@ -81,14 +82,19 @@ export const limitsCommand = defineCommand({
   exits: RECORD_EXITS,
   parser,
   async run(given, io) {
-    const { person, high, hold, reset } = given;
+    const { high, hold, reset } = given;
+    const member = parseMemberName(given.person);
+    const person = member.ok ? member.value : given.person;
     if (!personSchema.safeParse(person).success) {
       throw new Mistake(
         `Invalid person name \`${person}\`. Run \`sleap-rtc usage\` to see the names.`,
       );
     }
     const isChange = high !== undefined || hold !== undefined || reset;
-    const { records, staleBecause } = await (isChange ? change : ledgerFor)(given, io);
+    const { records, staleBecause } = await (isChange ? change : ledgerFor)(
+      { ...given, person },
+      io,
+    );
     const limits = limitsIn(records);
     const known = [...spansByPerson(records).keys()];
     if (person !== EVERYONE && !known.includes(person)) {

@@ -10,7 +10,6 @@ import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { workerName } from "../protocol/name/peer_name.ts";
 import type { Log } from "../base/log.ts";
 import type { Config, RoomAccess } from "../runtime/config/config.ts";
 import type { Leaving } from "../runtime/jobs/leaving.ts";
@@ -202,7 +201,7 @@ export async function serveRoom(
       leaving,
       manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
       directPort: given.noDirect ? undefined : given.directPort,
-      ready: (ready: ReadyFacts) => tellReady({ ...ready, ...facts }, given.json, io),
+      ready: (ready: ReadyFacts) => tellReady({ ...ready, ...facts }, name, given.json, io),
       log,
       signal: io.interruption(),
       insistence: io.insistence(),
@@ -234,8 +233,8 @@ interface ReadyFacts {
   readonly rtc: string;
 }
 
-function tellReady(facts: ReadyFacts, isJson: boolean, io: Io): void {
+function tellReady(facts: ReadyFacts, name: string, isJson: boolean, io: Io): void {
   if (isJson) return io.out(jsonText({ event: "ready", ...facts }));
   const room = cleanText(facts.room_name ?? facts.room_id);
-  io.out(`Worker ${workerName(facts.peer_id)} ready in room ${room} (${facts.rtc})`);
+  io.out(`Worker ${cleanText(name)} ready in room ${room} (${facts.rtc})`);
 }

@@ -7,7 +7,7 @@ import { isRequestId, type PeerId, type RequestId } from "../base/id.ts";
 import { memoizeLast } from "../base/memo.ts";
 import type { Instant } from "../base/time.ts";
 import type { PeerInfo } from "../protocol/link/mesh_message.ts";
-import { workerName } from "../protocol/name/peer_name.ts";
+import { workerArgument } from "../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../protocol/worker/worker.ts";
 import type { Candidate } from "./election/candidate.ts";
 import type { Decision } from "./election/decision.ts";
@@ -143,7 +143,7 @@ export class AdminDuties {
         if (!partitioned) {
           return outbox.log("info", "healed", `Healed: ${reach}`, { living, agreed });
         }
-        const names = missing.slice(0, MISSING_TOLD_MAX).map(workerName).join(" ");
+        const names = missing.slice(0, MISSING_TOLD_MAX).map(workerArgument).join(" ");
         // A newcomer misses nobody itself: it has only heard that the others do.
         const message = missing.length === 0
           ? "Partitioned: most workers are unreachable, so no admin can be elected. " +

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { readText, TextFileError } from "../../disk/text_file.ts";
 import { type BroughtKey, SENT_KEYS, type SentKey } from "../../job/config/config_files.ts";
 import { defaultConfigs } from "../../job/config/default_config.ts";
-import { CONFIG_BYTES_MAX } from "../../job/runner/sleap_nn_job.ts";
+import { CONFIG_BYTES_MAX, MODELS_MAX } from "../../job/runner/sleap_nn_job.ts";
 import { compareModels, readTrainingConfig } from "../../job/config/training_config.ts";
 import { withoutKey } from "../../job/config/wandb.ts";
 import { readYaml } from "../../job/config/yaml_text.ts";
@@ -53,6 +53,9 @@ export async function configsOf(
   bundle: InputBundle,
   facts: PackageFacts,
 ): Promise<readonly ConfigSource[]> {
+  if (given.configs.length > MODELS_MAX) {
+    throw new Mistake(`One job trains at most ${MODELS_MAX} models. Give fewer --config options.`);
+  }
   const sources = given.configs.length > 0
     ? given.configs.map((local) => ({ path: local, local }))
     : await configsAmong(bundle);

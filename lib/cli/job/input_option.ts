@@ -12,6 +12,7 @@ import {
   type UnpackedArchive,
 } from "../../runtime/inputs/input_bundle.ts";
 import { LabelsRefused } from "../../runtime/inputs/training_package/refusal.ts";
+import { parseRunName } from "../option/given_name.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { Mistake } from "../terminal/mistake.ts";
 import type { TrainedModels } from "./result_place.ts";
@@ -115,6 +116,10 @@ export function checkedSpec(spec: Readonly<Record<string, unknown>>): JobSpec {
 /** A run name made of the package's: `fly labels.pkg.slp` is `fly-labels`. */
 export function runNameOf(file: string): string {
   const stem = basename(file).replace(/(\.pkg)?\.(slp|zip)$/i, "");
-  const name = stem.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9_]+/, "").slice(0, 64);
-  return name === "" ? "training" : name;
+  const letters = Array.from(stem.replace(/[^\p{L}\p{M}\p{N}._-]+/gu, "-").replace(/^[.-]+/, ""));
+  for (let length = Math.min(letters.length, 64); length > 0; length--) {
+    const name = parseRunName(letters.slice(0, length).join(""));
+    if (name.ok) return name.value;
+  }
+  return "training";
 }

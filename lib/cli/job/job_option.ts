@@ -8,6 +8,7 @@ import { path } from "@optique/run/valueparser";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobRecord } from "../../client/job/job_records.ts";
+import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import type { Io } from "../terminal/io.ts";
 import { Mistake } from "../terminal/mistake.ts";
@@ -84,7 +85,9 @@ export function jobOfRun(
   name: string,
   records: readonly Pick<JobRecord, "job_id" | "run_name" | "standing">[],
 ): JobId {
-  const named = records.filter(({ run_name }) => run_name === name);
+  const named = records.filter(({ run_name }) =>
+    decodeNames(run_name) === decodeNames(name).normalize()
+  );
   const running = named.filter(({ standing }) => standing === "running");
   const [only, ...others] = running.length === 1 ? running : named;
   if (only !== undefined && others.length === 0) return only.job_id;

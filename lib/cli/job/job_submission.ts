@@ -9,9 +9,9 @@ import { giveUpRights } from "../../runtime/system/rights.ts";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
-import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import { gpuMemoryValue, wordValue } from "../option/typed_value.ts";
+import { parseRunName } from "../option/given_name.ts";
+import { gpuMemoryValue, typedValue, wordValue } from "../option/typed_value.ts";
 import { Detachment } from "./detachment.ts";
 import { showJob } from "./shown_job.ts";
 import { dryRunReport } from "../view/dry_run.ts";
@@ -32,7 +32,7 @@ import { type FailoverFlags, failoverMsOf, failoverOptions } from "../option/fai
 
 /** The options of every command that sends a job. */
 export const submissionOptions = {
-  runName: optional(option("--run-name", string({ metavar: "NAME" }), {
+  runName: optional(option("--run-name", typedValue<string>("NAME", "", parseRunName), {
     description: message`Run name (default: the name of the input file)`,
   })),
   worker: optional(option("--worker", nameValue("WORKER"), {

@@ -6,7 +6,7 @@ import { JobRecords } from "../../client/job/job_records.ts";
 import { discoverWorkers } from "../../client/room/discovery.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { listJobs } from "../../client/job/job_list.ts";
-import { namesAmong, workerName } from "../../protocol/name/peer_name.ts";
+import { namesAmong, workerArgument } from "../../protocol/name/peer_name.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../runtime/config/config.ts";
 import { loadIdentity } from "../../runtime/config/credentials.ts";
 import type { NameKind } from "../option/name_value.ts";
@@ -44,10 +44,10 @@ export async function knownNames(
     );
   }
   if (room === undefined) {
-    return new Map(records.map(({ worker }) => [workerName(worker), "used before"]));
+    return new Map(records.map(({ worker }) => [workerArgument(worker), "used before"]));
   }
   const workers = room.list.workers.filter(({ status }) => status !== "left");
-  const nameOf = namesAmong(workers.map(({ peer_id }) => peer_id));
+  const nameOf = namesAmong(workers.map(({ peer_id }) => peer_id), workerArgument);
   return new Map(workers.map(({ peer_id, status }) => [nameOf(peer_id), status]));
 }
 

@@ -8,6 +8,7 @@ import { basename, dirname, resolve } from "node:path";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { runnerJobOf } from "../../job/runner/registry.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
+import { decodeFileName } from "../../protocol/name/name_encoding.ts";
 import { diskAmount, freeBytes } from "../../runtime/system/disk_room.ts";
 
 /** What a model and its pictures take. Higher: more people are warned for nothing. */
@@ -49,7 +50,7 @@ export async function resultPlaceFor(
   if (file !== undefined) {
     return { outputFolder: await projectFolderOf(file), layout: projectLayout(naming) };
   }
-  return { outputFolder: `${naming.spec.run_name}_${runTimestamp(naming.now)}` };
+  return { outputFolder: `${decodeFileName(naming.spec.run_name)}_${runTimestamp(naming.now)}` };
 }
 
 /**
@@ -57,7 +58,7 @@ export async function resultPlaceFor(
  * `predictions/mice.slp.260807_175658.predictions.slp`, in the folder of the project.
  */
 export function projectLayout({ spec, models, runName, now }: ResultNaming): ResultLayout {
-  const name = runName ?? runTimestamp(now);
+  const name = decodeFileName(runName ?? runTimestamp(now));
   const predictions = `predictions/${basename(spec.package)}.${name}.`;
   if (models === undefined) return [{ from: "", to: predictions }];
   const { types, labelledFrames } = models;

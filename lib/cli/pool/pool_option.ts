@@ -6,9 +6,10 @@ import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
-import { choice, integer, string } from "@optique/core/valueparser";
+import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { WORKERS_MAX } from "../../base/limits.ts";
+import { GIGABYTE } from "../../base/quantity.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { durationValue } from "../option/duration_value.ts";
 import { logOptions } from "../option/log_option.ts";
@@ -18,6 +19,7 @@ import { rtcOption } from "../option/rtc_option.ts";
 import { runnerChoice } from "../option/runner_option.ts";
 import { sandboxOption } from "../option/sandbox_option.ts";
 import { keepDaysOption } from "../option/retention_option.ts";
+import { diskSizeValue, gpuMemoryValue, wordValue } from "../option/typed_value.ts";
 
 const poolName = string({
   metavar: "NAME",
@@ -28,7 +30,7 @@ const poolName = string({
 /** Everything that `pool` takes. */
 export const poolOptions = merge(
   object("Pool", {
-    scheduler: argument(choice(["slurm"], { metavar: "SCHEDULER" }), {
+    scheduler: argument(wordValue(["slurm"], { metavar: "SCHEDULER" }), {
       description: message`Scheduler that starts the workers`,
     }),
     workersMax: option("--max", integer({ min: 1, max: WORKERS_MAX - 1, metavar: "N" }), {
@@ -69,11 +71,11 @@ export const poolOptions = merge(
       description:
         message`Absolute path to sleap-nn on the nodes (default: the one found on this computer)`,
     })),
-    gpuMemory: optional(option("--gpu-memory", integer({ min: 0, metavar: "MB" }), {
+    gpuMemory: optional(option("--gpu-memory", gpuMemoryValue, {
       description: message`GPU memory to report instead of detecting it`,
     })),
-    cacheMax: optional(option("--cache-max", integer({ min: 0, max: 100_000, metavar: "GB" }), {
-      description: message`Size of each worker's input cache (default: 20)`,
+    cacheMax: optional(option("--cache-max", diskSizeValue(), {
+      description: message`Size of each worker's input cache (default: 20GB)`,
     })),
     keepDays: keepDaysOption,
     mounts: mountOption,
@@ -99,8 +101,8 @@ export function handedOn(given: PoolFlags): readonly string[] {
   const values = {
     "--runner": given.runners,
     "--sleap-nn": given.sleapNn,
-    "--gpu-memory": given.gpuMemory,
-    "--cache-max": given.cacheMax,
+    "--gpu-memory": given.gpuMemory && `${given.gpuMemory}MB`,
+    "--cache-max": given.cacheMax && given.cacheMax / GIGABYTE,
     "--keep-results-days": given.keepDays,
     "--mount": given.mounts,
     "--map": given.maps,

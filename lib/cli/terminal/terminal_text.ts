@@ -1,5 +1,7 @@
 /** Text on its way to a screen: what strangers wrote is made harmless, and what is too wide is cut. */
 
+import { decodeNames } from "../../protocol/name/name_encoding.ts";
+
 /** Characters that move the cursor, change colours, hide text or turn its direction round. */
 const HARMFUL =
   // deno-lint-ignore no-control-regex -- control characters are what is sought
@@ -11,24 +13,29 @@ const SEQUENCE =
 const WIDE =
   /[\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Emoji_Presentation}\uff01-\uff60]/u;
 const COMBINING = /\p{Mark}/u;
-/** Marks on one letter that are kept. More of them paint over the lines around. */
-const MARKS_MAX = 2;
+/** Persian and Indic scripts spell words with joiners between letters. */
+const SPELLING = /^[\u0620-\u0dff][\u200c\u200d][\u0620-\u0dff]$/;
+/** Marks on one letter that are kept; Burmese needs five. More of them paint over the lines around. */
+const MARKS_MAX = 5;
 
 /**
  * `text` on one line, without colours, and with every other character that is not plainly visible
- * made visible as `�`.
+ * made visible as `�`. Encoded names are decoded, here and in {@linkcode jsonText}.
  */
 export function cleanText(text: string): string {
-  return text.replace(SEQUENCE, "").replaceAll("\t", " ").replace(/\r?\n/g, " ").replace(
-    HARMFUL,
-    "�",
-  )
+  return decodeNames(text).replace(SEQUENCE, "").replaceAll("\t", " ").replace(/\r?\n/g, " ")
+    .replace(
+      HARMFUL,
+      (letter, at: number, all: string) => SPELLING.test(all.slice(at - 1, at + 2)) ? letter : "�",
+    )
     .replace(/(\p{Mark}+)/gu, (marks) => Array.from(marks).slice(0, MARKS_MAX).join(""));
 }
 
 /** `value` as JSON on one line, in which harmful characters stand escaped: programs read the same. */
 export function jsonText(value: unknown): string {
-  return escapeHarmful(JSON.stringify(value));
+  return escapeHarmful(
+    JSON.stringify(value, (_, part) => typeof part === "string" ? decodeNames(part) : part),
+  );
 }
 
 /** JSON with its harmful characters escaped. */

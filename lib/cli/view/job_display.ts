@@ -223,9 +223,7 @@ function workerText({ worker, available }: JobView): string {
     ...(typeof model === "string" ? [model === "none" ? "no GPU" : cleanText(model)] : []),
     ...(available === undefined ? [] : [`1 of ${available} available`]),
   ];
-  return `${cleanText(workerName(worker.peer_id))} (${
-    facts.filter((fact) => fact !== "-").join(", ")
-  })`;
+  return `${cleanText(workerName(worker))} (${facts.filter((fact) => fact !== "-").join(", ")})`;
 }
 
 /** Why so little is sent; nothing where that says itself. */

@@ -3,7 +3,7 @@
 import { formatDuration } from "../../base/time.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { LinkedEvent } from "../../client/job/event.ts";
-import { workerName } from "../../protocol/name/peer_name.ts";
+import { workerArgument, workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../terminal/terminal_text.ts";
 
 const WAYS: Readonly<Record<LinkedEvent["path"], string>> = {
@@ -33,7 +33,9 @@ export function linkText({ backend, path, tookMs }: LinkedEvent): string {
 /** What somebody reads who waits for a link. */
 export function linkingText(worker: PeerId): string {
   const name = cleanText(workerName(worker));
-  return `still trying to connect to ${name}; to diagnose, run \`sleap-rtc doctor ${name}\``;
+  return `still trying to connect to ${name}; to diagnose, run \`sleap-rtc doctor ${
+    workerArgument(worker)
+  }\``;
 }
 
 /** What somebody reads whose worker has stopped answering. */

@@ -1,6 +1,6 @@
 /** What a person can do about a room that waits for workers which may never come back. Prints nothing. */
 
-import { workerName } from "../../protocol/name/peer_name.ts";
+import { workerArgument } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 
 /** The next step, by what `via` has answered; `undefined` where nobody is missed, or nothing can be done. */
@@ -16,7 +16,7 @@ export function missingHint(
         "worker listed above";
   }
   const silent = workers.filter(({ alive, status }) => !alive && status !== "left");
-  const names = silent.map(({ peer_id }) => workerName(peer_id)).join(" ");
+  const names = silent.map(({ peer_id }) => workerArgument(peer_id)).join(" ");
   return silent.length === 0
     ? undefined
     : `If the missing workers are permanently offline, run \`sleap-rtc room forget ${names}\``;

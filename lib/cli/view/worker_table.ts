@@ -83,7 +83,7 @@ export function availableText(workers: readonly WorkerView[]): string {
 
 /** The table, a row for each GPU, and its footer. Without workers, the footer alone. */
 export function workerLines(list: WorkerList, answered: Answered, screen: Screen): string[] {
-  const nameOf = namesAmong(list.workers.map(({ peer_id }) => peer_id));
+  const nameOf = namesAmong(list.workers);
   const footer = footerOf(list, answered, nameOf)
     .flatMap((line) => wrapText(line, screen.columns))
     .map((line) => paint(line, "dim", screen.isColored));

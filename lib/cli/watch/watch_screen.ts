@@ -84,7 +84,7 @@ export class WatchScreen {
     const { clock, json } = this.#options;
     const at = { wallMs: clock.wallMs(), stale, staleMs };
     if (json) return this.#io.out(jsonText(jsonNews(news, at)));
-    const line = plainNews(news, at, namesAmong(workers.map(({ peer_id }) => peer_id)));
+    const line = plainNews(news, at, namesAmong(workers));
     if (this.#area === undefined) return this.#io.out(line);
     this.#news.push(line);
     if (this.#news.length > NEWS_LINES) this.#news.shift();

@@ -24,7 +24,7 @@ const REASONS_MAX = 4;
 
 /** The page for `room` at `nowMs`, in milliseconds since 1970. */
 export function pageModelOf(room: SurveyedRoom, nowMs: number): PageModel {
-  const nameOf = namesAmong(room.list.workers.map(({ peer_id }) => peer_id));
+  const nameOf = namesAmong(room.list.workers);
   const jobs = pageJobsOf(room, nameOf, nowMs);
   return {
     room: cleanText(room.name),

@@ -2,6 +2,7 @@
 
 import { BLANK_PAGE, type PageModel } from "../page/model.ts";
 import { patchBetween } from "../page/patch.ts";
+import { jsonText } from "../terminal/terminal_text.ts";
 
 /** Pages that may be open at once. Each costs a comparison per update. */
 export const READERS_MAX = 32;
@@ -26,7 +27,7 @@ export class PageStream {
     let queue: ReadableStreamDefaultController<Uint8Array>;
     const update = () => {
       if (sent === this.#model || (queue.desiredSize ?? 0) <= 0) return;
-      const patch = JSON.stringify(patchBetween(sent, this.#model));
+      const patch = jsonText(patchBetween(sent, this.#model));
       sent = this.#model;
       if (patch !== "{}") queue.enqueue(encoder.encode(`data: ${patch}\n\n`));
     };

@@ -58,7 +58,7 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
   );
   const index = present.findIndex(({ job_id }) => job_id === jobId);
   const ahead = index < 0 ? present : present.slice(0, index);
-  const nameOf = namesAmong(list.workers.map(({ peer_id }) => peer_id));
+  const nameOf = namesAmong(list.workers);
   return {
     position: index < 0 ? undefined : index + 1,
     waiting: present.length,

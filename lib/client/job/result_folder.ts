@@ -141,8 +141,7 @@ export class ResultFolder {
 
   /** `results` by the paths that they have in {@linkcode files}. */
   arranged({ files }: Manifest): Manifest {
-    const layout = this.#layout;
-    if (layout === undefined) return { files };
+    const layout = this.#layout ?? [];
     return { files: files.map((file) => ({ ...file, path: placeOfResult(file.path, layout) })) };
   }
 

@@ -1,6 +1,7 @@
 /** Which of a job's results come to stand where, below the folder that they are for. Looks at no disk. */
 
 import { z } from "zod";
+import { decodeFileName } from "../../protocol/name/name_encoding.ts";
 
 /** Beginnings of the results' paths, and what stands there at home: the first that fits counts. */
 export const resultLayoutSchema = z.array(
@@ -21,5 +22,5 @@ export type ResultLayout = z.infer<typeof resultLayoutSchema>;
  */
 export function placeOfResult(path: string, layout: ResultLayout): string {
   const rule = layout.find(({ from }) => path.startsWith(from));
-  return rule === undefined ? path : rule.to + path.slice(rule.from.length);
+  return rule === undefined ? decodeFileName(path) : rule.to + path.slice(rule.from.length);
 }

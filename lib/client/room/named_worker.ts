@@ -33,9 +33,8 @@ export async function findNamedWorker(
 /** The same among `workers`; those that live go before those that are silent or have left. */
 export function namedWorker(text: string, workers: readonly WorkerView[]): PeerId | Failure {
   const isThere = ({ alive, status }: WorkerView) => alive && status !== "left";
-  const idsOf = (views: readonly WorkerView[]) => views.map(({ peer_id }) => peer_id);
-  const living = workersNamed(text, idsOf(workers.filter(isThere)));
-  const found = living.length > 0 ? living : workersNamed(text, idsOf(workers));
+  const living = workersNamed(text, workers.filter(isThere));
+  const found = living.length > 0 ? living : workersNamed(text, workers);
   const [only, ...others] = found;
   if (only !== undefined && others.length === 0) return only;
   if (only !== undefined) {
@@ -44,7 +43,7 @@ export function namedWorker(text: string, workers: readonly WorkerView[]): PeerI
       `${found.length} workers are named \`${text}\`. Use one of these IDs: ${found.join(", ")}`,
     );
   }
-  const names = idsOf(workers).map(namesAmong(idsOf(workers)));
+  const names = workers.map(({ peer_id }) => peer_id).map(namesAmong(workers));
   const there = names.length === 0
     ? "The room has no workers."
     : `Workers in this room: ${names.join(", ")}`;

@@ -10,6 +10,7 @@ import { type Pass, signPass } from "../../protocol/member/pass.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import { EVERYONE } from "../../protocol/member/person.ts";
 import { isOut, type Removal, signRemoval } from "../../protocol/member/removal.ts";
+import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
@@ -146,7 +147,7 @@ export class RoomOwner {
 /** The invites for `name` by which somebody is in, or can come. */
 function invitesFor(name: string, { passes, removals }: RoomMembers): RoomMembers["passes"] {
   return passes.filter(({ pass, machines }) =>
-    pass.name === name &&
+    decodeNames(pass.name).normalize() === decodeNames(name).normalize() &&
     [pass.key, ...machines.map(({ key }) => key)].some((key) => !isOut(key, pass, removals))
   );
 }

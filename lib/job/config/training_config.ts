@@ -5,7 +5,7 @@
  */
 
 import { z } from "zod";
-import { quote } from "../../base/text.ts";
+import { pasteProblem, quote } from "../../base/text.ts";
 import { schemaProblem } from "../../protocol/name/schema_problem.ts";
 import { choiceFault, type ConfigFault, describe } from "./config_fault.ts";
 import { type BroughtKey, fileFault } from "./config_files.ts";
@@ -74,9 +74,10 @@ export function readTrainingConfig(
 ): TrainingConfig | ConfigFault {
   const read = readYaml(text);
   if ("reason" in read) {
+    const { line, reason } = pasteProblem(text) ?? read;
     return {
-      line: read.line,
-      message: `Cannot read the configuration as YAML or JSON. ${read.reason}.`,
+      line,
+      message: `Cannot read the configuration as YAML or JSON. ${reason}.`,
     };
   }
   const legacy = readLegacyConfig(read);
@@ -130,7 +131,8 @@ function faultOf(read: YamlText, issue: z.core.$ZodIssue | undefined): ConfigFau
   }
   const [key, value] = [path.join("."), valueAt(read.value, path)];
   if (value === undefined) return { line, message: `${key} is missing. Add it.` };
-  return { line, message: `${schemaProblem(key, issue)} It is ${describe(value)}.` };
+  const advice = typeof value === "string" && /^[\d.]+$/.test(value) ? " Remove the quotes." : "";
+  return { line, message: `${schemaProblem(key, issue)} It is ${describe(value)}.${advice}` };
 }
 
 /** A backbone is named by its size, as `unet_large_rf`, or has the one section that is filled in. */

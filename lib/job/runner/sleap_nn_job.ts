@@ -15,7 +15,7 @@ export const CONFIG_BYTES_MAX = 256 * 1024;
 /** Bytes of all configurations but the first. */
 const NEXT_CONFIGS_BYTES_MAX = CONFIG_BYTES_MAX / 2;
 /** Models that one job trains or tracks with. */
-const MODELS_MAX = 8;
+export const MODELS_MAX = 8;
 
 const CONFIG_WANTED =
   `config_content must be a sleap-nn YAML configuration of at most ${CONFIG_BYTES_MAX / 1024} ` +

@@ -1,11 +1,12 @@
 /**
  * Who owns a name: a peer id ends in a digest of the public key that may speak for it
- * (decision 000, 3). Knows public keys only; private ones stay in the runtime.
+ * (docs/design/security.md#identity). Knows public keys only; private ones stay in the runtime.
  */
 
 import { createHash, createPublicKey, type KeyObject, verify } from "node:crypto";
 import { base32nopad, base64urlnopad } from "@scure/base";
 import { isPeerId, type PeerId } from "../../base/id.ts";
+import { encodeName } from "./name_encoding.ts";
 
 /** An Ed25519 public key: 32 bytes, base64url without padding. */
 export type PublicKey = string;
@@ -22,16 +23,22 @@ function bindingOf(publicKey: PublicKey): string {
   return base32nopad.encode(digest).slice(0, BINDING_LENGTH).toLowerCase();
 }
 
-/** `name` as it stands in a peer id: characters that it cannot have there become `-`. */
+/**
+ * `name` as it stands in a peer id: characters that it cannot have there become `-`. A name without
+ * any ASCII letter or digit is encoded instead, or hashed if its encoding is too long.
+ */
 export function labelOf(name: string): string {
-  return name.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9]+/, "")
-    .slice(0, PEER_NAME_LENGTH_MAX);
+  const label = name.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9]+/, "");
+  if (label !== "" || name === "") return label.slice(0, PEER_NAME_LENGTH_MAX);
+  const encoded = encodeName(name.slice(0, PEER_NAME_LENGTH_MAX));
+  if (encoded.length <= PEER_NAME_LENGTH_MAX && isPeerId(encoded)) return encoded;
+  return `worker-${createHash("sha256").update(encoded).digest("hex").slice(0, 8)}`;
 }
 
 /**
  * The peer id of `name` under `publicKey`.
  *
- * @throws {Error} Where nothing is left of the name, or the key is not base64url.
+ * @throws {Error} If the name is empty, or the key is not base64url.
  */
 export function peerIdOf(name: string, publicKey: PublicKey): PeerId {
   const label = labelOf(name);

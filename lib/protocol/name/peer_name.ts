@@ -4,19 +4,49 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { bindingIn, labelOf } from "./identity.ts";
+import { bindingIn, labelOf, PEER_NAME_LENGTH_MAX } from "./identity.ts";
+import { decodeNames, isReadableName, matchNames } from "./name_encoding.ts";
 
 /** What a client's session adds to its machine's name, so that two commands are two peers. */
 const SESSION_MARK = /-[a-z2-7]{4}$/;
 
-/** The name that a worker was given. */
-export function workerName(peerId: PeerId): string {
+/** A worker's id, or its entry, which also has the characters that the id lost. */
+export type NamedPeer = PeerId | {
+  readonly peer_id: PeerId;
+  readonly metadata: { readonly properties: Readonly<Record<string, unknown>> };
+};
+
+/** The name that a worker was given. The one in its entry counts only if it fits the id. */
+export function workerName(worker: NamedPeer): string {
+  return statedName(worker) ?? decodeNames(labelIn(worker));
+}
+
+function statedName(worker: NamedPeer): string | undefined {
+  const name = typeof worker === "string" ? undefined : worker.metadata.properties["worker_name"];
+  if (typeof name !== "string" || name.length > PEER_NAME_LENGTH_MAX) return undefined;
+  return isReadableName(name) && labelOf(name) === labelIn(worker) ? name : undefined;
+}
+
+function idOf(peer: NamedPeer): PeerId {
+  return typeof peer === "string" ? peer : peer.peer_id;
+}
+
+/** Names a worker in a command that people may paste into a shell: it never needs quotes. */
+export function workerArgument(peerId: PeerId): string {
+  const label = labelIn(peerId);
+  return decodeNames(label) === label ? label : peerId;
+}
+
+function labelIn(peer: NamedPeer): string {
+  const peerId = idOf(peer);
   return peerId.slice(0, peerId.length - bindingIn(peerId).length);
 }
 
 /** The machine that a client's command runs on. */
 export function clientName(peerId: PeerId): string {
-  return workerName(peerId).replace(SESSION_MARK, "");
+  const name = labelIn(peerId).replace(SESSION_MARK, "");
+  // Clients never encode their names. One that does could print itself as `ann@laptop`.
+  return decodeNames(name) === name ? name : `_${name}`;
 }
 
 /** Who asked for a job, as the worker found it that has the job or lets it wait. */
@@ -39,7 +69,7 @@ export function ownerName(
 }
 
 /**
- * What to call each of `peerIds`: its name, and as much of its id as tells it apart where another key has a
+ * What to call each of `peers`: its name, and as much of its id as tells it apart where another key has a
  * peer of that name.
  *
  * @example
@@ -52,16 +82,18 @@ export function ownerName(
  * ```
  */
 export function namesAmong(
-  peerIds: Iterable<PeerId>,
+  peers: Iterable<NamedPeer>,
   nameOf: (peerId: PeerId) => string = workerName,
 ): (peerId: PeerId) => string {
+  const names = new Map(
+    [...peers].map((peer) => [idOf(peer), statedName(peer) ?? nameOf(idOf(peer))]),
+  );
   const keys = new Map<string, Set<string>>();
-  for (const peerId of peerIds) {
-    const name = nameOf(peerId);
+  for (const [peerId, name] of names) {
     keys.set(name, (keys.get(name) ?? new Set()).add(bindingIn(peerId)));
   }
   return (peerId) => {
-    const name = nameOf(peerId);
+    const name = names.get(peerId) ?? nameOf(peerId);
     const ends = [...keys.get(name) ?? []];
     if (ends.length < 2) return name;
     return `${name}${bindingIn(peerId).slice(0, lengthThatTellsApart(ends))}`;
@@ -76,16 +108,23 @@ function lengthThatTellsApart(ends: readonly string[]): number {
 }
 
 /**
- * The workers among `peerIds` that `text` may mean: the one whose id it is, else those of that name and
+ * The workers among `peers` that `text` may mean: the one whose id it is, else those of that name and
  * those whose id begins with it, from their whole name on: `gpu-1` is not `gpu-10`. Both, so that nobody
  * takes another's jobs by the name of `small-x7kq`.
  */
-export function workersNamed(text: string, peerIds: readonly PeerId[]): readonly PeerId[] {
-  const exact = peerIds.filter((peerId) => peerId === text);
+export function workersNamed(text: string, peers: readonly NamedPeer[]): readonly PeerId[] {
+  const exact = peers.map(idOf).filter((peerId) => peerId === text);
   if (exact.length > 0) return exact;
   const label = labelOf(text);
-  return peerIds.filter((peerId) => {
-    const name = workerName(peerId);
-    return name === label || (peerId.startsWith(text) && text.length > name.length);
-  });
+  const isAscii = /^\p{ASCII}*$/u.test(text);
+  const found = peers.filter((peer) =>
+    // 显卡1 and 工作站1 have the same label, so the stated name decides.
+    (labelIn(peer) === label && (isAscii || (statedName(peer) ?? text) === text)) ||
+    [labelIn(peer), workerName(peer)].some((name) =>
+      text.length > name.length && (name + bindingIn(idOf(peer))).startsWith(text)
+    )
+  );
+  if (found.length > 0) return found.map(idOf);
+  const similar = matchNames(text, peers.map(workerName));
+  return peers.filter((peer) => similar.includes(workerName(peer))).map(idOf);
 }

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { parse as parseToml, TomlError } from "smol-toml";
-import { quote } from "../../base/text.ts";
+import { pasteProblem, quote } from "../../base/text.ts";
 import { readText, TextFileError, type TextKind } from "../../disk/text_file.ts";
 import { warnIfShared } from "../system/private_file.ts";
 import {
@@ -113,10 +113,8 @@ function keyAdvice(name: string): string {
 
 function syntaxAdvice(problem: string, line: string): string {
   if (problem.includes("redefine")) return "Set each key only once.";
-  if (/[“”‘’„]/.test(line)) return "Replace the curly quotes with straight ones.";
-  if (/[^\S \t]|\p{Cf}/u.test(line)) {
-    return "The line has a non-breaking or invisible space. Retype it.";
-  }
+  const pasted = pasteProblem(line);
+  if (pasted !== undefined) return `${pasted.reason}.`;
   if (line.includes("\\")) return "Put Windows paths in single quotes.";
   return 'Write settings in TOML, with text in quotes: key = "value".';
 }

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { prepareTraining, type TrainingFlags } from "../../../lib/cli/job/training_request.ts";
 import { runNameOf } from "../../../lib/cli/job/input_option.ts";
+import { decodeNames } from "../../../lib/protocol/name/name_encoding.ts";
 import { withFolder } from "../../runtime/condition.ts";
 import { makeZip } from "../../runtime/inputs/archive/zip_maker.ts";
 import { writeOutsideLabels } from "../../runtime/outside_labels.ts";
@@ -28,7 +29,10 @@ Deno.test("of the configurations that came along, none is left out for a fault, 
     deepEqual(job.spec["model_types"], ["centered_instance"]);
     const faulty: [string, RegExp][] = [
       [configOf("centroid", "wing"), /^centroid\.yaml, line 7: .*"wing"/],
-      [configOf("centroid").replace("centroid:", "centroid: ["), /got text that is not/],
+      [
+        configOf("centroid").replace("centroid:", "centroid: ["),
+        /Cannot read the configuration as YAML/,
+      ],
       [
         JSON.stringify({ model_config: {} }),
         /a backbone for model_config.backbone_config, got nothing \(centroid\.yaml, line 1\)$/,
@@ -60,10 +64,11 @@ Deno.test("run names are made of file names", () => {
     ["data/fly labels.PKG.SLP", "fly-labels"],
     ["data/fly labels.zip", "fly-labels"],
     ["--odd.slp", "odd"],
-    ["東京.slp", "training"],
+    ["東京.slp", "東京"],
+    ["!.slp", "training"],
     [`${"x".repeat(80)}.slp`, "x".repeat(64)],
   ];
-  for (const [file, name] of cases) equal(runNameOf(file), name);
+  for (const [file, name] of cases) equal(decodeNames(runNameOf(file)), name);
 });
 
 Deno.test("a training with the demo runner is checked before anything is sent", () =>

@@ -25,7 +25,7 @@ Deno.test("harmful characters are removed or made visible", () => {
     ["gpu\u202egnp.exe", "gpu�gnp.exe"],
     ["zero\u200bwidth\ufeff", "zero�width�"],
     ["half \ud800 pair", "half � pair"],
-    ["e\u0301\u0301\u0301\u0301", "e\u0301\u0301"],
+    [`e${"\u0301".repeat(50)}`, `e${"\u0301".repeat(5)}`],
   ];
   for (const [text, wanted] of cases) equal(cleanText(text), wanted, JSON.stringify(text));
 });

@@ -114,6 +114,8 @@ Deno.test("a configuration of SLEAP 1.4 is read", () => {
 const faults: [string, string, number, RegExp][] = [
   ["no YAML", "a: [1\nb: 2\n", 2, /^Cannot read the configuration as YAML or JSON/],
   ["a list", "- 1\n", 1, /needs the sections data_config, model_config and trainer_config/],
+  ["a Markdown fence", "```yaml\na: 1\n```", 1, /Markdown fences/],
+  ["a non-breaking space", "a: 1\nb:\u00a02\nc: 3", 2, /non-breaking/],
   ["a text", "hello\n", 1, /not a sleap-nn configuration/],
   ["nothing", "# only a comment\n", 1, /not a sleap-nn configuration/],
   [
