@@ -73,6 +73,22 @@ export const noDoubt: Deno.lint.Rule = rule((_path, report, context) => ({
   },
 }));
 
+/** Keeps the "Expected X, got Y" template out of the product's messages. */
+export const plainMessages: Deno.lint.Rule = rule((path, report) => {
+  if (!isProduct(path)) return {};
+  const check = (text: unknown, node: Deno.lint.Node): void => {
+    if (typeof text !== "string" || !/\bExpected |, (but )?got\b/.test(text)) return;
+    report({
+      message: 'This message uses the "Expected X, got Y" template',
+      hint: "Name the thing, the problem and the next step in ordinary sentences",
+    }, node);
+  };
+  return {
+    Literal: (node) => check(node.value, node),
+    TemplateLiteral: (node) => check(node.quasis.map(({ raw }) => raw).join("…"), node),
+  };
+});
+
 function isEmptyFunction(node: Deno.lint.Node | undefined): boolean {
   return node !== undefined &&
     (node.type === "ArrowFunctionExpression" || node.type === "FunctionExpression") &&

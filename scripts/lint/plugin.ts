@@ -10,6 +10,7 @@ import {
   noDoubt,
   noEmptyCatch,
   openingSentence,
+  plainMessages,
 } from "./house.ts";
 import { layers } from "./layers.ts";
 import { purity } from "./purity.ts";
@@ -25,6 +26,7 @@ const plugin: Deno.lint.Plugin = {
     "opening-sentence": openingSentence,
     "no-console": noConsole,
     "no-doubt": noDoubt,
+    "plain-messages": plainMessages,
     "no-empty-catch": noEmptyCatch,
     "no-cast": noCast,
     "import-map": importMap,

@@ -154,7 +154,7 @@ Deno.test("cleanup-cognito that is refused, or given nonsense, says what to do",
         2,
         /"soon" is not a duration/,
       ],
-      [["--region", "%"], undefined, { COGNITO_USER_POOL_ID: POOL }, 2, /a region such as/],
+      [["--region", "%"], undefined, { COGNITO_USER_POOL_ID: POOL }, 2, /is not an AWS region/],
       [
         [],
         () => ({ status: 400, type: "AccessDeniedException" }),

@@ -123,7 +123,7 @@ Deno.test("e2e: a busy worker and one without the runner are named, with the rea
     await endsWith(stage.train(file, [...await slowTraining(stage, 1), "--dry-run"]), 0);
     first.signal("SIGINT");
     const { stderr } = await endsWith(first, 130);
-    assert.match(stderr, /Uploading 1 video/);
+    assert.match(stderr, /Uploading 1 video \(6 B\)/);
     worker.program.signal("SIGTERM");
     await endsWith(worker.program, 0);
 

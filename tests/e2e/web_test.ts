@@ -66,7 +66,7 @@ Deno.test({
         stage.lab.start(["train", file, "--json", ...await slowTraining(stage, 9, "flies")]);
         await browser.sees("Workers", HOSTILE);
         await browser.sees("Timeline", "gpu-c joined");
-        await browser.sees("Queue", "gpu-b runs mice");
+        await browser.sees("Queue", "gpu-b is running mice");
         await browser.sees("Mesh", /(\d ms · [\d.]+ k?B\/s.*){3}/);
       });
 

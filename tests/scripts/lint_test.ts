@@ -238,6 +238,19 @@ testRule("no-doubt", {
   ],
 });
 
+testRule("plain-messages", {
+  kept: [
+    caseOf("lib/cli/train.ts", 'fail("Unexpected argument. Remove it.");'),
+    caseOf("lib/cli/train.ts", "/Expected HTTP/.test(message);"),
+    caseOf("tests/a_test.ts", 'fail("Expected a room, got none");'),
+  ],
+  breaks: [
+    caseOf("lib/cli/train.ts", 'fail("Expected a room");'),
+    caseOf("lib/cli/train.ts", "fail(`Error: Expected ${wanted}`);"),
+    caseOf("signaling/app.ts", "fail(`${wanted}, got ${found}`);"),
+  ],
+});
+
 testRule("no-empty-catch", {
   kept: [
     caseOf("lib/rtc/link/link.ts", "try { go(); } catch (error) { log(error); }"),

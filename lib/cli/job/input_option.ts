@@ -77,7 +77,7 @@ export async function asMistake<T>(path: string, work: () => Promise<T>): Promis
     if (isRefusal) throw new Mistake(cause.message, { cause, exitCode });
     if (cause instanceof Deno.errors.NotFound) {
       const message = `${path}: no such file or folder. Check the path.`;
-      throw new Mistake(message, { cause, exitCode });
+      throw new Mistake(message, { exitCode });
     }
     throw cause;
   }

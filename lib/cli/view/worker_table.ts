@@ -49,7 +49,7 @@ const columnsFor = (workers: readonly WorkerView[]): readonly Column<WorkerView>
   ...ownerColumn(workers),
   ...versionColumn(workers, 3),
   {
-    head: "HEARD",
+    head: "SEEN",
     droppedAt: 6,
     cell: (view) => view.last_heard_ms === null ? "-" : `${formatDuration(view.last_heard_ms)} ago`,
   },
@@ -160,7 +160,7 @@ export function isAvailable({ status, alive, metadata }: WorkerView): boolean {
 /** What a worker is doing, and what is wrong with it. */
 export function statusText(view: WorkerView): string {
   if (isPool(view)) return view.alive ? "pool" : "pool (not responding)";
-  if (!view.alive && view.status !== "left") return `${view.status} (silent)`;
+  if (!view.alive && view.status !== "left") return `${view.status} (offline)`;
   if (isTryingTrainer(view)) return `${view.status} (self-test running)`;
   const { properties } = view.metadata;
   if (typeof properties["gpu_fault"] === "string") return `${view.status} (GPU failed)`;

@@ -97,7 +97,7 @@ export class RoomOwner {
   async putOut(names: readonly string[]): Promise<PutOut> {
     const members = await this.members().catch((cause) => {
       if (!(cause instanceof Failure)) throw cause;
-      throw new Failure(cause.kind, `${cause.message}; nobody was put out`, { cause });
+      throw new Failure(cause.kind, `Nobody was removed. ${cause.message}`, { cause });
     });
     // All are found before the first is out: a wrong name is to change nothing.
     const facts = names.flatMap((name) => removalsOf(name, members));
@@ -167,15 +167,15 @@ function removalsOf(
     const known = [...names].filter((each) => invitesFor(each, members).length > 0).join(", ");
     throw new Failure(
       "room_refused",
-      `Expected somebody called \`${name}\`, got none; there are invites for ${known || "nobody"}`,
+      `No member is named \`${name}\`. There are invites for: ${known || "nobody"}`,
     );
   }
   const invite = passes.find(({ pass }) => pass.key === machine.member_key);
   if (invite === undefined) {
     throw new Failure(
       "room_refused",
-      `Expected somebody who came by an invite from the owner, got ${name}, which has the room's own and ` +
-        "would let itself in again; make a new room",
+      `Cannot remove ${name} because it has the owner key and could rejoin. ` +
+        "Create a new room instead.",
     );
   }
   const staying = invite.machines.map(({ key }) => key)

@@ -44,7 +44,7 @@ export function peerIdOf(name: string, publicKey: PublicKey): PeerId {
   const label = labelOf(name);
   const id = `${label}-${bindingOf(publicKey)}`;
   if (label === "" || !isPeerId(id)) {
-    throw new Error(`Expected a name with letters or digits, got ${JSON.stringify(name)}`);
+    throw new Error(`The name ${JSON.stringify(name)} must contain a letter or digit`);
   }
   return id;
 }

@@ -35,7 +35,7 @@ Deno.test("of the configurations that came along, none is left out for a fault, 
       ],
       [
         JSON.stringify({ model_config: {} }),
-        /a backbone for model_config.backbone_config, got nothing \(centroid\.yaml, line 1\)$/,
+        /^centroid\.yaml, line 1: model_config.backbone_config is missing/,
       ],
     ];
     for (const [text, message] of faulty) {
