@@ -52,7 +52,7 @@ const parser = merge(
       }),
     ),
     excludeUserLabeled: withDefault(
-      flag("--exclude-user-labelled", {
+      flag("--exclude-user-labeled", {
         description: message`Skip user-labelled frames`,
       }),
       false,

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
-from comparison import differences, digests, gone, kept, members_kept, same
+from comparison import Answer, differences, digests, gone, kept, members_kept, same
 from machines import PATIENCE, ROOT, TEMP, Json, Process, until
 from release import Version, command_faults
 from tour import DEMO, TRAINER, Lab
@@ -205,6 +205,10 @@ def main(commit: str) -> None:
                 (403, []),
                 new.answers.get(title),
             )
+        elif title.endswith("/discover-workers") and answer[0] == 403:
+            # ddc2f6b7 refused a member's token here, contrary to its API reference.
+            corrected: Answer = (200, [{"workers": [], "epoch": 0, "term": 0}])
+            check(f"corrected: {title}", differences, corrected, new.answers.get(title))
         else:
             check(title, differences, answer, new.answers.get(title))
     if not all(toured):

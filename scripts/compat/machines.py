@@ -175,7 +175,14 @@ def _clean_up() -> None:
         shutil.rmtree(TEMP, ignore_errors=True)
 
 
+def _abort(number: int, _frame: object) -> None:
+    """A normal exit would first wait for the threads that run the labs."""
+    _clean_up()
+    os._exit(128 + number)
+
+
 ctypes.CDLL(None).prctl(
     36, 1, 0, 0, 0
 )  # PR_SET_CHILD_SUBREAPER: detached processes stay our descendants.
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+signal.signal(signal.SIGTERM, _abort)
+signal.signal(signal.SIGINT, _abort)

@@ -82,7 +82,7 @@ export async function littleRoomFact(folder: string): Promise<readonly string[]>
   if (free >= LITTLE_ROOM_BYTES) return [];
   return [
     `Only ${diskAmount(free)} of disk space is free for ${folder}. ` +
-    "Results that do not fit stay on the worker for a week.",
+    "Results that do not fit stay on the worker until they expire (see `sleap-rtc jobs`).",
   ];
 }
 

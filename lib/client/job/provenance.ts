@@ -55,8 +55,7 @@ type WorkerFacts = z.infer<typeof workerFactsSchema>;
 const provenanceSchema = z.object({
   format: z.literal(1),
   job_id: z.string(),
-  /** Null if this computer has no details of the submission. */
-  request: requestFactsSchema.nullable(),
+  request: requestFactsSchema,
   worker: workerFactsSchema,
   /** Paths are relative to the record. */
   results: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),
@@ -86,10 +85,12 @@ export async function saveProvenance(
   known: { readonly request_facts?: RequestFacts; readonly worker_facts?: WorkerFacts },
   { isShared, log }: { readonly isShared: boolean; readonly log: Log },
 ): Promise<void> {
+  // A job from an earlier release has no details to record, and downloads as it did then.
+  if (known.request_facts === undefined) return;
   const facts = {
     format: 1,
     job_id: jobId,
-    request: known.request_facts ?? null,
+    request: known.request_facts,
     worker: known.worker_facts?.id === worker ? known.worker_facts : { id: worker },
   } as const;
   const depth = ({ path }: FileEntry) => path.split("/").length;
