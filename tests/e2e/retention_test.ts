@@ -40,4 +40,6 @@ Deno.test("e2e: a model is kept until it is fetched, also under a short worker i
     await recorded();
     await run("clean");
     ok(!existsSync(job));
+    // The worker still lists this input in its cache, which `clean` has emptied.
+    await run("train", record.package, "--runner", "demo", "--epochs", "1", "--output", "next");
   }));
