@@ -1,11 +1,12 @@
 /** A lab's first day in empty homes: `up` on one computer, `join` and `train` on another. */
 
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Program } from "../../lib/lab/program.ts";
 import { MODEL_NAME } from "../../lib/runtime/demo_trainer/output_folder.ts";
 import { withFolder } from "../runtime/condition.ts";
+import { eventually } from "./stage/condition.ts";
 import { endsWith } from "./stage/stage.ts";
 import { BIN } from "./stage/tested_program.ts";
 
@@ -44,6 +45,27 @@ Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
     await run("laptop", "train labels.pkg.slp --runner demo --epochs 2 --output model");
     ok(existsSync(join(cwd, "model", MODEL_NAME)));
     equal(JSON.parse((await run("laptop", "status --json")).stdout).jobs.length, 1);
+
+    // The lab's shared invite is enough to back up a job from a personal invite.
+    await run("gpu-2", "join invite");
+    const other = start("gpu-2", "worker --runner demo --gpu-memory 1000 --json");
+    const { peer_id } = await other.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+    await run("gpu", "invite --for ann --output ann.invite");
+    await run("laptop", "join ann.invite");
+    const training = start(
+      "laptop",
+      "train labels.pkg.slp --runner demo --epochs 10000 --min-gpu-memory 8000",
+    );
+    const copies = join(cwd, "gpu-2", "workers", String(peer_id), "copies");
+    const job = await eventually(
+      "a backup",
+      () => existsSync(copies) ? readdirSync(copies)[0] : undefined,
+      LIMIT_MS,
+    );
+    await training.end();
+    await run("laptop", `cancel ${job}`);
+    await other.end();
+
     await run("gpu", "room rotate");
     equal((await second.program.end(LIMIT_MS)).code, 0);
 

@@ -93,7 +93,13 @@ export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promis
   if (key === undefined || saved === undefined) {
     throw new Mistake(`The room's owner key, ${rooms.ownerKeyPath(id)}, is missing. ${advice}`);
   }
-  const access = { server: local, roomId: id, token: key.token, secret: key.secret };
+  const access = {
+    server: local,
+    roomId: id,
+    token: key.token,
+    secret: key.secret,
+    backupInvite: FOR_EVERYONE.name,
+  };
   const owner = new RoomOwner(access, io.interruption());
   const members = await owner.members().catch((error: unknown) => {
     if (!(error instanceof Failure) || error.kind !== "room_refused") throw error;

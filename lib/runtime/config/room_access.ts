@@ -1,6 +1,7 @@
 /** Chooses the room for a command: the one in the settings, or else a saved one. */
 
 import type { RoomId } from "../../base/id.ts";
+import { EVERYONE } from "../../protocol/member/person.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
 import { decodeInvite } from "../../protocol/signal/invite.ts";
 import type { SavedRooms } from "./saved_rooms.ts";
@@ -25,6 +26,8 @@ export interface RoomAccess {
   readonly secret: string;
   /** The public half of the room's key; absent where the token is that key. */
   readonly roomKey?: PublicKey;
+  /** For a saved owner key, which has no name: the invite whose workers may back up this one's jobs. */
+  readonly backupInvite?: string;
   /** Certificates, as PEM, of an authority that the server's may be of; the known ones where left out. */
   readonly authority?: string;
 }
@@ -83,7 +86,8 @@ function savedTicket(config: RankedSettings): RoomAccess | undefined {
   const { room_id: roomId, token, secret, room_key: roomKey } = invite;
   // A default server for `create-room` must not redirect rooms that live elsewhere.
   const flag = config.rank("server") === 0 ? config.get("server")?.value : undefined;
-  return { server: flag ?? invite.server, roomId, token, secret, ...(roomKey && { roomKey }) };
+  const role = roomKey === undefined ? { backupInvite: EVERYONE } : { roomKey };
+  return { server: flag ?? invite.server, roomId, token, secret, ...role };
 }
 
 function ticketOf(config: RankedSettings): RoomAccess {

@@ -186,7 +186,8 @@ export class MeshPeer {
 
   /** The name on the invite of this worker, and of each peer with an open link; null for the room's own key. */
   get invites(): ReadonlyMap<PeerId, string | null> {
-    const invites = new Map([[this.#options.peerId, this.#membership.inviteName]]);
+    const { peerId, room } = this.#options;
+    const invites = new Map([[peerId, room.backupInvite ?? this.#membership.inviteName]]);
     for (const { hello } of this.#hub.all) {
       if (hello !== undefined) invites.set(hello.peer_id, hello.pass?.name ?? null);
     }
