@@ -34,10 +34,12 @@ export function trainingSelection(
 ): FrameSelection {
   const read = readYaml(text);
   const data = dataConfigSchema.safeParse("value" in read ? read.value : {}).data?.data_config;
-  const isUserOnly = (data?.["user_instances_only"] ?? true) === true;
   // Only the default random split drops videos without labels before sleap-nn looks for them.
   const opensAll = data === undefined || hasValidation || modelType === "centroid" ||
     Boolean(data["use_same_data_for_val"] || data["split"]);
+  // That split also drops predictions, except for an embedding model.
+  const isUserOnly = (data?.["user_instances_only"] ?? true) === true ||
+    !opensAll && modelType !== "embedding";
   return {
     need: ({ frames }) => {
       if (frames.user > 0 || !isUserOnly && frames.predicted + frames.empty > 0) return "frames";
