@@ -6,7 +6,7 @@ import { lacks } from "../requirements.ts";
 import { BIN } from "./stage/tested_program.ts";
 
 /** `deno task differential` runs a hundred seeds, and prints what each covers. */
-const SEEDS = [3, 5, 7, 9, 10, 14];
+const SEEDS = [3, 5, 7, 9, 14, 67];
 
 Deno.test({
   name: "e2e: sleap-nn reads the same frames on a worker as locally, or the job is refused",

@@ -1,6 +1,6 @@
 /** What `train` and `track` are given on this machine, opened and looked into. Sends nothing. */
 
-import { basename } from "node:path";
+import { basename, relative } from "node:path";
 import { runnerCalled } from "../../job/runner/registry.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
 import { decode } from "../../protocol/name/decode.ts";
@@ -84,7 +84,8 @@ export async function asMistake<T>(path: string, work: () => Promise<T>): Promis
 }
 
 /** What was named, and which labels in it are meant where it is a folder or an archive. */
-export function labelsName(named: string, { labels: { path, local } }: InputBundle): string {
+export function labelsName(named: string, { labels: { local }, unpacked }: InputBundle): string {
+  const path = relative(unpacked?.folder ?? named, local);
   return local === named ? named : `${named} (${path})`;
 }
 

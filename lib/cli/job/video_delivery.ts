@@ -6,7 +6,7 @@
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
 import { placeHere } from "../../client/job/job_request.ts";
 import type { MountAnswer, VideoSupport } from "../../client/job/video_inquiry.ts";
-import { nameOf, parentOf } from "../../job/runner/foreign_path.ts";
+import { movedTogether, nameOf, parentOf } from "../../job/runner/foreign_path.ts";
 import { SAMPLED_FILES_MAX, type VideoSource } from "../../protocol/job/video_source.ts";
 import { nameKey } from "../../protocol/name/file_name.ts";
 import { fingerprintFile, totalBytes } from "../../runtime/inputs/fingerprint.ts";
@@ -149,11 +149,14 @@ async function withUploads(
     const folder = folders.get(video);
     const from = folder !== undefined ? "upload" : isNeeded ? "mount" : "nowhere";
     const sample = (paths: readonly string[]) => evenSample(paths, from === "mount" ? samples : 1);
-    const place = local?.length === 1 ? placeHere(local[0] ?? "", unpacked) : undefined;
+    const places = local?.map((file) => placeHere(file, unpacked)) ?? files;
+    const [place = ""] = places;
+    const hasMoved = place !== files[0] &&
+      movedTogether(files, place).every((file, at) => file === places[at]);
     sources.push({
       ...{ labels: labels.path, index, scope, from, folder },
       files: [...sample(files)],
-      place: place === files[0] ? undefined : place,
+      place: hasMoved ? place : undefined,
       ...(local === undefined && isNeeded && { shape, dataset }),
       content: local === undefined || !isNeeded || !usesMounts ? undefined : {
         fingerprints: await Promise.all(sample(local).map(fingerprintFile)),

@@ -90,6 +90,18 @@ export function learntMap(path: string, found: string): PathMap | undefined {
   return { from: one.root + from.join("/"), to: other.root + to.join("/") };
 }
 
+/** Where the files of a video are, if the first is at `place` and the others have moved with it. */
+export function movedTogether(files: readonly string[], place: string): string[] {
+  const { parts } = foreignPathOf(files[0] ?? "");
+  const tail = sharedTail(parts, place.split("/"));
+  const folder = place.split("/").slice(0, -tail);
+  return files.map((file, index) =>
+    index === 0
+      ? place
+      : [...folder, ...foreignPathOf(file).parts.slice(parts.length - tail)].join("/")
+  );
+}
+
 /** How many parts at the end of both are the same. */
 export function sharedTail(one: readonly string[], other: readonly string[]): number {
   let shared = 0;

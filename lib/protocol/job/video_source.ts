@@ -37,7 +37,7 @@ export const videoSourceSchema = z.object({
     fingerprints: z.array(z.string().max(64)).max(SAMPLED_FILES_MAX),
     bytes: countSchema,
   }).optional(),
-  /** The path that results should use, if the client has the video at another than the labels say. */
+  /** The client's path of the first file, if it differs from the labels'. Results use it. */
   place: foreignPathSchema.optional(),
   /** The shape that the labels record. */
   shape: videoShapeSchema.optional(),

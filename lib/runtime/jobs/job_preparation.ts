@@ -23,7 +23,7 @@ import { leftAside } from "../transfer/file_destination.ts";
 import { MapMemory } from "../inputs/map_memory.ts";
 import { isWithin, type MountTable } from "../inputs/mount_table.ts";
 import type { SharedName } from "../../job/output/path_translation.ts";
-import { learntMap } from "../../job/runner/foreign_path.ts";
+import { learntMap, movedTogether } from "../../job/runner/foreign_path.ts";
 import { RESOLVED_NAME, writeResolved } from "../inputs/resolved_labels.ts";
 import { describeSubstitution, type Resolution } from "../inputs/videos/resolver.ts";
 import {
@@ -210,8 +210,8 @@ export class JobPreparation {
       const placed = own.map(({ index, files, shape, source, match }) => ({
         shape,
         index,
-        files: files.length === 1 && source?.place
-          ? [source.place]
+        files: source?.place
+          ? movedTogether(files, source.place)
           : files.map((file, at) => origin(match?.paths[at]) ?? file),
         paths: match?.paths,
       }));

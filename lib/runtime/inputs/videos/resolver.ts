@@ -8,7 +8,12 @@
  * 4. If candidates with different content remain, none is chosen.
  */
 
-import { foreignPathOf, mappedPaths, sharedTail } from "../../../job/runner/foreign_path.ts";
+import {
+  foreignPathOf,
+  mappedPaths,
+  movedTogether,
+  sharedTail,
+} from "../../../job/runner/foreign_path.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
 import { SAMPLED_FILES_MAX, type VideoShape } from "../../../protocol/job/video_source.ts";
 import type { ListedVideo } from "../training_package/video_list.ts";
@@ -26,7 +31,7 @@ export interface Reference extends ListedVideo {
   readonly scope: number;
   /** A reference that is not needed only keeps others from taking its file. */
   readonly isNeeded: boolean;
-  /** The client's path, if it differs from the one in the labels. */
+  /** The client's path of the first file, if it differs from the one in the labels. */
   readonly place?: string | undefined;
   /** The known fingerprints of some of `files`. */
   readonly fingerprints?: ReadonlyMap<string, string | undefined> | undefined;
@@ -198,8 +203,9 @@ async function verify<Video extends Reference>(
 
 /** For each file of a match: which file it takes, and on behalf of which original. */
 function claimsOf({ files, scope, place }: Reference, { paths, rank }: Match) {
+  const originals = place === undefined ? files : movedTogether(files, place);
   return files.map((file, index) => {
-    const { root, parts } = foreignPathOf(place ?? file);
+    const { root, parts } = foreignPathOf(originals[index] ?? file);
     return { file, rank, target: paths[index], identity: `${root || scope}:${parts.join("/")}` };
   });
 }
