@@ -29,7 +29,7 @@ export function addMemberRoutes(
     const room = await authority.owned(pass.room_id, await credentialsOf(c, undefined));
     requireSigned(isPassOf(room.token_key, pass));
     await change(room, (list) => withPass(list, pass, nowSeconds()), "invites in use");
-    return c.json({ status: `Added an invite for ${pass.name}` });
+    return c.json({ status: `The room lets in ${pass.name}` });
   });
 
   app.post("/members", async (c) => {

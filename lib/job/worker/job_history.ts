@@ -118,8 +118,9 @@ export class JobHistory {
     const { presence, question: { job_id } } = asked;
     if ("code" in found) {
       const isUnknown = found === UNKNOWN_JOB;
-      const none = "The job's results are not on this worker: they were downloaded and later " +
-        "removed, or the job was submitted from another computer";
+      const none =
+        "The job's results are not on this worker: the job ID is wrong, they were removed " +
+        "after download, or the job was submitted from another computer";
       return this.#withhold(asked, isUnknown ? none : found.reason);
     }
     const { verdict } = found;

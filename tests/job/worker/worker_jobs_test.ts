@@ -203,9 +203,8 @@ Deno.test("worker jobs: strangers learn nothing of a job, and cannot end it", ()
   scene.say(BOB, FOLLOW);
   deepEqual(scene.lookedUp(recordOf()), [`tell bob ${UNKNOWN}`]);
   scene.say(BOB, FETCH);
-  const none =
-    "tell bob failed: The job's results are not on this worker: they were downloaded and " +
-    "later removed, or the job was submitted from another computer";
+  const none = "tell bob failed: The job's results are not on this worker: the job ID is wrong, " +
+    "they were removed after download, or the job was submitted from another computer";
   deepEqual(scene.lookedUp(recordOf("job_done")), [none]);
   const unreadable = { state: "unreadable", owner: { client_id: ADA }, why: "spoilt" } as const;
   scene.say(BOB, FOLLOW);
