@@ -107,7 +107,7 @@ Deno.test("a wrong value names the option, what was wanted and what was got", as
     [["signal", "--port", "9".repeat(30)], /"9{30}" has too many digits\.\n/],
     [["train", "x.slp", "--learning-rate", "0"], /--learning-rate.*greater than 0.*not "0"/],
     [["train", "x.slp", "--rtc", "fast"], /--rtc.*"fast".*"auto", "native", and "werift"/],
-    [["signal", "--port", "http"], /--port.*integer.*"http"/],
+    [["signal", "--port", "http"], /--port.*"http" is not a whole number/],
     [
       ["create-room", "--server", "http://127.0.0.1:9", "--ttl", "soon"],
       /--ttl: "soon" is not a duration/,

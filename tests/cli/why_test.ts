@@ -49,7 +49,7 @@ Deno.test("the list of jobs has those that wait, at their places", () => {
     ],
   );
   const lines = jobLines(jobs, 0, { columns: 120, isColored: false });
-  assert.deepEqual(lines.filter((line) => / waits: /.test(line)), [
+  assert.deepEqual(lines.filter((line) => / is queued: /.test(line)), [
     `${jobOf("b")} is queued: 2nd of 2 in line; w1 is reserved for ${jobOf("a")} from laptop`,
   ]);
 });

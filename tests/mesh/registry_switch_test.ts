@@ -64,7 +64,7 @@ Deno.test("in a room without a registry another worker's link is ended, and clie
   });
   assert.match(
     JSON.stringify(watched),
-    /"type":"watch_refused","reason":"The room's registry is turned off/,
+    /"type":"watch_refused","reason":"Cannot watch the room because its registry is turned off/,
   );
 });
 

@@ -160,7 +160,7 @@ Deno.test("server: a port that is taken and limits that contradict are errors, a
     );
     await assert.rejects(
       startSignaling({ ...LOOPBACK, dataFolder: folder, limits: { tickMs: -1 } }, SILENT_LOG),
-      /positive tickMs/,
+      /tickMs must be positive/,
     );
     await server.stop();
     await server.stop();

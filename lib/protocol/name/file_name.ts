@@ -27,7 +27,7 @@ const RESERVED = /[<>:"|?*\\]/;
  * ```ts
  * import { equal } from "node:assert/strict";
  * equal(nameFault("videos/clip.mp4"), undefined);
- * equal(nameFault("../clip.mp4"), "it climbs out with `..`");
+ * equal(nameFault("../clip.mp4"), "it uses `..` to leave its folder");
  * ```
  */
 export function nameFault(name: string): string | undefined {

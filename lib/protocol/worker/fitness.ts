@@ -25,7 +25,7 @@ export function shortcomingOf(member: Listed, needs: Needs): string | undefined 
   const runners = worker.metadata.properties["runners"];
   // A worker that does not say what it runs is asked.
   if (!Array.isArray(runners) || runners.includes(needs.runner)) return undefined;
-  return `does not have the runner ${needs.runner}`;
+  return `lacks the runner ${needs.runner}`;
 }
 
 /** Whether a job is open to `worker`: it names no worker, this one, or this one's pool. */

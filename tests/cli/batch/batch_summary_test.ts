@@ -25,7 +25,7 @@ Deno.test("the summary says what was found in each video, and what to do about t
     "VIDEO     ANIMALS  IN FRAMES  PREDICTIONS",
     "fly1.mp4      200        100  /out/fly1.predictions.slp",
     "fly2.mp4        -          -  failed",
-    "fly3.mp4        -          -  not begun",
+    "fly3.mp4        -          -  not started",
     "dark.mp4        0          0  /out/dark.predictions.slp",
   ]);
   match(io.errLines[0] ?? "", /^No animals were found in dark\.mp4\. Try a lower --peak-threshold/);

@@ -14,7 +14,7 @@ Deno.test("workers that miss the same videos share a table", () => {
   const other = { ...clip, path: "/home/ann/other.mp4" };
   const lines = missingLines([list("w1", clip), list("w2", other), list("w3", clip)], fakeIo());
   deepEqual(lines.filter((line) => line.includes("found") || line.includes("mp4")), [
-    "Videos not found on w1:",
+    "Videos not found on w1 and w3:",
     "/home/ann/clip.mp4  no similar file",
     "Videos not found on w2:",
     "/home/ann/other.mp4  no similar file",

@@ -88,7 +88,7 @@ Deno.test("doctor: a clock that is wrong", () =>
   answering(health(-2 * HOUR_MS), async (port) => {
     assertFound(
       await findingsAt(`http://127.0.0.1:${port}`),
-      ["ok server", /answers/],
+      ["ok server", /responded/],
       ["warning clock", /clock is 2h ahead of the server's; correct the clock/],
     );
   }));

@@ -35,7 +35,7 @@ Deno.test("doctor: a worker's disk that is full, nearly so, and not; mounts that
     return [...disksOf("gpu", { type: "disk_report", free_bytes, mounts })]
       .map(({ is, part, says }) => `${is} ${part}: ${says}`);
   };
-  deepEqual(found(0), ["error disk: The disk of gpu is full"]);
+  deepEqual(found(0), ["error disk: The disk on gpu is full"]);
   deepEqual(found(1.5e9), ["warning disk: gpu has 2 GB of free space for job files"]);
   deepEqual(found(8e11, null), [
     "ok disk: gpu has 800 GB of free space for job files",

@@ -169,7 +169,7 @@ test(
         rejects(download, {
           kind: "no_place",
           message:
-            `Not enough disk space for : 50 kB${results.path} needed, 16 kB free; free some ` +
+            `Not enough disk space for ${results.path}: 50 kB needed, 16 kB free; free some ` +
             `space and run \`sleap-rtc results ${JOB}\``,
         }),
       ]);

@@ -61,7 +61,7 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     ) => worker(id)),
     { runner: "other" },
     [],
-    ["small, gpu-abcd and gpu-klmn: each has no runner other"],
+    ["small, gpu-abcd and gpu-klmn: each lacks the runner other"],
   ],
   ["one in maintenance", [worker("a", { status: "maintenance" })], WISH, [], [
     "a is under maintenance",
@@ -135,7 +135,7 @@ const cases: [string, WorkerView[], WorkerWish, string[], string[]][] = [
     "a has 0 MB of GPU memory",
   ]],
   ["another runner", [worker("a", properties({ runners: ["demo"] }))], WISH, [], [
-    "a does not have the runner sleap-nn",
+    "a lacks the runner sleap-nn",
   ]],
   ["a runner that is not stated is asked for", [worker("a", properties({}))], WISH, ["a"], []],
   ["one that was asked for", [worker("a"), worker("b")], { ...WISH, worker: peerOf("b") }, ["b"], [

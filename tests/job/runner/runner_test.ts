@@ -236,6 +236,6 @@ Deno.test("a training on two GPUs starts from a file that the second process can
   equal(args.includes("++trainer_config.trainer_devices=2"), true);
   equal(
     job.objection(having("0.0.5"))?.split(";")[0],
-    "Expected sleap-nn 0.1.0 or newer for --gpus, got 0.0.5",
+    "--gpus needs sleap-nn 0.1.0 or newer, but the worker has 0.0.5",
   );
 });

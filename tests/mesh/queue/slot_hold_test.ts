@@ -144,7 +144,7 @@ Deno.test("nobody jumps the queue", () => {
   const held = new SlotHold();
   held.reconcile(facts([A, B]), 0);
   assert.equal(asks(held, "anna", "a"), undefined);
-  assert.match(asks(held, "ben", "b") ?? "", /held for job-0000000a/);
+  assert.match(asks(held, "ben", "b") ?? "", /reserved for job-0000000a/);
   assert.match(
     asks(held, "newcomer", "n") ?? "",
     /reserved for job-0000000a.*2 jobs are ahead of yours/,

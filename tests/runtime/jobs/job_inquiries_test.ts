@@ -14,7 +14,7 @@ test("a trainer that is gone is told before anything is sent", WRITES, async (la
   await Deno.remove(join(lab.folder, "sleap-nn"));
   const client = await lab.client();
   await client.reserve(ONE);
-  match((await client.next("job_refused", ONE)).reason, /sleap-nn is gone/);
+  match((await client.next("job_refused", ONE)).reason, /sleap-nn is no longer installed/);
 });
 
 test(

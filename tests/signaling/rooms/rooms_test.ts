@@ -71,7 +71,7 @@ Deno.test("rooms: one worker or client more than fits is refused with the reason
   const extra = world.join("w11");
   const refused = only("error", extra.socket, extra.effects);
   assert.equal(refused.code, "ROOM_FULL");
-  assert.match(refused.message, /at most 10 workers/);
+  assert.match(refused.message, /maximum 10 workers/);
   assert.deepEqual(closedBy(extra.effects), [extra.socket]);
   assert.deepEqual(world.close(extra.socket), []);
   // Whoever is in may come back on a new socket also when the room is full, and is no news.
