@@ -149,7 +149,7 @@ Deno.test("nobody jumps the queue", () => {
     asks(held, "newcomer", "n") ?? "",
     /reserved for job-0000000a.*2 jobs are ahead of yours/,
   );
-  assert.match(asks(held, "newcomer", "a") ?? "", /held/);
+  assert.match(asks(held, "newcomer", "a") ?? "", /reserved for/);
   const unfit = new SlotHold();
   unfit.reconcile(facts([["w1", "a", row({ needs: large })]]), 0);
   assert.equal(asks(unfit, "newcomer", "n"), undefined);
