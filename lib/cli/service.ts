@@ -124,7 +124,7 @@ export const serviceCommand: Command = {
 };
 
 /** Moves the options of the service's command behind `--`, so that users need not type it. */
-function separateOptions(args: readonly string[]): readonly string[] {
+export function separateOptions(args: readonly string[]): readonly string[] {
   const start = args.findIndex((word) => SERVICE_KINDS.some((kind) => kind === word));
   if (start === -1 || args.includes("--")) return args;
   const names = ["--help", "-h", ...extractOptionNames(parser.usage)];

@@ -11,6 +11,7 @@ import { readClickLine } from "../../lib/cli/job/click_line.ts";
 import { GRAMMAR as TRAIN } from "../../lib/cli/drop_in/train_call.ts";
 import { standInName } from "../../lib/cli/entrance.ts";
 import { readPredictLine } from "../../lib/cli/job/predict_line.ts";
+import { separateOptions } from "../../lib/cli/service.ts";
 import { referencePages } from "../../scripts/docs.ts";
 import { type Page, parsePage, shellCommands } from "../../scripts/docs/markdown.ts";
 import { PAGES } from "./pages.ts";
@@ -33,7 +34,11 @@ function checkArguments([name, ...args]: readonly string[]): void {
   ok(parser, "unknown command");
   // The parser library itself handles these two.
   if (name === "completion" || args[0] === "--help") return;
-  const result = parseSync(parser, args);
+  const words = name === "service" ? separateOptions(args) : args;
+  if (name === "service" && words.includes("--")) {
+    checkArguments([words[1] ?? "", ...words.slice(words.indexOf("--") + 1)]);
+  }
+  const result = parseSync(parser, words);
   if (!result.success) throw new Error(formatMessage(result.error));
 }
 
@@ -86,6 +91,7 @@ Deno.test("docs: the command check finds mistakes", () => {
     const markdown of [
       "`sleap-rtc trian a.slp`",
       "`train --no-such-option`",
+      "`sleap-rtc service install worker --no-such-option`",
       "`npx -y deno task none`",
       "`sleap-rtc sleap-nn predict --no-such-option`",
       "```sh\ncd mice && sudo sleap-rtc train # no labels\n```",
