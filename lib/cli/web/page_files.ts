@@ -9,7 +9,11 @@ import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 export type PageFiles = ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
 
 /** The npm packages that the page is made of. */
-export const PAGE_PACKAGES: readonly string[] = ["preact", "@fontsource-variable/inter"];
+export const PAGE_PACKAGES: readonly string[] = [
+  "preact",
+  "punycode",
+  "@fontsource-variable/inter",
+];
 
 const ENTRIES = ["main.tsx", "asset/style.css", "asset/index.html", "asset/icon.svg"];
 

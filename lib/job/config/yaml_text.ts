@@ -21,6 +21,7 @@ const LEVELS_MAX = 64;
 
 /** Lines and list items. sleap-nn writes 200; SLEAP 1.4 adds one for each labelled frame. */
 const VALUES_MAX = 16_000;
+/** Not counting white space and comments. */
 const TOKENS_MAX = 6 * VALUES_MAX;
 const TOO_MANY = "It has too many values";
 /** The library searches the whole document for each alias. */
@@ -100,13 +101,13 @@ function parseWithoutStacks(
 
 /** Refuses a text that would take seconds or overflow the stack, before any value is built. */
 function sizeFault(text: string): YamlFault | undefined {
-  if (text.split(/[,\n]\s*/, VALUES_MAX + 1).length > VALUES_MAX) {
+  if (text.replace(/^ *#.*/gm, "").split(/[,\n]\s*/, VALUES_MAX + 1).length > VALUES_MAX) {
     return { line: 1, reason: TOO_MANY };
   }
   let [line, tokens, aliases] = [1, 0, 0];
   const parser = new Parser(() => line++);
   for (const token of new Lexer().lex(text)) {
-    if (++tokens > TOKENS_MAX) return { line, reason: TOO_MANY };
+    if (!/^[\s#]/.test(token) && ++tokens > TOKENS_MAX) return { line, reason: TOO_MANY };
     if (token.startsWith("*") && ++aliases > ALIAS_USES_MAX) {
       return { line, reason: "It has too many aliases" };
     }
