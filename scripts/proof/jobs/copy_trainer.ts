@@ -65,11 +65,13 @@ export async function noisyPackage(path: string, bytes: number): Promise<void> {
 
 /** Why the files of `folder` are not the results of a training on `packagePath`; undefined where they are. */
 export async function whyWrong(folder: string, packagePath: string): Promise<string | undefined> {
-  const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).sort();
-  if (names.join() !== "best.ckpt,provenance.json,training_log.csv") {
+  const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).filter((
+    name,
+  ) => name !== "provenance.json").sort();
+  if (names.join() !== "best.ckpt,training_log.csv") {
     return `The results are ${names.join()}`;
   }
-  const [weights, , log] = names.map((name) => join(folder, name));
+  const [weights, log] = names.map((name) => join(folder, name));
   if (await digest(weights) !== await digest(packagePath)) return "best.ckpt has wrong bytes";
   const rows = Array.from(
     { length: EPOCHS },

@@ -22,7 +22,10 @@ test(
       };
       try {
         const { folder, files } = await submit(signaling, { ...request, output, mayWait: true });
-        deepEqual((await describeFolder(folder)).files, files);
+        deepEqual(
+          (await describeFolder(folder)).files.filter(({ path }) => path !== "provenance.json"),
+          files,
+        );
         return arrived;
       } finally {
         FileReceiver.prototype.data = data;

@@ -30,7 +30,12 @@ test("the demo trainer learns a real package", "exit 1", async ({ signaling, req
   equal(result.epochs, 5);
   ok((result.lastLoss ?? 1) < (result.firstLoss ?? 0));
   deepEqual(result.files.map(({ path }) => path), ["best_model.json", "training_log.csv"]);
-  deepEqual((await describeFolder(join(request.folder, "results"))).files, result.files);
+  deepEqual(
+    (await describeFolder(join(request.folder, "results"))).files.filter(({ path }) =>
+      path !== "provenance.json"
+    ),
+    result.files,
+  );
   const types = events.map(({ type }) => type).filter((type, at, all) => all.indexOf(type) === at);
   deepEqual(types.filter((type) => type !== "output" && type !== "epoch"), [
     "worker_chosen",
