@@ -4,7 +4,7 @@
  */
 
 import { Failure } from "../../base/failure.ts";
-import type { JobId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { LinkBackend } from "../../rtc/link/link.ts";
@@ -31,6 +31,7 @@ export class QueuePlace implements AsyncDisposable {
   readonly #refused = Promise.withResolvers<Failure>();
   #changed = Promise.withResolvers<void>();
   #told = "";
+  #turnAt: PeerId | undefined;
   /** Why the room cannot be watched now. */
   #trouble: string | undefined;
 
@@ -126,9 +127,12 @@ export class QueuePlace implements AsyncDisposable {
     const text = JSON.stringify(queueStatus);
     // Before it is written down nobody knows its place.
     const isTelling = known.position !== undefined || this.#told !== "" || trouble !== undefined;
-    const isNews = text !== this.#told && isTelling;
+    // The place is kept during the upload. Reporting the turn again would show the job as queued.
+    const isSameTurn = known.turnAt !== undefined && known.turnAt === this.#turnAt;
+    const isNews = text !== this.#told && isTelling && !isSameTurn;
     if (isNews) {
       this.#told = text;
+      this.#turnAt = known.turnAt;
       tell(queueStatus);
     }
     this.#changed.resolve();
