@@ -61,16 +61,14 @@ export async function followToEnd(
       settled,
       earlier,
       greeted: (hello) => recordWriter.greeted(hello),
+      received: async ({ home, results }) => {
+        recordWriter.broughtHome(results);
+        const isShared = job.folder?.isShared ?? false;
+        await saveProvenance({ jobId, worker, ...home }, recordWriter.record, { isShared, log });
+      },
     });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
-    const { home, results } = broughtBy(end);
-    recordWriter.broughtHome(results);
-    const result = { jobId, worker, ...home, ...state.outcome };
-    await saveProvenance(result, recordWriter.record, {
-      isShared: job.folder?.isShared ?? false,
-      log,
-    });
-    return result;
+    return { jobId, worker, ...broughtBy(end).home, ...state.outcome };
   } finally {
     if (isOurs) recordWriter.close();
     await records.prune(systemClock.wallMs()).catch((error: unknown) =>

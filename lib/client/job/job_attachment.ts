@@ -16,7 +16,7 @@ import type { Session } from "../room/session.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { followToEnd, type JobResult } from "./following.ts";
 import { EarlierResults } from "./earlier_results.ts";
-import { broughtBy, driveJob, type DrivenJob } from "./job_driver.ts";
+import { broughtBy, type BroughtResults, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { driveJobOrAskPool } from "./pool_fallback.ts";
 import { saveProvenance } from "./provenance.ts";
@@ -187,15 +187,20 @@ export async function fetchResults(
     const aim = { type: "fetch" } as const;
     const state = new JobState();
     const earlier = new EarlierResults(options.records, known);
-    const job = { jobId, aim, state, folder, earlier };
+    const received = async ({ home, results }: BroughtResults) => {
+      if (known === undefined) return;
+      remember({ ...known, home: results }, options);
+      await saveProvenance({ jobId, worker, ...home }, known, {
+        isShared: folder.isShared,
+        log: options.log,
+      });
+    };
+    const job = { jobId, aim, state, folder, earlier, received };
     const end = await driveJobOrAskPool(worker, { session, backend, options, ...job });
     if (end.type === "rejected") return rejectionBy(worker, end.cause);
     return { worker, brought: broughtBy(end) };
   });
-  if (known !== undefined) remember({ ...known, home: brought.results }, options);
-  const fetched = { jobId, worker, ...brought.home };
-  await saveProvenance(fetched, known ?? {}, { isShared: folder.isShared, log: options.log });
-  return fetched;
+  return { jobId, worker, ...brought.home };
 }
 
 /**

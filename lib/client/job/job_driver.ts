@@ -34,6 +34,8 @@ export interface DrivenJob extends WorkerSessionParts {
   readonly folder?: ResultFolder;
   /** Called once the worker has the job, so that nobody else needs to be asked. */
   readonly settled?: () => Promise<void>;
+  /** Called once the results are in place, even if the command was interrupted meanwhile. */
+  readonly received?: (brought: BroughtResults) => Promise<void>;
   /** By which waits for the worker end; the process's own where left out. */
   readonly timers?: Timers;
 }
@@ -209,6 +211,7 @@ class JobDriver {
     const folder = needed(this.#parts.folder, "a folder");
     const home = await needed(this.#session, "a connection").receive(results, folder);
     this.#brought = { results, home };
+    await this.#parts.received?.(this.#brought);
     return { type: "results_home" };
   }
 

@@ -54,6 +54,7 @@ export class RecordWriter {
   /** The results stand in their folder. */
   broughtHome(home: Manifest): void {
     this.#record = { ...this.#record, home };
+    this.#write();
   }
 
   /** Nothing more will be heard by this command. */

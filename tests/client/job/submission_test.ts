@@ -4,6 +4,8 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import { jobResultAtHome } from "../../../lib/client/job/home_results.ts";
+import { readProvenance } from "../../../lib/client/job/provenance.ts";
 import { CONFIG_BYTES_MAX } from "../../../lib/job/runner/sleap_nn_job.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { writeSamplePackage } from "../../../lib/runtime/inputs/training_package/label_writer.ts";
@@ -11,7 +13,7 @@ import { describeFolder } from "../../../lib/runtime/transfer/file_digest.ts";
 import { SAMPLE_CONFIG } from "../../job/config/sample_config.ts";
 import { until } from "../../runtime/condition.ts";
 import { labelsLeadingOut } from "../../runtime/inputs/leading_out.ts";
-import { submit } from "./job_lab.ts";
+import { recordsOf, submit } from "./job_lab.ts";
 import { endOf, leftovers, SCRIPTED, test, WAITS, WRITES } from "./submission_scene.ts";
 
 test("the demo trainer learns a real package", "exit 1", async ({ signaling, request }) => {
@@ -181,3 +183,18 @@ test(
     ok(!(await leftovers(request.folder)).includes("results"));
   },
 );
+
+test("results that arrive during Ctrl-C are recorded", WRITES, async ({ signaling, request }) => {
+  const interrupt = new AbortController();
+  const watch = ({ type }: SubmissionEvent) => {
+    if (type === "saved") interrupt.abort(new Error("Ctrl-C"));
+  };
+  match(
+    String(await endOf(submit(signaling, { ...request, watch, signal: interrupt.signal }))),
+    /Ctrl-C/,
+  );
+  const [record] = await recordsOf(request).list(() => {});
+  const result = await jobResultAtHome(record, join(request.folder, "results"));
+  ok(result);
+  equal((await readProvenance(join(result.folder, "provenance.json")))?.job_id, result.jobId);
+});
