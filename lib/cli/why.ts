@@ -108,6 +108,9 @@ export function whyLines(jobId: JobId, answer: WhyAnswer): readonly string[] {
     case "remembered":
       return [
         `${jobId} has ended on ${cleanText(workerName(answer.worker))} (${answer.standing})`,
+        ...answer.standing === "failed" || answer.standing === "ended"
+          ? [`  To see its output and any error: sleap-rtc follow ${jobId} --from-start`]
+          : [],
       ];
     case "waiting":
       break;
