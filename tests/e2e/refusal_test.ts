@@ -99,7 +99,7 @@ Deno.test("e2e: no room, a wrong token, a server that is down, and nobody who co
     const empty = await createRoom(lab.room.server, { name: "empty" });
     const emptyRoom = { roomId: empty.roomId, token: empty.token, secret: newRoomSecret() };
     const cases: [Readonly<Record<string, string>>, number, RegExp][] = [
-      [{ SLEAP_RTC_INVITE: "" }, 2, /SLEAP_RTC_INVITE/],
+      [{ SLEAP_RTC_INVITE: "" }, 2, /Not in a room.*sleap-rtc join/],
       [invitation(stage, { token: "a".repeat(lab.room.token.length) }), 5, /token/],
       [invitation(stage, { server: gone.url }), 4, /signaling server at/],
       [invitation(stage, emptyRoom), 6, /the room has no workers/],
