@@ -70,7 +70,9 @@ Deno.test({
       await Deno.mkdir(join(stage.folder, "bin"));
       const words = [executable, ...leading].map((word) => `'${word}'`).join(" ");
       const program = join(stage.folder, "bin", "sleap-rtc");
-      await Deno.writeTextFile(program, `#!/bin/sh\nexec ${words} "$@"\n`, { mode: 0o755 });
+      // PYTHONPATH would make an installed Python launcher import the sources, which have no bundle.
+      const script = `#!/bin/sh\nunset PYTHONPATH\nexec ${words} "$@"\n`;
+      await Deno.writeTextFile(program, script, { mode: 0o755 });
       const invite = stage.lab.environment["SLEAP_RTC_INVITE"] ?? "";
       await Deno.writeTextFile(join(stage.folder, "lab.invite"), invite, { mode: 0o600 });
       for (const python of PYTHONS) {

@@ -14,7 +14,9 @@ const COMMAND_MS = 90_000;
 const PRIVATE_ADDRESS = ["--host", "127.0.0.1", "--port", "0"];
 
 Deno.test("e2e: the README's quick start gives a model and predictions", async () => {
-  const cwd = await Deno.makeTempDir({ prefix: "sleap-rtc-e2e-" });
+  const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-e2e-" });
+  // Results go to a project in the parent folder, so that must not be the shared temporary folder.
+  const cwd = await Deno.makeTempDir({ dir: folder });
   const env = { HOME: cwd, SLEAP_RTC_HOME: join(cwd, "home") };
   const running: Program[] = [];
   try {
@@ -38,6 +40,6 @@ Deno.test("e2e: the README's quick start gives a model and predictions", async (
     assert.equal(globSync("predictions/*.slp", { cwd }).length, 1);
   } finally {
     for (const program of running) await program.end();
-    await Deno.remove(cwd, { recursive: true });
+    await Deno.remove(folder, { recursive: true });
   }
 });

@@ -37,9 +37,10 @@ def main() -> NoReturn:
     """Runs the program with this process's arguments."""
     command = packaged_command()
     if command is None:
+        missing = "the deno package" if BUNDLE.is_dir() else BUNDLE
         sys.exit(
-            "Error: The sleap-rtc command needs Python 3.10 or later and the deno package. "
-            "Install it again with a newer Python (with uv, add --python 3.12)."
+            f"Error: sleap-rtc cannot start because {missing} is missing. "
+            "Install it again with Python 3.10 or later (with uv, add --python 3.12)."
         )
     deno, *leading = command
     # The program reads its own name to recognize a link called sleap-nn or sleap.
