@@ -1,6 +1,9 @@
 /** YAML and JSON as values with the lines they stand in. The one door to `yaml`. */
 
 import {
+  Composer,
+  type CST,
+  type Document,
   isCollection,
   isMap,
   isNode,
@@ -11,6 +14,7 @@ import {
   visit,
   type YAMLMap,
 } from "yaml";
+import { memoizeLast } from "../../base/memo.ts";
 import { quote } from "../../base/text.ts";
 
 /** Aliases that may be expanded: a few lines can stand for billions. */
@@ -49,16 +53,25 @@ export interface YamlFault {
   readonly reason: string;
 }
 
-/** Reads `text`, which may also be JSON. */
-export function readYaml(text: string): YamlText | YamlFault {
-  const oversized = sizeFault(text);
-  if (oversized !== undefined) return oversized;
+/**
+ * Reads YAML or JSON. One job's checks read the same configuration several times, so the last result
+ * is reused and must not be modified.
+ */
+export const readYaml: (text: string) => YamlText | YamlFault = memoizeLast(parseYaml);
+
+function parseYaml(text: string): YamlText | YamlFault {
   const counter = new LineCounter();
-  const document = parseWithoutStacks(text, counter);
+  const tokens = parseWithinLimits(text, counter);
+  if ("reason" in tokens) return tokens;
+  const [document, second] = composeWithoutStacks(tokens);
+  if (document === undefined) return { value: null, lineOf: () => 1 };
   const lineAt = (offset: number) => Math.max(1, counter.linePos(offset).line);
   const [error] = document.errors;
   if (error !== undefined) {
     return { line: lineAt(error.pos[0]), reason: withoutContent(error.message) };
+  }
+  if (second !== undefined) {
+    return { line: lineAt(second.range[0]), reason: "It contains multiple documents" };
   }
   const strange = faultIn(document);
   if (strange !== undefined) return { line: lineAt(strange.offset), reason: strange.reason };
@@ -86,26 +99,26 @@ export function readYaml(text: string): YamlText | YamlFault {
 }
 
 /** A file of another format can have an error in every word, and their stack traces take seconds. */
-function parseWithoutStacks(
-  text: string,
-  lineCounter: LineCounter,
-): ReturnType<typeof parseDocument> {
+function composeWithoutStacks(tokens: readonly CST.Token[]): (Document.Parsed | undefined)[] {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
-    return parseDocument(text, { ...OPTIONS, lineCounter });
+    const [first, second] = new Composer(OPTIONS).compose(tokens);
+    return [first, second];
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
 /** Refuses a text that would take seconds or overflow the stack, before any value is built. */
-function sizeFault(text: string): YamlFault | undefined {
+function parseWithinLimits(text: string, counter: LineCounter): CST.Token[] | YamlFault {
   if (text.replace(/^ *#.*/gm, "").split(/[,\n]\s*/, VALUES_MAX + 1).length > VALUES_MAX) {
     return { line: 1, reason: TOO_MANY };
   }
   let [line, tokens, aliases] = [1, 0, 0];
-  const parser = new Parser(() => line++);
+  const result: CST.Token[] = [];
+  counter.addNewLine(0);
+  const parser = new Parser((offset) => line = counter.addNewLine(offset));
   for (const token of new Lexer().lex(text)) {
     if (!/^[\s#]/.test(token) && ++tokens > TOKENS_MAX) return { line, reason: TOO_MANY };
     if (token.startsWith("*") && ++aliases > ALIAS_USES_MAX) {
@@ -113,10 +126,11 @@ function sizeFault(text: string): YamlFault | undefined {
     }
     for (const parsed of parser.next(token)) {
       if (parsed.type === "error") return { line, reason: withoutContent(parsed.message) };
+      result.push(parsed);
     }
     if (parser.stack.length > 2 * LEVELS_MAX) return { line, reason: TOO_DEEP };
   }
-  return undefined;
+  return [...result, ...parser.end()];
 }
 
 /** The library appends the offending text after a colon. It may be long, or an API key. */
@@ -129,7 +143,7 @@ function withoutContent(message: string): string {
  * thirty within each other take minutes.
  */
 function faultIn(
-  document: ReturnType<typeof parseDocument>,
+  document: Document.Parsed,
 ): { readonly offset: number; readonly reason: string } | undefined {
   let reason: string | undefined;
   let offset = 0;
@@ -189,8 +203,10 @@ export interface YamlEdit {
  * @throws {Error} Where a value is no YAML, or an edit does not fit what is there.
  */
 export function editYaml(text: string, edits: readonly YamlEdit[]): string {
-  const oversized = [text, ...edits.map(({ yaml = "" }) => yaml)].map(sizeFault).find(Boolean);
-  if (oversized !== undefined) throw new Error(oversized.reason);
+  for (const part of [text, ...edits.map(({ yaml = "" }) => yaml)]) {
+    const tokens = parseWithinLimits(part, new LineCounter());
+    if ("reason" in tokens) throw new Error(tokens.reason);
+  }
   const document = parseDocument(text, OPTIONS);
   const set = (path: readonly string[], node: unknown): void => {
     if (isMap(node) && isMap(document.getIn(path))) {
