@@ -2,10 +2,13 @@
 
 import type { Run, RunKind } from "./division.ts";
 
-/** The kinds that each lane takes, in order. Many tests wait, so four lanes suit two cores. */
+/**
+ * The kinds that each lane takes, in order. Many tests wait, so four lanes suit two cores. Timed tests
+ * come first: beside the many processes of end-to-end tests, they would miss their deadlines.
+ */
 const LANES: readonly (readonly RunKind[])[] = [
-  ["programs", "timed", "timeless"],
-  ["programs", "timed", "timeless"],
+  ["timed", "programs", "timeless"],
+  ["timed", "programs", "timeless"],
   ["timed", "timeless"],
   ["timeless", "timed"],
 ];

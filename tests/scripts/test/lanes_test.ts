@@ -21,7 +21,7 @@ Deno.test("runInLanes starts each run once, and at most two end-to-end files at 
     await Promise.resolve();
     if (kind === "programs") programs--;
   });
-  deepEqual(started.slice(0, 4), ["programs0", "programs1", "timed0", "timeless0"]);
+  deepEqual(started.slice(0, 4), ["timed0", "timed1", "timeless0", "timeless1"]);
   deepEqual(started.toSorted(), RUNS.map(({ name }) => name).toSorted());
   equal(programsMax, 2);
 });
