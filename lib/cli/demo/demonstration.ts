@@ -247,7 +247,7 @@ function summaryOf({ mesh_ms, discovery_ms, reelection_ms, job, rtc }: DemoRepor
     `discovery ${discovery_ms} ms`,
     `${epochs} epochs with ${losses}`,
     `re-election ${reelection_ms} ms`,
-    `WebRTC backend ${rtc}`,
+    `connected over ${rtc}`,
   ].join(", ");
 }
 
