@@ -91,7 +91,7 @@ class Demonstration {
       this.#narrator.say(
         `The model is saved in ${basename(folder)}. You can delete it at any time.`,
       );
-      this.#narrator.say("To set up your own lab: sleap-rtc signal");
+      this.#narrator.say("To set up your own lab: sleap-rtc up");
       return report;
     } finally {
       await lab.close();
