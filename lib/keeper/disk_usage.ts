@@ -8,8 +8,14 @@ import { dueForRemoval, evictionOrder, expiryMs } from "../job/retention.ts";
 import { isClosedTask, isFinished, taskState } from "../plan/task_record.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { WorkerStorage } from "../runtime/jobs/worker_storage.ts";
-import { bytesIn, datedEntries, namesIn, removeTree } from "../runtime/system/folder_content.ts";
-import { isCacheEntry } from "../runtime/transfer/file_cache.ts";
+import {
+  bytesIn,
+  datedEntries,
+  infoIfPresent,
+  namesIn,
+  removeTree,
+} from "../runtime/system/folder_content.ts";
+import { isCacheEntry, isSharedWithJob } from "../runtime/transfer/file_cache.ts";
 import { expiredJobFiles, storedTasks } from "./stored_tasks.ts";
 
 /** A kind of stored data. */
@@ -63,7 +69,9 @@ export async function workerUsage(
   const due = new Set([...dueForRemoval(items, nowMs, keepDays), ...evictionOrder(items)]);
   const entries: UsageEntry[] = [];
   for (const name of (await namesIn(join(folder, "cache"))).filter(isCacheEntry)) {
-    entries.push(await measure("cache", join(folder, "cache", name), true));
+    const path = join(folder, "cache", name);
+    const info = await infoIfPresent(path);
+    if (info && !isSharedWithJob(info)) entries.push(await measure("cache", path, true));
   }
   for (const item of items) {
     const job = item.job && { id: item.job.jobId, expiresAtMs: expiryMs(item, keepDays) };

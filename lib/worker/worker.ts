@@ -185,7 +185,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const disks = new DiskLook({
     folder: options.folder,
     mounts,
-    spareableBytes: () => jobService.spareableBytes,
+    spareableBytes: () => jobService.spareableBytes(),
   });
   const host = { ...options, self: peerId, backend, log, cache: jobService.cache };
   const failover: FailoverService = await FailoverService.open({

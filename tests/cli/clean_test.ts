@@ -33,7 +33,11 @@ Deno.test("clean frees caches and fetched jobs of running workers, and other res
     const file = join(storeJob(worker.path, "job-unfetched", { days: 100 }).output, "best.ckpt");
     const entry = { path: "input", ...await digestFile(file) };
     const cache = new FileCache(join(worker.path, "cache"), 1e6);
-    await cache.keep(entry, file, 0);
+    const upload = join(home, "upload");
+    await Deno.copyFile(file, upload);
+    await cache.keep(entry, upload, 0);
+    match(await clean(0, "--dry-run"), /Would free 2\.\d kB/);
+    await Deno.remove(upload);
 
     match(await clean(0, "--dry-run"), /job-unfetched .* expires \d{4}-[^]*Would free 3\.\d kB/);
     match(await clean(2, "--discard", "job-running0"), /still active/);
@@ -49,7 +53,7 @@ Deno.test("clean frees caches and fetched jobs of running workers, and other res
     ]);
     equal(await cache.has(entry), false);
     await cache.keep(entry, file, 0);
-    deepEqual([await cache.has(entry), cache.bytes], [true, 1_000]);
+    equal(await cache.has(entry), true);
 
     await clean(0, "--discard", "job-unfetched");
     deepEqual(storedJobs(worker.path), ["job-running0"]);

@@ -15,7 +15,7 @@ export interface DiskLookOptions {
   readonly folder: string;
   readonly mounts: Pick<MountTable, "labels" | "faultOf">;
   /** Bytes in there that would be given up for a job's inputs. */
-  readonly spareableBytes: () => number;
+  readonly spareableBytes: () => Promise<number>;
   /** For each disk, in milliseconds. */
   readonly lookMs?: number;
 }
@@ -33,7 +33,7 @@ export class DiskLook {
   /** How they are now. @throws {Error} Where the disk of the worker's own folder cannot tell. */
   async report(): Promise<DiskReport> {
     const { folder, mounts, spareableBytes } = this.#options;
-    const free = await freeBytes(folder) + spareableBytes() - SPARE_BYTES;
+    const free = await freeBytes(folder) + await spareableBytes() - SPARE_BYTES;
     const labels = mounts.labels.slice(0, MOUNTS_TOLD_MAX);
     const told = labels.map(async (label) => ({ label, fault: await this.#faultOf(label) }));
     return {

@@ -169,7 +169,7 @@ export class JobService {
    */
   async takeUp(): Promise<void> {
     const { clock, gpus, log } = this.#options;
-    await this.#cache.load();
+    await this.#cache.refresh();
     await this.#bench.takeUp();
     const { left, unreadable } = await findLeftJobs(this.#archive, clock, log, gpus);
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
@@ -190,7 +190,8 @@ export class JobService {
   }
 
   /** Bytes of cached inputs and fetched results that would be removed for a new job. */
-  get spareableBytes(): number {
+  async spareableBytes(): Promise<number> {
+    await this.#cache.refresh();
     return this.#cleaner.reclaimableBytes;
   }
 

@@ -18,7 +18,7 @@ const SWEEP_MS = HOUR_MS;
 /** What a cleaner works with. */
 export interface StorageCleanerOptions {
   readonly storage: WorkerStorage;
-  readonly cache: Pick<FileCache, "bytes" | "makeRoom" | "refresh">;
+  readonly cache: Pick<FileCache, "reclaimableBytes" | "makeRoom" | "refresh">;
   readonly keepDays: number;
   /** Jobs that hold a slot or are being downloaded. */
   readonly busyJobs: () => readonly JobId[];
@@ -41,7 +41,7 @@ export class StorageCleaner {
 
   /** Bytes that {@linkcode makeRoom} could free, as of the last measurement. */
   get reclaimableBytes(): number {
-    return this.#options.cache.bytes + this.#spareBytes;
+    return this.#options.cache.reclaimableBytes + this.#spareBytes;
   }
 
   /** Cleans periodically until `signal` is aborted. */

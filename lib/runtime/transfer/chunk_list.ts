@@ -6,7 +6,7 @@ import { ChunkCutter } from "../../transfer/chunk_cutter.ts";
 import { readParts } from "../system/file_bytes.ts";
 
 /** The chunks of one file, whose bytes come in order. */
-export class ChunkList {
+class ChunkList {
   readonly #cutter = new ChunkCutter();
   #chunks: Chunk[] = [];
   #crc = 0;

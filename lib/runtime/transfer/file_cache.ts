@@ -2,15 +2,16 @@
  * Files that a worker keeps so that they need not be sent again: each under its digest, the one that
  * was used longest ago the first to go. Knows nothing of jobs or links.
  *
- * Files go in and out as copies, never as links: a trainer may open its input for writing, and a hard
- * link would let it change the cached bytes under their digest's name. Each copy that goes out is
- * digested on its way, so a cached file that was damaged is found, removed and sent again.
+ * An upload enters as a hard link, which costs neither time nor space. A trainer without a sandbox can
+ * change it, so files leave only as copies that are hashed on the way. A changed file is removed and
+ * uploaded again.
  *
  * Beside a file that may come again with a little changed stands the list of its chunks, `SHA256.chunks`.
  */
 
 import { basename, join } from "node:path";
 import { isSha256, type Sha256 } from "../../base/id.ts";
+import { type LinkCalls, tryHardLink } from "../../platform/links.ts";
 import { renamePath } from "../../platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { mayBeRevision } from "../../transfer/revision.ts";
@@ -18,7 +19,7 @@ import { freeBytes } from "../system/disk_room.ts";
 import { readIfPresent } from "../system/file_bytes.ts";
 import { removeIfPresent } from "../system/file_removal.ts";
 import { infoIfPresent } from "../system/folder_content.ts";
-import { ChunkList, readChunks, writeChunks } from "./chunk_list.ts";
+import { chunksOf, readChunks, writeChunks } from "./chunk_list.ts";
 import { copyChecked, copyVerified } from "./file_copy.ts";
 
 /** Bytes that a worker's cache may hold, where nobody says otherwise. Higher: more disk. */
@@ -32,31 +33,34 @@ export function isCacheEntry(name: string): boolean {
   return isSha256(basename(name, LIST_ENDING));
 }
 
+/** Whether a job or a keeper has another link to a cached file, so that removing it frees nothing. */
+export function isSharedWithJob({ nlink }: Deno.FileInfo): boolean {
+  return (nlink ?? 1) > 1;
+}
+
 /** The cache of one worker, whose files `clean` may remove at any time. */
 export class FileCache {
   readonly #folder: string;
   readonly #bytesMax: number;
+  readonly #links: LinkCalls | undefined;
   /** Sizes in bytes; the file that was used longest ago stands first. */
   #sizes: Promise<Map<Sha256, number>> | undefined;
   /** The files whose chunks are listed. */
   readonly #listed = new Set<Sha256>();
   #bytes = 0;
+  #reclaimableBytes = 0;
   #copies = 0;
 
   /** @param bytesMax What it may hold; with 0 it keeps nothing. */
-  constructor(folder: string, bytesMax: number) {
+  constructor(folder: string, bytesMax: number, links?: LinkCalls) {
     this.#folder = folder;
     this.#bytesMax = bytesMax;
+    this.#links = links;
   }
 
-  /** What it holds, in bytes, all of which it would give up; 0 until {@linkcode load} has looked. */
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Looks what there is. @throws {Error} Where the folder cannot be read. */
-  async load(): Promise<void> {
-    await this.#loaded();
+  /** Disk space that removing its files would free, as of the last {@linkcode refresh}. */
+  get reclaimableBytes(): number {
+    return this.#reclaimableBytes;
   }
 
   /** Where a file that it has can be read. It may go at any time, and its reader has to check it. */
@@ -70,11 +74,19 @@ export class FileCache {
       await infoIfPresent(this.pathOf(sha256)) !== undefined;
   }
 
-  /** Forgets files that another process has removed. */
+  /**
+   * Measures the files, and forgets those that another process has removed.
+   *
+   * @throws {Error} If the folder cannot be read.
+   */
   async refresh(): Promise<void> {
+    let bytes = 0;
     for (const sha256 of [...(await this.#loaded()).keys()]) {
-      if (await infoIfPresent(this.pathOf(sha256)) === undefined) await this.#forget(sha256);
+      const info = await infoIfPresent(this.pathOf(sha256));
+      if (info === undefined) await this.#forget(sha256);
+      else if (!isSharedWithJob(info)) bytes += info.size;
     }
+    this.#reclaimableBytes = bytes;
   }
 
   /**
@@ -124,37 +136,37 @@ export class FileCache {
   }
 
   /**
-   * Keeps a copy of the file at `path`, where the quota allows it and the disk has `reserveBytes` left
-   * after it. What the file is changed to meanwhile is found when it is lent.
+   * Adds the file at `path` if the quota allows it. A file system without hard links gets a copy, if
+   * that leaves `reserveBytes` free.
    */
   async keep(entry: FileEntry, path: string, reserveBytes: number): Promise<void> {
     if (entry.bytes > this.#bytesMax || await this.has(entry)) return;
     const { sha256, bytes } = entry;
     await Deno.mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await this.#shrinkTo(this.#bytesMax - bytes);
-    if (await freeBytes(this.#folder) < bytes + reserveBytes) return;
     const aside = join(this.#folder, `${sha256}.${this.#copies++}.new`);
     try {
-      const list = mayBeRevision(entry) ? new ChunkList() : undefined;
-      const each = (part: Uint8Array) => list?.read(part);
-      if (!await copyChecked(entry, { from: path, to: aside, each })) {
-        return await Deno.remove(aside);
-      }
-      if (list !== undefined) await writeChunks(this.#listPath(sha256), list.end());
+      const isAdded = await tryHardLink(path, aside, this.#links) ||
+        (await freeBytes(this.#folder) >= bytes + reserveBytes &&
+          await copyChecked(entry, { from: path, to: aside, each: () => {} }));
+      if (!isAdded) return void await removeIfPresent(aside);
       await renamePath(aside, join(this.#folder, sha256));
-      if (list !== undefined) this.#listed.add(sha256);
       await this.#note(sha256, bytes);
     } catch (error) {
       await removeIfPresent(aside);
       throw error;
     }
+    if (!mayBeRevision(entry)) return;
+    await writeChunks(this.#listPath(sha256), (await Array.fromAsync(chunksOf(path))).flat());
+    this.#listed.add(sha256);
   }
 
-  /** Gives up files until the disk has `bytes`, or none is left. */
+  /** Removes files until the disk has `bytes` free, or removing more would free nothing. */
   async makeRoom(bytes: number): Promise<void> {
     for (const sha256 of (await this.#loaded()).keys()) {
       if (await freeBytes(this.#folder) >= bytes) return;
-      await this.#forget(sha256);
+      const info = await infoIfPresent(this.pathOf(sha256));
+      if (info === undefined || !isSharedWithJob(info)) await this.#forget(sha256);
     }
   }
 

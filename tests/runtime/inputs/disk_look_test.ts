@@ -17,7 +17,11 @@ Deno.test("disk look: mounts that can be read, that are empty and that are gone"
     await Deno.writeTextFile(join(folder, "full", "mouse.mp4"), "");
     const mounts = await MountTable.open(settings);
     await Deno.remove(join(folder, "gone"));
-    const { mounts: told } = await new DiskLook({ folder, mounts, spareableBytes: () => 0 })
+    const { mounts: told } = await new DiskLook({
+      folder,
+      mounts,
+      spareableBytes: () => Promise.resolve(0),
+    })
       .report();
     deepEqual(told, [
       { label: "full", fault: null },
@@ -34,7 +38,12 @@ Deno.test("disk look: a mount whose disk hangs is looked at once, however many a
       return new Promise<null>(() => {});
     };
     const mounts = { labels: ["videos"], faultOf };
-    const look = new DiskLook({ folder, mounts, spareableBytes: () => 0, lookMs: 1 });
+    const look = new DiskLook({
+      folder,
+      mounts,
+      spareableBytes: () => Promise.resolve(0),
+      lookMs: 1,
+    });
     for (const { mounts } of [await look.report(), await look.report()]) {
       deepEqual(mounts, [{ label: "videos", fault: "is not responding" }]);
     }
@@ -44,7 +53,11 @@ Deno.test("disk look: a mount whose disk hangs is looked at once, however many a
 Deno.test("disk look: what earlier jobs have left there counts as room", () =>
   withFolder(async (folder) => {
     const look = (spareable: number) =>
-      new DiskLook({ folder, mounts: MountTable.none, spareableBytes: () => spareable }).report();
+      new DiskLook({
+        folder,
+        mounts: MountTable.none,
+        spareableBytes: () => Promise.resolve(spareable),
+      }).report();
     const none = -(await freeBytes(folder)) * 2;
     deepEqual((await look(none)).free_bytes, 0);
     ok((await look(1e15)).free_bytes > 1e15 - SPARE_BYTES);

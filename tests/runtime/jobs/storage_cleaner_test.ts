@@ -16,9 +16,9 @@ import { backdate, storedJobs, storeJob } from "./stored_job.ts";
 function cleanerIn(folder: string, busy: readonly JobId[] = []): StorageCleaner {
   const capacity = storedJobs(folder).length + 1;
   const cache = {
-    bytes: 1,
+    reclaimableBytes: 1,
     refresh: () => Promise.resolve(),
-    makeRoom: (): Promise<void> => Promise.resolve(void (cache.bytes = 0)),
+    makeRoom: (): Promise<void> => Promise.resolve(void (cache.reclaimableBytes = 0)),
   };
   const log = { write: (_level: string, message: string) => match(message, /^Removed .* job-/) };
   return new StorageCleaner(
@@ -30,7 +30,7 @@ function cleanerIn(folder: string, busy: readonly JobId[] = []): StorageCleaner 
       clock: systemClock,
       log,
     },
-    () => Promise.resolve(capacity - storedJobs(folder).length - cache.bytes),
+    () => Promise.resolve(capacity - storedJobs(folder).length - cache.reclaimableBytes),
   );
 }
 

@@ -194,9 +194,10 @@ Deno.test("reuse: lists of chunks go with their files, also those that a crash h
   withRevision("v.pkg.slp", async ({ cache, cached, folder }) => {
     const list = `${cached}.chunks`;
     ok((await Deno.stat(list)).size < BYTES / 1_000);
+    await Deno.remove(join(folder, "first"), { recursive: true });
     await cache.makeRoom(1e18);
     deepEqual(await names(join(folder, "cache")), []);
     await Deno.writeTextFile(list, "[]");
-    await new FileCache(join(folder, "cache"), 1e9).load();
+    await new FileCache(join(folder, "cache"), 1e9).refresh();
     deepEqual(await names(join(folder, "cache")), []);
   }));

@@ -12,6 +12,8 @@ import { begin, names, noise, outcome, write } from "./transfer_scene.ts";
 import { needsRoot } from "../../requirements.ts";
 
 const beat = () => {};
+const refuse = () => Promise.reject(new Deno.errors.NotSupported());
+const NO_LINKS = { link: refuse, symlink: refuse };
 
 /** Writes a file of that many bytes, and gives its entry. */
 async function fileOf(folder: string, path: string, bytes: number): Promise<FileEntry> {
@@ -40,11 +42,35 @@ Deno.test("cache: what a job writes into its copy does not reach the cache", () 
     const entry = await fileOf(folder, "a", 1_000);
     const cache = new FileCache(join(folder, "cache"), 10_000);
     await cache.keep(entry, join(folder, "a"), 0);
-    for (const path of ["a", "copy"]) {
-      await Deno.writeFile(join(folder, path), noise(10), { append: true });
-    }
+    equal(await cache.lend(entry, join(folder, "first"), beat), true);
+    await Deno.writeFile(join(folder, "first"), noise(10), { append: true });
     equal(await cache.lend(entry, join(folder, "copy"), beat), true);
     deepEqual(await Deno.readFile(join(folder, "copy")), noise(1_000, 1_000));
+  }));
+
+Deno.test("cache: an upload that its trainer has changed never reaches another job", () =>
+  withFolder(async (folder) => {
+    const entry = await fileOf(folder, "a", 1_000);
+    const cache = new FileCache(join(folder, "cache"), 10_000);
+    await cache.keep(entry, join(folder, "a"), 0);
+    await Deno.writeFile(join(folder, "a"), noise(1_000, 5));
+    equal(await cache.lend(entry, join(folder, "copy"), beat), false);
+    deepEqual(await names(join(folder, "cache")), []);
+  }));
+
+Deno.test("cache: an upload takes no space of its own while its job has it", () =>
+  withFolder(async (folder) => {
+    const entry = await fileOf(folder, "a", 1_000);
+    const cache = new FileCache(join(folder, "cache"), 10_000);
+    await cache.keep(entry, join(folder, "a"), 1e18);
+    await cache.refresh();
+    await cache.makeRoom(1e18);
+    deepEqual([await cache.has(entry), cache.reclaimableBytes], [true, 0]);
+    await Deno.remove(join(folder, "a"));
+    await cache.refresh();
+    equal(cache.reclaimableBytes, 1_000);
+    await cache.makeRoom(1e18);
+    equal(await cache.has(entry), false);
   }));
 
 Deno.test("cache: the file that was used longest ago goes first, over two lives", () =>
@@ -74,19 +100,20 @@ Deno.test("cache: a file above its quota, or for which the disk has no room, is 
     const cache = new FileCache(join(folder, "cache"), 999);
     await cache.keep(entry, join(folder, "a"), 0);
     equal(await cache.has(entry), false);
-    const roomy = new FileCache(join(folder, "cache"), 10_000);
+    const roomy = new FileCache(join(folder, "cache"), 10_000, NO_LINKS);
     await roomy.keep(entry, join(folder, "a"), 1e18);
     equal(await roomy.has(entry), false);
   }));
 
-Deno.test("cache: files that changed are neither kept nor lent", () =>
+Deno.test("cache: without hard links, files that changed are neither kept nor lent", () =>
   withFolder(async (folder) => {
     const entry = await fileOf(folder, "a", 1_000);
-    const cache = new FileCache(join(folder, "cache"), 10_000);
+    const cache = new FileCache(join(folder, "cache"), 10_000, NO_LINKS);
     await write(folder, { b: noise(1_000, 5) });
     await cache.keep(entry, join(folder, "b"), 0);
     deepEqual(await names(join(folder, "cache")), []);
     await cache.keep(entry, join(folder, "a"), 0);
+    equal(await cache.lend(entry, join(folder, "intact"), beat), true);
     await write(folder, { [`cache/${entry.sha256}`]: noise(1_000, 5) });
     equal(await cache.lend(entry, join(folder, "copy"), beat), false);
     deepEqual(await names(join(folder, "cache")), []);
