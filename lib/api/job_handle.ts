@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId } from "../base/id.ts";
+import { withEarlyBytes } from "../client/job/early_upload.ts";
 import type { JobResult } from "../client/job/following.ts";
 import {
   type AttachOptions,
@@ -59,14 +60,18 @@ export class JobHandle {
   readonly #context: JobContext;
   readonly #submission: Submission | undefined;
   readonly #split: SplitJob | undefined;
+  readonly #earlyBytes: number;
   #unplaced: UnplacedTask | undefined;
 
+  /** @param earlyBytes Bytes of the inputs that were uploaded while they were hashed. */
   constructor(
     id: JobId,
     context: JobContext,
     origin: Submission | UnplacedTask | UnplacedParts | undefined,
+    earlyBytes = 0,
   ) {
     this.id = id;
+    this.#earlyBytes = earlyBytes;
     this.#context = context;
     const parts = origin && "parts" in origin ? origin : undefined;
     if (origin !== undefined && "header" in origin) {
@@ -108,7 +113,8 @@ export class JobHandle {
    *
    * @throws {Failure} If no worker would run it.
    */
-  async handOver(observer: Observer): Promise<JobHandOver> {
+  async handOver(given: Observer): Promise<JobHandOver> {
+    const observer = this.#countingEarlyBytes(given);
     if (this.#split) return await this.#split.handOver(observer);
     const { keeper } = this.#context;
     using _watching = keeper.watch(this.id, observer.watch);
@@ -132,7 +138,8 @@ export class JobHandle {
    *
    * @throws {Failure} If it fails, is cancelled, or cannot continue.
    */
-  async follow(given: Following): Promise<JobResult> {
+  async follow(following: Following): Promise<JobResult> {
+    const given = this.#countingEarlyBytes(following);
     if (this.#split) return await this.#split.follow(given);
     const unplaced = this.#takeUnplaced();
     let hasStarted = false;
@@ -153,8 +160,8 @@ export class JobHandle {
             watch,
           });
         }
-        const following = { ...given, watch, entry, isRecorded: true };
-        return await new TaskFollower(this.id, this.#context, following).result(unplaced);
+        const recorded = { ...given, watch, entry, isRecorded: true };
+        return await new TaskFollower(this.id, this.#context, recorded).result(unplaced);
       });
     } catch (error) {
       if (unplaced && options.signal.aborted && !hasStarted) {
@@ -309,6 +316,12 @@ export class JobHandle {
 
   async #lastRunId(): Promise<JobId> {
     return (await this.#context.options.records.find(this.id))?.job_id ?? this.id;
+  }
+
+  #countingEarlyBytes<Given extends Observer>(given: Given): Given {
+    const watch: Observer["watch"] = (event) =>
+      given.watch(withEarlyBytes(event, this.#earlyBytes));
+    return { ...given, watch };
   }
 
   #takeUnplaced(): UnplacedTask | undefined {

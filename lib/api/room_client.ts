@@ -31,7 +31,7 @@ import { type BatchPlan, failoverMsOf } from "./job_plan.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import type { ResultTarget } from "./part_results.ts";
 import { SubmissionLog } from "./submission_log.ts";
-import { findWorkers } from "./task_placement.ts";
+import { findWorkers, uploadWhileHashing } from "./task_placement.ts";
 import { signTask } from "./task_signing.ts";
 
 /** How a batch is submitted. */
@@ -98,9 +98,15 @@ export class RoomClient implements AsyncDisposable {
     const candidates = await findWorkers(keeper, addressed, signal);
     // Before anything is sent: a job whose results cannot be kept is not worth its hours.
     await ResultFolder.prepare(request.outputFolder, id, request.layout);
-    const inputs = await reading.manifest;
     const parts = description &&
       await splitJob(description, addressed, { workers: keeper.list.workers, candidates });
+    const earlyBytes = await uploadWhileHashing(reading, context, {
+      id,
+      request: addressed,
+      candidates: parts === undefined ? candidates : [],
+      signal,
+    });
+    const inputs = await reading.manifest;
     const header = {
       version: 1,
       job_id: id,
@@ -113,12 +119,13 @@ export class RoomClient implements AsyncDisposable {
     if (parts !== undefined) {
       const signed = await signParts({ id, whole: addressed, inputs }, parts, context);
       await keeper.drive(id);
-      return new JobHandle(id, context, { header, parts: signed });
+      return new JobHandle(id, context, { header, parts: signed }, earlyBytes);
     }
     const name = packagePlace(request);
     const signed = await signTask(addressed, inputs, { id, name, count: 1 }, context);
     await keeper.drive(id);
-    return new JobHandle(id, context, { ...signed, request: addressed, candidates, header });
+    const unplaced = { ...signed, request: addressed, candidates, header };
+    return new JobHandle(id, context, unplaced, earlyBytes);
   }
 
   /**

@@ -1,13 +1,16 @@
 /** Gives a new task to the room: starts it on a free worker, or leaves it to the keepers. */
 
 import { Failure } from "../base/failure.ts";
+import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { uploadEarly } from "../client/job/early_upload.ts";
 import {
   EligibilityCheck,
   type EligibilityOptions,
   refusalBy,
 } from "../client/job/eligibility_check.ts";
 import { formerWorker, holdersFirst } from "../client/job/input_holders.ts";
+import type { InputProgress, InputReading } from "../client/job/input_reading.ts";
 import {
   type AddressedRequest,
   type PlacedRequest,
@@ -24,16 +27,21 @@ import type { JobCopy } from "../keeper/job_copy.ts";
 import type { LocalKeeper } from "../keeper/local_keeper.ts";
 import { offerRun, outdatedWorker, type RunRequest } from "../keeper/run_start.ts";
 import { taskTermsOf } from "../keeper/task_order.ts";
+import { chooseKeeper } from "../plan/keeper_choice.ts";
 import { runChange } from "../plan/task_record.ts";
 import { parentJobId, type TaskRecord } from "../protocol/job/task.ts";
+import { isCapable } from "../protocol/worker/capability.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { systemClock } from "../runtime/system/clock.ts";
+import { THREADED_BYTES_MIN } from "../runtime/transfer/threaded_digest.ts";
 import { type JobContext, type Observer, operationSignal } from "./job_context.ts";
 import type { SubmissionHeader } from "./submission_log.ts";
 import type { SignedTask } from "./task_signing.ts";
 
 /** For a room whose admin has just died to answer again. */
 const DISCOVER_AGAIN_MS = SECOND_MS;
+/** For a link that the job would need anyway. Higher: an unreachable worker is reported later. */
+const EARLY_LINK_MS = 2 * SECOND_MS;
 
 /** A job of one task that is signed, and that no worker has seen. */
 export interface UnplacedTask extends SignedTask {
@@ -70,6 +78,50 @@ export async function findWorkers(
     "no_worker",
     `No suitable worker is available: ${second.objections.join("; ")}. ` +
       "Run `sleap-rtc discover` to see the workers.",
+  );
+}
+
+/** A job that cannot be signed yet, because its inputs are being hashed. */
+export interface UnsignedJob {
+  readonly id: JobId;
+  readonly request: AddressedRequest;
+  /** The workers that may start it at once, best first; none if it goes to a keeper. */
+  readonly candidates: readonly WorkerView[];
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Sends large inputs to the worker that will probably get the job, until they are hashed. Skips files
+ * that workers may have already. Returns the bytes that arrived.
+ *
+ * @throws {Error} If an input is missing, or the room cannot be entered.
+ */
+export async function uploadWhileHashing(
+  reading: InputReading,
+  { keeper, options }: JobContext,
+  { id, request, candidates, signal }: UnsignedJob,
+): Promise<number> {
+  const files: InputProgress[] = [];
+  for (const file of await reading.files) {
+    if (file.bytes < THREADED_BYTES_MIN || file.sha256 !== undefined) continue;
+    if (await request.mounts?.placeOf(file.local) === undefined) files.push(file);
+  }
+  if (files.length === 0 || request.after !== undefined) return 0;
+  if (request.isFresh !== true && await formerWorker(request, options) !== undefined) return 0;
+  const workers = keeper.list.workers.filter(({ alive }) => alive);
+  const chosen = candidates[0]?.peer_id ?? chooseKeeper(workers, {
+    info: { id, after: [], needs: needsOf(wishOf(request)), runs_max: 1 },
+    self: undefined,
+    keepers: [],
+    isExcluded: () => false,
+  });
+  const worker = workers.find(({ peer_id }) => peer_id === chosen);
+  if (worker === undefined || !isCapable(worker.metadata, "early_uploads")) return 0;
+  // A choice among several workers dials them all, and should not wait for this link first.
+  const graceMs = candidates.length > 1 ? 0 : EARLY_LINK_MS;
+  return await keeper.sessions.withSession(
+    signal,
+    (reach) => uploadEarly(worker.peer_id, { ...reach, jobId: id, reading, files, graceMs }),
   );
 }
 

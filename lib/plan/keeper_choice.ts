@@ -9,7 +9,9 @@ import type { SeenWorker } from "./presence.ts";
 
 /** What the choice depends on. */
 export interface KeeperFacts {
-  readonly info: TaskInfo;
+  readonly info: Pick<TaskInfo, "id" | "after" | "needs" | "runs_max"> & {
+    readonly owner?: TaskInfo["owner"];
+  };
   /** The worker that chooses; undefined on the owner's computer. */
   readonly self: PeerId | undefined;
   /** The workers that keep the task and are not gone. */
@@ -50,7 +52,7 @@ export function chooseKeeper(
     return undefined;
   }
   const own = self === undefined ? undefined : byId.get(self);
-  const trusted = [null, info.owner.pass?.name, own?.invite];
+  const trusted = [null, info.owner?.pass?.name, own?.invite];
   const qualifies = (worker: SeenWorker) => {
     if (own === undefined) return info.after.length > 0 || couldRun(worker, workers, info);
     if (worker.peer_id === poolOf(own)) return true;
@@ -71,7 +73,11 @@ export function chooseKeeper(
 }
 
 /** A pool also stands for a worker that it has started. */
-function couldRun(worker: SeenWorker, workers: readonly SeenWorker[], info: TaskInfo): boolean {
+function couldRun(
+  worker: SeenWorker,
+  workers: readonly SeenWorker[],
+  info: KeeperFacts["info"],
+): boolean {
   return workers.some((one) =>
     (one === worker || poolOf(one) === worker.peer_id) &&
     shortcomingOf(one, info.needs) === undefined

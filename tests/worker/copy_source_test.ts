@@ -59,8 +59,9 @@ Deno.test("a grant is good for one worker and one job, and a digest alone for no
   const file = await digestFile(path);
   await at.cache.keep({ path: "video", ...file }, path, 0);
   const granted = await grantProof(path, { jobId: ONE, grantee: BOB, bytes: file.bytes });
-  await Deno.writeFile(path, new Uint8Array(file.bytes));
-  const guessed = await grantProof(path, { jobId: ONE, grantee: BOB, bytes: file.bytes });
+  const guess = join(at.root, "guess");
+  await Deno.writeFile(guess, new Uint8Array(file.bytes));
+  const guessed = await grantProof(guess, { jobId: ONE, grantee: BOB, bytes: file.bytes });
   const cases = [[BOB, ONE, granted, [file.sha256]], [ADA, ONE, granted, []], [
     BOB,
     TWO,

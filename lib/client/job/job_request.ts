@@ -49,7 +49,7 @@ export interface JobRequest {
   /** Where these files were in an archive. */
   readonly unpacked?: UnpackedArchive | undefined;
   /** The digest of one of these files, where it is under way already. */
-  readonly earlyDigest?: ThreadedDigest | undefined;
+  readonly earlyDigest?: Pick<ThreadedDigest, "path" | "result"> | undefined;
   /** Digests of the other inputs by their local paths, shared by the requests of a batch. */
   readonly digests?: Map<string, FileDigest>;
   /** Results of other tasks that are among its inputs. */
@@ -115,11 +115,13 @@ export function inputFiles(
  * The manifest of the inputs, with where they are here: their results are to name them so.
  *
  * @param beat Called after each read with its bytes; what it throws ends this.
+ * @param described Called for each file in turn, once its digest is known.
  * @throws {Error} Where a file cannot be read.
  */
 export async function describeInputs(
   request: Omit<JobRequest, "worker">,
   beat: (bytes: number) => void = () => {},
+  described: (digest: FileDigest) => void = () => {},
 ): Promise<Manifest> {
   const files: FileEntry[] = [];
   const origins: Origin[] = [];
@@ -130,6 +132,7 @@ export async function describeInputs(
     const digest = request.digests?.get(local) ??
       await (early?.result(beat) ?? digestFile(local, beat));
     if (local !== request.packagePath) request.digests?.set(local, digest);
+    described(digest);
     files.push({
       path,
       ...digest,

@@ -61,6 +61,7 @@ export interface SentInputs {
 /** A session of one client with one worker, about one job. */
 export class WorkerSession {
   readonly #jobId: JobId;
+  readonly #session: Session;
   readonly #options: WorkerSessionParts["options"];
   readonly #earlier: ChunkSource | undefined;
   readonly #closed = Promise.withResolvers<void>();
@@ -75,8 +76,9 @@ export class WorkerSession {
   /** Keeps other clients of the job from its folder. */
   #held: AsyncDisposable | undefined;
 
-  private constructor(jobId: JobId, { options, earlier }: WorkerSessionParts) {
+  private constructor(jobId: JobId, { session, options, earlier }: WorkerSessionParts) {
     this.#jobId = jobId;
+    this.#session = session;
     this.#options = options;
     this.#earlier = earlier;
   }
@@ -149,7 +151,7 @@ export class WorkerSession {
    */
   async send({ isFresh, manifest, pathOf, hint }: SentInputs): Promise<void> {
     const { watch } = this.#options;
-    if (!isFresh) {
+    if (!isFresh && !this.#session.isOnlyWorker(this.#open().worker)) {
       const files = { jobId: this.#jobId, manifest, pathOf, hint };
       const granted = grantNearbyFiles(this.#open(), this.#answers, files);
       await asFailure(granted, "job_refused", "The upload failed");

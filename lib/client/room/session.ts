@@ -91,6 +91,8 @@ export class Session {
   readonly #mark: string;
   /** Peers on this machine, as far as the server shows them. */
   readonly #near = new Set<PeerId>();
+  /** The workers that are registered with the server. */
+  readonly #workers = new Set<PeerId>();
   /** Workers whose direct port this session has connected to. */
   readonly #reached = new Set<PeerId>();
   readonly #leavers = new Set<(peerId: PeerId) => void>();
@@ -206,9 +208,13 @@ export class Session {
 
   /** The port of `worker`, if this session has reached it and may start a link there. */
   reachedPort(worker: PeerId): PortAddress | undefined {
+    return this.#reached.has(worker) ? this.callablePort(worker) : undefined;
+  }
+
+  /** The port that `worker` announces, if this session may start a link there. */
+  callablePort(worker: PeerId): PortAddress | undefined {
     const caller = { pass: this.membership.pass, public_key: this.#options.identity.publicKey };
-    const mayCall = this.#reached.has(worker) && this.#signaling.isRegistered &&
-      this.#memory.admitsCaller(caller);
+    const mayCall = this.#signaling.isRegistered && this.#memory.admitsCaller(caller);
     return mayCall ? this.#memory.workers.find(({ peer_id }) => peer_id === worker) : undefined;
   }
 
@@ -337,6 +343,11 @@ export class Session {
     return this.#near.has(worker);
   }
 
+  /** Whether the server shows no worker besides this one. */
+  isOnlyWorker(worker: PeerId): boolean {
+    return this.#signaling.isRegistered && this.#workers.size === 1 && this.#workers.has(worker);
+  }
+
   /** Hears what arrives for a link, until the function that it returns is called. */
   listen(linkId: LinkId, listener: LinkListener): () => void {
     this.#links.set(linkId, listener);
@@ -347,6 +358,11 @@ export class Session {
   onLeft(listener: (peerId: PeerId) => void): () => void {
     this.#leavers.add(listener);
     return () => this.#leavers.delete(listener);
+  }
+
+  /** Aborted when the session is closed. */
+  get closed(): AbortSignal {
+    return this.#closed.signal;
   }
 
   /** Leaves the room. */
@@ -370,6 +386,7 @@ export class Session {
         outages.get(this.#options.identity)?.delete(this.#options.room.server);
         this.membership.learn(message.removals ?? []);
         this.#near.clear();
+        this.#workers.clear();
         for (const peer of message.peers) this.#see(peer);
         return this.#registered.resolve(undefined);
       case "worker_list":
@@ -386,6 +403,7 @@ export class Session {
         return this.#see(message.peer);
       case "peer_left":
         this.#near.delete(message.peer_id);
+        this.#workers.delete(message.peer_id);
         for (const listener of this.#leavers) listener(message.peer_id);
         return;
       case "error":
@@ -400,7 +418,8 @@ export class Session {
     }
   }
 
-  #see({ peer_id, metadata }: Presence): void {
+  #see({ peer_id, role, metadata }: Presence): void {
+    if (role === "worker") this.#workers.add(peer_id);
     if (isOnMachine(metadata, this.#mark)) this.#near.add(peer_id);
     else this.#near.delete(peer_id);
   }

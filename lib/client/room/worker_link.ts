@@ -40,6 +40,8 @@ import type { Session } from "./session.ts";
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
 /** For each step of connecting to a port that was reached before. Then the worker is dialled as usual. */
 const REDIAL_MS = 1_000;
+/** Until a parked link closes. Higher: a draining worker waits for it. */
+const PARKED_MS = 5_000;
 
 /** How to reach a worker. */
 export interface WorkerLinkOptions {
@@ -52,6 +54,8 @@ export interface WorkerLinkOptions {
   readonly dialMs?: readonly number[];
   /** Whether the server may carry the link; it may where this is left out. */
   readonly isRelayed?: boolean;
+  /** Whether to call the worker's direct port while WebRTC negotiates, and use whichever answers first. */
+  readonly callsPort?: boolean;
 }
 
 /** What a worker link tells its owner. */
@@ -80,6 +84,9 @@ export interface WorkerLinkHandlers {
 
 /** An open link to a worker. */
 export class WorkerLink {
+  /** The link that each session has parked, and how to cancel its closing. */
+  static readonly #parked = new WeakMap<Session, { link: WorkerLink; keep(): void }>();
+
   readonly worker: PeerId;
   readonly link: PeerLink;
   readonly requests: LinkRequests;
@@ -87,6 +94,7 @@ export class WorkerLink {
   readonly #relaySwitch: RelaySwitch;
   readonly #keepalive: Keepalive;
   readonly #session: Session;
+  #handlers: WorkerLinkHandlers;
 
   private constructor(
     worker: PeerId,
@@ -114,7 +122,8 @@ export class WorkerLink {
       rejected: () => session.endRelayTrials(),
     });
     this.#session = session;
-    this.#keepalive = new Keepalive(link, session, handlers.stalled);
+    this.#handlers = handlers;
+    this.#keepalive = new Keepalive(link, session, (is) => this.#handlers.stalled?.(is));
   }
 
   /** The public half of the room's own key. */
@@ -127,7 +136,7 @@ export class WorkerLink {
   }
 
   /**
-   * Dials `worker`, with a fresh attempt after each that fails.
+   * Dials `worker`, with a fresh attempt after each that fails, unless the session has parked a link to it.
    *
    * @throws {Failure} Where no attempt opens, or we are in the room no more.
    * @throws The signal's reason, where it is aborted.
@@ -139,8 +148,49 @@ export class WorkerLink {
     handlers: WorkerLinkHandlers,
     options: WorkerLinkOptions,
   ): Promise<WorkerLink> {
+    const parked = WorkerLink.#parked.get(session);
+    if (parked?.link.worker === worker && parked.link.link.hello !== undefined) {
+      parked.keep();
+      parked.link.#handlers = handlers;
+      return parked.link;
+    }
     const redialled = await WorkerLink.#redial(worker, session, handlers, options);
     if (redialled !== undefined) return redialled;
+    const port = options.callsPort === true ? session.callablePort(worker) : undefined;
+    if (port === undefined) {
+      return await WorkerLink.#negotiate(worker, backend, session, handlers, options);
+    }
+    const how = { ...options, limitMs: REDIAL_MS, isNear: false, id: newLinkId() };
+    const decided = new AbortController();
+    const signal = AbortSignal.any([options.signal, decided.signal]);
+    const calling = callPort(port, how.id, signal).then((path) => {
+      if (path !== undefined) decided.abort();
+      return path;
+    });
+    try {
+      const link = await WorkerLink.#negotiate(worker, backend, session, handlers, {
+        ...options,
+        signal,
+      });
+      calling.then((unused) => unused?.dispose());
+      return link;
+    } catch (error) {
+      const path = await calling;
+      if (path === undefined) throw error;
+      session.notePort(worker, true);
+      return await WorkerLink.#dial(worker, path, session, handlers, how);
+    } finally {
+      decided.abort();
+    }
+  }
+
+  static async #negotiate(
+    worker: PeerId,
+    backend: LinkBackend,
+    session: Session,
+    handlers: WorkerLinkHandlers,
+    options: WorkerLinkOptions,
+  ): Promise<WorkerLink> {
     const reasons: string[] = [];
     const { dialMs = DIAL_MS } = options;
     for (const [attempt, limitMs] of dialMs.entries()) {
@@ -195,6 +245,25 @@ export class WorkerLink {
     return (await this.requests.ask(query, "worker_list")).list;
   }
 
+  /**
+   * Leaves the link to the session's next {@linkcode WorkerLink.open} of this worker, and closes it if none
+   * comes soon. Nothing may be in progress on it. Its handlers are not called again.
+   */
+  park(): void {
+    if (this.link.hello === undefined) return;
+    const session = this.#session;
+    const close = () => this.close("The connection is no longer needed");
+    const timer = setTimeout(close, PARKED_MS);
+    session.closed.addEventListener("abort", close, { once: true });
+    const keep = () => {
+      clearTimeout(timer);
+      session.closed.removeEventListener("abort", close);
+      if (WorkerLink.#parked.get(session)?.link === this) WorkerLink.#parked.delete(session);
+    };
+    this.#handlers = { message: () => {}, data: () => {}, lost: keep };
+    WorkerLink.#parked.set(session, { link: this, keep });
+  }
+
   /** Closes the link; `lost` follows. */
   close(reason: string): void {
     this.link.close(reason);
@@ -243,6 +312,7 @@ export class WorkerLink {
     const { id, iceServers, limitMs, isNear, signal: abortSignal } = options;
     const dialled = Promise.withResolvers<WorkerLink>();
     let open: WorkerLink | undefined;
+    const owner = () => open === undefined ? handlers : open.#handlers;
     const link = new PeerLink(backend, {
       id,
       role: "offerer",
@@ -262,13 +332,13 @@ export class WorkerLink {
           dialled.resolve(open);
         },
         message: (text) => {
-          if (open !== undefined) open.#receive(text, handlers);
+          if (open !== undefined) open.#receive(text);
         },
         data: (index, offset, bytes) => {
           if (open !== undefined) open.#keepalive.heard();
-          handlers.data(index, offset, bytes);
+          owner().data(index, offset, bytes);
         },
-        moved: () => handlers.moved?.(),
+        moved: () => owner().moved?.(),
         pathless: (asked) =>
           asked === 0 && backend.name !== "tls" && (options.isRelayed ?? true) &&
           session.askRelay(worker, id),
@@ -279,7 +349,7 @@ export class WorkerLink {
           dialled.reject(failure);
           if (open === undefined) return;
           open.#end(failure);
-          handlers.lost(failure);
+          owner().lost(failure);
         },
       },
     });
@@ -294,7 +364,8 @@ export class WorkerLink {
     return dialled.promise;
   }
 
-  #receive(text: string, handlers: WorkerLinkHandlers): void {
+  #receive(text: string): void {
+    const handlers = this.#handlers;
     this.#keepalive.heard();
     const heard = readFromWorker(text);
     if (heard.is === "unknown") return;

@@ -166,6 +166,7 @@ export class WorkerJobs {
       case "transfer_want":
       case "transfer_block":
       case "transfer_credit":
+      case "transfer_digest":
       case "transfer_done":
       case "transfer_failed":
         return;

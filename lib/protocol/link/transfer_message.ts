@@ -11,7 +11,7 @@ import { jobIdSchema, sha256Schema } from "../name/name.ts";
 export const WANTED_RUNS_MAX = FILES_MAX;
 
 /** Which files of a job a transfer carries. */
-export const transferPurposeSchema = z.enum(["inputs", "results", "copy"]);
+export const transferPurposeSchema = z.enum(["inputs", "results", "copy", "early"]);
 /** Which files of a job a transfer carries. */
 export type TransferPurpose = z.infer<typeof transferPurposeSchema>;
 
@@ -108,6 +108,8 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
   }),
   /** Receiver: so many bytes of data have been taken. Opens the sender's window, and says "I live". */
   z.object({ type: z.literal("transfer_credit"), ...transfer, received_bytes: z.int().min(0) }),
+  /** Sender: ends an `early` transfer, whose one file has this digest. Answered by `transfer_done`. */
+  z.object({ type: z.literal("transfer_digest"), ...transfer, sha256: sha256Schema }),
   /** Receiver: every file is there, and its digest is right. */
   z.object({ type: z.literal("transfer_done"), ...transfer }),
   /** Either: it can't go on. */

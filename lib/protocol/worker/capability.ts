@@ -18,6 +18,7 @@ const CAPABILITIES = "capabilities";
  * - `snapshots`: drops a worker's history when that worker compacts it.
  * - `video_sources`: verifies the videos on its mounts by content or shape.
  * - `tasks`: keeps tasks from their submission, and lets keepers collect its runs.
+ * - `early_uploads`: takes the beginning of a file before its digest is known.
  */
 export type Capability =
   | "queue"
@@ -28,6 +29,7 @@ export type Capability =
   | "copies"
   | "video_sources"
   | "tasks"
+  | "early_uploads"
   | "snapshots";
 
 /** What workers of this version know. */
@@ -41,6 +43,7 @@ const KNOWN: readonly Capability[] = [
   "snapshots",
   "video_sources",
   "tasks",
+  "early_uploads",
 ];
 
 /** The properties of a worker of this version. */

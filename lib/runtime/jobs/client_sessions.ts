@@ -20,6 +20,7 @@ import { SPARE_BYTES } from "../system/disk_room.ts";
 import type { FileCache } from "../transfer/file_cache.ts";
 import { FileReceiver } from "../transfer/file_receiver.ts";
 import { FileSender } from "../transfer/file_sender.ts";
+import { EarlyUploads } from "./early_uploads.ts";
 
 /** For a disk to say whether it has a file. Longer: one that hangs holds the transfer up for longer. */
 const LOCATE_MS = 5 * SECOND_MS;
@@ -53,6 +54,8 @@ export interface ClientSessionsOptions {
   readonly storedInput?:
     | ((jobId: JobId, entry: FileEntry) => Promise<string | undefined>)
     | undefined;
+  /** Maximum upload size per job. */
+  readonly inputsBytesMax?: number | undefined;
   /** Frees disk space until `bytes` are available, as far as the retention rule allows. */
   readonly makeRoom: (bytes: number) => Promise<void>;
   /** The folders that this machine may see a client's files in. */
@@ -69,9 +72,11 @@ export class ClientSessions {
   readonly #sessions = new Map<LinkId, ClientSession>();
   /** By their clients, those that began last. */
   readonly #newest = new Map<PeerId, ClientSession>();
+  readonly #early: EarlyUploads;
 
   constructor(options: ClientSessionsOptions) {
     this.#options = options;
+    this.#early = new EarlyUploads(options);
   }
 
   /** A client's link is open. */
@@ -114,6 +119,21 @@ export class ClientSessions {
     const session = this.#newest.get(client);
     session?.inputs?.receiver.receive(message);
     session?.sender?.receive(message);
+  }
+
+  /** A client said something about a file that it is still hashing. */
+  hearEarly(client: PeerId, message: TransferMessage): void {
+    const session = this.#newest.get(client);
+    if (session === undefined) return;
+    if (message.type === "transfer_digest") {
+      return this.#early.identify(session.link, message.sha256);
+    }
+    if (message.type !== "transfer_offer") return this.hear(client, message);
+    session.inputs?.receiver.end(new Error("The client restarted the upload"));
+    session.inputs = {
+      jobId: message.job_id,
+      receiver: this.#early.receive(session.link, message),
+    };
   }
 
   /** Bytes of a file arrived from a client. */
@@ -201,6 +221,7 @@ export class ClientSessions {
   /** Ends every transfer. */
   end(reason: string): void {
     for (const session of this.#sessions.values()) endSession(session, reason);
+    this.#early.stop();
   }
 }
 

@@ -138,6 +138,7 @@ export class JobService {
     const makeRoom = (bytes: number) => cleaner.makeRoom(bytes);
     const sessions = new ClientSessions({
       storedInput: options.storedInput,
+      inputsBytesMax: options.inputsBytesMax,
       partsFolder,
       cache,
       makeRoom,
@@ -224,6 +225,9 @@ export class JobService {
     if (message.type === "job_reserve" || message.type === "job_inquire") {
       const conditions = this.#examination.conditionsFor(client, message);
       return this.#push({ type: "client_inquired", client, question: message, conditions });
+    }
+    if ("purpose" in message && message.purpose === "early") {
+      return this.#sessions.hearEarly(client, message);
     }
     this.#push({ type: "client_said", client, message });
     const isUnderway = "purpose" in message && message.type !== "transfer_offer";

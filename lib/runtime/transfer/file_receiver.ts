@@ -19,6 +19,7 @@ import { type Block, BlockAssembly } from "./block_assembly.ts";
 import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
+import type { PartFile } from "./part_file.ts";
 import { ReceivedFiles } from "./received_files.ts";
 import { StallWatch } from "./stall_watch.ts";
 
@@ -40,6 +41,8 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly turn?: Promise<void>;
   /** Bytes that are written, of all there are. */
   readonly progress?: (bytes: number, bytesMax: number) => void;
+  /** Takes over each incomplete file at the end of the transfer. By default they are released. */
+  readonly unfinished?: (part: PartFile) => void;
   /** A complaint that does not end the transfer. */
   readonly warned?: (complaint: string) => void;
   /** Between two looks at whether it gets on. */
@@ -280,7 +283,7 @@ export class FileReceiver {
     this.#over = true;
     this.#watch[Symbol.dispose]();
     this.#work.then(() => {
-      this.#files.release();
+      this.#files.release(this.#options.unfinished);
       this.#closed.resolve();
       this.#keep().then(this.#kept.resolve);
     });

@@ -32,6 +32,8 @@ export interface SendOptions {
   readonly pathOf: (index: number) => string;
   /** Whether all is to be sent, even what the receiver has in its cache. */
   readonly isFresh?: boolean;
+  /** Resolves when that many bytes from the start of a file may be sent. */
+  readonly readable?: (bytes: number) => Promise<void>;
   /** Bytes that the receiver has taken, of those that it wanted; and those that it had before. */
   readonly progress?: (bytes: number, bytesMax: number, bytesHad: number) => void;
   /** Between two looks at whether it gets on. */
@@ -111,6 +113,7 @@ export class FileSender {
       case "transfer_offer":
       case "transfer_chunks":
       case "transfer_block":
+      case "transfer_digest":
         return;
     }
     message satisfies never;
@@ -209,6 +212,7 @@ export class FileSender {
     });
     let block = first;
     for await (const read of blocks) {
+      await this.#options.readable?.((block + 1) * BLOCK_BYTES);
       if (this.#over) return;
       const bytes = read.subarray(0, bytesOfBlock(fileBytes, block));
       if (bytes.length < bytesOfBlock(fileBytes, block)) throw becameShorter(path);

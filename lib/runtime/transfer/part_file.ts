@@ -8,13 +8,16 @@
  */
 
 import { Buffer } from "node:buffer";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import type { Sha256 } from "../../base/id.ts";
 import { renamePath } from "../../platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { BLOCK_BYTES, blocksOf, bytesOfBlock } from "../../transfer/block.ts";
 import { BlockMap } from "../../transfer/block_map.ts";
 import { wrongDigest } from "../../transfer/receive_state.ts";
 import { readFully, writeFully } from "../system/file_bytes.ts";
+import { removeIfPresent } from "../system/file_removal.ts";
+import { infoIfPresent } from "../system/folder_content.ts";
 import { crc32OfBytes } from "./file_digest.ts";
 import { StreamDigest } from "./stream_digest.ts";
 
@@ -36,9 +39,11 @@ interface OpenFiles {
 export class PartFile {
   /** The parts that are held. Their folder belongs to one process, which holds a lock for that. */
   static readonly #held = new Set<string>();
+  /** The held parts that {@linkcode passOn} has left for the next transfer. */
+  static readonly #waiting = new Map<string, PartFile>();
 
-  readonly path: string;
-  readonly #entry: FileEntry;
+  #path: string;
+  #entry: FileEntry;
   readonly #map: BlockMap;
   readonly #whole: StreamDigest;
   /** The first block that is not in `#whole` yet. */
@@ -46,7 +51,7 @@ export class PartFile {
   #open: OpenFiles | undefined;
 
   private constructor(path: string, entry: FileEntry) {
-    this.path = path;
+    this.#path = path;
     this.#entry = entry;
     this.#map = new BlockMap(entry.bytes);
     this.#whole = new StreamDigest(entry.bytes);
@@ -55,11 +60,22 @@ export class PartFile {
   /** Holds a part of `entry` in `folder`; one of its own where another transfer holds the first. */
   static hold(folder: string, entry: FileEntry): PartFile {
     let path = join(folder, `${entry.sha256}.part`);
+    const waiting = PartFile.#waiting.get(path);
+    if (waiting !== undefined && waiting.#entry.bytes === entry.bytes) {
+      PartFile.#waiting.delete(path);
+      waiting.#entry = entry;
+      return waiting;
+    }
+    waiting?.stopWaiting();
     for (let other = 2; PartFile.#held.has(path); other++) {
       path = join(folder, `${entry.sha256}.${other}.part`);
     }
     PartFile.#held.add(path);
     return new PartFile(path, entry);
+  }
+
+  get path(): string {
+    return this.#path;
   }
 
   /** The blocks that are here and right. */
@@ -73,6 +89,8 @@ export class PartFile {
    * @param beat Called now and then: reading takes its time.
    */
   async recover(beat: () => void): Promise<void> {
+    // A part that was passed on knows its blocks, and has hashed them.
+    if (this.#next > 0) return;
     const digests = await this.#readRecord();
     if (digests === undefined) return;
     const { part } = await this.#files();
@@ -138,12 +156,41 @@ export class PartFile {
     this.release();
   }
 
+  /**
+   * Renames a part that was received under a placeholder digest. The next {@linkcode hold} of that file
+   * continues its hash. Returns false if it is empty, or if the folder has a part of that file already.
+   */
+  async passOn(sha256: Sha256): Promise<boolean> {
+    const path = join(dirname(this.path), `${sha256}.part`);
+    const isTaken = await infoIfPresent(path) !== undefined || PartFile.#held.has(path);
+    if (isTaken || this.#next === 0) return false;
+    const old = { path: this.path, record: this.#recordPath };
+    this.close();
+    PartFile.#held.add(path);
+    PartFile.#held.delete(old.path);
+    this.#path = path;
+    await renamePath(old.path, path);
+    await renamePath(old.record, this.#recordPath);
+    PartFile.#waiting.set(path, this);
+    return true;
+  }
+
+  /** Releases a part that was passed on, unless a transfer has taken it. */
+  stopWaiting(): void {
+    if (PartFile.#waiting.get(this.path) !== this) return;
+    PartFile.#waiting.delete(this.path);
+    this.release();
+  }
+
   /** Removes what is here. */
   async remove(): Promise<void> {
     this.close();
-    await Deno.remove(this.path);
-    await Deno.remove(this.#recordPath);
-    this.release();
+    try {
+      await removeIfPresent(this.path);
+      await removeIfPresent(this.#recordPath);
+    } finally {
+      this.release();
+    }
   }
 
   /** Closes the files; the next write opens them again. */
@@ -173,7 +220,8 @@ export class PartFile {
   async #files(): Promise<OpenFiles> {
     if (this.#open !== undefined) return this.#open;
     const options = { read: true, write: true, create: true };
-    const part = await Deno.open(this.path, options);
+    // A new file in place of a removed one would lack blocks that the hash has counted.
+    const part = await Deno.open(this.path, { ...options, create: this.#next === 0 });
     try {
       const record = await Deno.open(this.#recordPath, options);
       this.#open = { part, record };

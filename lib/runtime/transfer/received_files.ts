@@ -79,8 +79,8 @@ export class ReceivedFiles {
   }
 
   /** Leaves the parts to whoever comes next. */
-  release(): void {
-    for (const part of this.#parts.values()) part.release();
+  release(take: (part: PartFile) => void = (part) => part.release()): void {
+    for (const part of this.#parts.values()) take(part);
   }
 
   /** Gives the cache what was sent. */

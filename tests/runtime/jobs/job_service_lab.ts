@@ -163,6 +163,7 @@ export interface JobServiceLabOptions {
   /** Hears what clients and the worker say to each other. */
   readonly overhear?: (by: HelloSelf, message: LinkMessage) => void;
   readonly cacheBytesMax?: number;
+  readonly inputsBytesMax?: number;
   /** Why the trainer does not work, as it was tried last. */
   readonly runnerFault?: () => string | undefined;
 }
@@ -239,6 +240,7 @@ export class JobServiceLab {
       ...(runnerFault === undefined ? {} : { runnerFault }),
       serveMs,
       ...(cacheBytesMax === undefined ? {} : { cacheBytesMax }),
+      inputsBytesMax: this.#options.inputsBytesMax,
       leftoverLookMs: 20,
       log: {
         write: (level, message) => {

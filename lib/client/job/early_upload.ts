@@ -1,0 +1,114 @@
+/**
+ * Sends large inputs while they are being hashed, before their job can be signed. It is only a head
+ * start: the job's own upload resumes from there, and checks every file.
+ */
+
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { LinkBackend } from "../../rtc/link/link.ts";
+import { pause } from "../../runtime/system/pause.ts";
+import { sha256Of } from "../../runtime/transfer/file_digest.ts";
+import { FileSender } from "../../runtime/transfer/file_sender.ts";
+import { Answers } from "../room/answers.ts";
+import type { Session } from "../room/session.ts";
+import { WorkerLink, type WorkerLinkOptions } from "../room/worker_link.ts";
+import type { SubmissionEvent } from "./event.ts";
+import type { InputProgress, InputReading } from "./input_reading.ts";
+
+const NO_DIGEST = sha256Of("0".repeat(64));
+
+/** The files to begin with, and how their worker is reached. */
+export interface EarlyUploadOptions {
+  readonly jobId: JobId;
+  readonly reading: InputReading;
+  /** In the order in which they are hashed. */
+  readonly files: readonly InputProgress[];
+  readonly session: Session;
+  readonly backend: LinkBackend;
+  readonly options: WorkerLinkOptions;
+  /** How long the link may take to open after the last digest is known. */
+  readonly graceMs: number;
+}
+
+/**
+ * Sends each file until its digest is known, and leaves the link open for the job. Returns the bytes
+ * sent, rounded up to whole blocks. A failure is only logged.
+ */
+export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Promise<number> {
+  const { jobId, reading, files, session, backend, options, graceMs } = given;
+  const transfer = { job_id: jobId, purpose: "early" } as const;
+  const answers = new Answers();
+  let sender: FileSender | undefined;
+  let link: WorkerLink | undefined;
+  let sentBytes = 0;
+
+  async function send(link: WorkerLink, file: InputProgress): Promise<void> {
+    const sentBefore = sentBytes;
+    const stopped = Promise.withResolvers<void>();
+    const own = sender = new FileSender(link.link, {
+      jobId,
+      purpose: transfer.purpose,
+      manifest: { files: [{ path: "input", bytes: file.bytes, sha256: NO_DIGEST }] },
+      pathOf: () => file.local,
+      // Behind the hash, the data is in the page cache, and the last block is never sent.
+      async readable(bytes) {
+        await reading.until(() => file.readBytes > bytes || file.sha256 !== undefined);
+        if (file.readBytes <= bytes) await stopped.promise;
+        else sentBytes = sentBefore + bytes;
+      },
+      progress: (bytes, bytesMax) => link.expect(bytesMax - bytes),
+    });
+    try {
+      await Promise.race([own.done, reading.until(() => file.sha256 !== undefined)]);
+    } finally {
+      own.end(new Error("The file has been hashed"));
+      stopped.resolve();
+    }
+    if (file.sha256 === undefined) return link.close("The inputs cannot be read");
+    link.say({ type: "transfer_digest", ...transfer, sha256: file.sha256 });
+    await Promise.all([answers.next("transfer_done"), own.closed]);
+  }
+
+  const close = () => link?.close("The job was interrupted");
+  options.signal.addEventListener("abort", close, { once: true });
+  const dialing = new AbortController();
+  reading.until(() => false).then(() => pause(graceMs, dialing.signal)).then(() => dialing.abort());
+  try {
+    const signal = AbortSignal.any([options.signal, dialing.signal]);
+    link = await WorkerLink.open(worker, backend, session, {
+      message(message) {
+        if (message.type === "transfer_failed") {
+          answers.end(new Failure("job_refused", message.reason));
+        }
+        if ("purpose" in message) sender?.receive(message);
+        answers.hear(message);
+      },
+      data: () => {},
+      lost(failure) {
+        sender?.end(failure);
+        answers.end(failure);
+      },
+    }, { ...options, signal, callsPort: true });
+    for (const file of files) {
+      await reading.until(() => file.readBytes > 0);
+      if (file.sha256 === undefined && !reading.isOver) await send(link, file);
+    }
+  } catch (error) {
+    options.log.write("debug", `The upload waits for the digests: ${errorMessage(error)}`);
+  } finally {
+    options.signal.removeEventListener("abort", close);
+    dialing.abort();
+  }
+  await sender?.closed;
+  link?.park();
+  return sentBytes;
+}
+
+/** Reports the bytes that were sent early as uploaded, although the job's transfer found them there. */
+export function withEarlyBytes(event: SubmissionEvent, earlyBytes: number): SubmissionEvent {
+  if (event.type !== "uploaded" || event.bytesHad === undefined) return event;
+  const early = Math.min(earlyBytes, event.bytesHad);
+  const [bytes, bytesMax] = [event.bytes + early, event.bytesMax + early];
+  return { ...event, bytes, bytesMax, bytesHad: event.bytesHad - early };
+}
