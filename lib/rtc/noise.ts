@@ -15,6 +15,7 @@ import {
   generateKeyPairSync,
   type KeyObject,
 } from "node:crypto";
+import { freeBuffer } from "../base/buffer.ts";
 
 const NAME = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
 const KEY_BYTES = 32;
@@ -32,6 +33,8 @@ export class NoiseError extends Error {
 export interface SealOptions {
   readonly context?: Uint8Array;
   readonly prefix?: Uint8Array;
+  /** A buffer that is long enough for the result. By default one is allocated. */
+  readonly into?: Uint8Array | undefined;
 }
 
 /** The key of one direction. Each message has its number, so that none can be repeated or left out. */
@@ -49,10 +52,21 @@ export class DirectionKey {
    * `text` sealed as the next message, behind `prefix`, which everybody can read. Whoever opens it must know
    * `context`, too.
    */
-  seal(text: Uint8Array, { context = NOTHING, prefix = NOTHING }: SealOptions = {}): Uint8Array {
+  seal(
+    text: Uint8Array,
+    { context = NOTHING, prefix = NOTHING, into }: SealOptions = {},
+  ): Uint8Array {
     const cipher = createCipheriv("chacha20-poly1305", this.#key, this.#next(), CIPHER);
     cipher.setAAD(context, { plaintextLength: text.length });
-    return Buffer.concat([prefix, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
+    const body = cipher.update(text);
+    cipher.final();
+    const bytes = prefix.length + text.length + TAG_BYTES;
+    const sealed = into?.subarray(0, bytes) ?? new Uint8Array(bytes);
+    sealed.set(prefix);
+    sealed.set(body, prefix.length);
+    sealed.set(cipher.getAuthTag(), bytes - TAG_BYTES);
+    freeBuffer(body);
+    return sealed;
   }
 
   /**

@@ -62,6 +62,8 @@ export class Path {
   readonly #options: PathOptions;
   readonly #link: Link;
   #phase: Phase = { name: "opening" };
+  /** Holds each sealed frame until the link has copied it. */
+  #sealed = new Uint8Array(0);
   #isSaid = false;
   #cancelDeadline: () => void;
 
@@ -115,9 +117,9 @@ export class Path {
       throw new Error(`Cannot send: the connection is ${phase.name}`);
     }
     if (!phase.isSealed) return this.#link.send(frame);
-    const sealed = phase.sealed.seal(frame);
-    this.#link.send(sealed);
-    freeBuffer(sealed);
+    const bytes = frame.length + SEALED_OVERHEAD_BYTES;
+    if (this.#sealed.length < bytes) this.#sealed = new Uint8Array(bytes);
+    this.#link.send(phase.sealed.seal(frame, this.#sealed));
   }
 
   /** The same where the path may be ending: gives whether it took the frame. If not, `closed` follows. */

@@ -24,9 +24,9 @@ export class SealedFrames {
     this.#receiving = receiving;
   }
 
-  /** `frame`, longer by `SEALED_OVERHEAD_BYTES`. */
-  seal(frame: Uint8Array): Uint8Array {
-    return this.#sending.seal(frame, { prefix: KIND });
+  /** `frame`, longer by `SEALED_OVERHEAD_BYTES`; at the start of `into`, if that is given. */
+  seal(frame: Uint8Array, into?: Uint8Array): Uint8Array {
+    return this.#sending.seal(frame, { prefix: KIND, into });
   }
 
   /**

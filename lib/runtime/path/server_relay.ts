@@ -4,13 +4,13 @@
  */
 
 import { Buffer } from "node:buffer";
-import { freeBuffer } from "../../base/buffer.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { ToServer } from "../../protocol/signal/signal_message.ts";
 import type { Link, LinkBackend, LinkFacts, LinkOptions } from "../../rtc/link/link.ts";
 import { LinkLife } from "../../rtc/link/link_life.ts";
 import type { RoomAccess } from "../config/config.ts";
+import { FrameBuffers } from "./frame_buffers.ts";
 import { openServerSocket, type ServerSocket, type SocketOptions } from "./server_socket.ts";
 
 /** The largest frame. Higher: the server refuses it; lower: more overhead. */
@@ -24,6 +24,7 @@ class RelayedLink implements Link {
   readonly id: LinkId;
   readonly #life: LinkLife;
   readonly #socket: ServerSocket;
+  readonly #buffers = new FrameBuffers(FRAME_BYTES_MAX);
 
   constructor({ id, handlers }: LinkOptions, socket: ServerSocket) {
     this.id = id;
@@ -63,10 +64,11 @@ class RelayedLink implements Link {
   send(frame: Uint8Array): void {
     this.#life.sending(frame);
     // A frame that is not masked is not copied, either.
-    const copy = new Uint8Array(frame);
+    const copy = this.#buffers.take(frame.length);
+    copy.set(frame);
     this.#socket.send(copy, (error) => {
       // After a failure it may still be written.
-      if (!(error instanceof Error)) freeBuffer(copy);
+      if (!(error instanceof Error)) this.#buffers.release(copy);
       this.#life.drained();
     });
   }

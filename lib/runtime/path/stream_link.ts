@@ -17,12 +17,12 @@ import { LinkLife, reasonOf } from "../../rtc/link/link_life.ts";
 import { isOurs } from "../../rtc/webrtc/host_address.ts";
 import { readFully, writeFully } from "../system/file_bytes.ts";
 import { pause } from "../system/pause.ts";
+import { FrameBuffers } from "./frame_buffers.ts";
 import { readAhead } from "./read_ahead.ts";
 
 /** Higher: each frame holds up what comes after it; lower: more calls for the same bytes. */
 const FRAME_BYTES_MAX = 256 * 1024;
 const LENGTH_BYTES = 4;
-const BUFFER_BYTES = LENGTH_BYTES + FRAME_BYTES_MAX;
 /** For what was sent before the end to leave. */
 const PARTING_MS = SECOND_MS;
 
@@ -76,8 +76,7 @@ class StreamLink implements Link {
   readonly #stream: Stream;
   readonly #life: LinkLife;
   #waiting: Uint8Array<ArrayBuffer>[] = [];
-  /** Buffers of large frames that have left. To make one anew costs more than to fill it. */
-  readonly #spare: Uint8Array<ArrayBuffer>[] = [];
+  readonly #buffers = new FrameBuffers(LENGTH_BYTES + FRAME_BYTES_MAX);
   readonly #readEnded = new AbortController();
   #bufferedBytes = 0;
   #isWriting = false;
@@ -110,7 +109,7 @@ class StreamLink implements Link {
 
   send(frame: Uint8Array): void {
     this.#life.sending(frame);
-    const bytes = this.#bufferFor(LENGTH_BYTES + frame.length);
+    const bytes = this.#buffers.take(LENGTH_BYTES + frame.length);
     new DataView(bytes.buffer).setUint32(0, frame.length);
     bytes.set(frame, LENGTH_BYTES);
     this.#waiting.push(bytes);
@@ -132,18 +131,13 @@ class StreamLink implements Link {
     this.#life.end(reason);
   }
 
-  #bufferFor(bytes: number): Uint8Array<ArrayBuffer> {
-    if (2 * bytes < BUFFER_BYTES) return new Uint8Array(bytes);
-    return (this.#spare.pop() ?? new Uint8Array(BUFFER_BYTES)).subarray(0, bytes);
-  }
-
   async #write(): Promise<void> {
     this.#isWriting = true;
     try {
       for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
         await writeFully(this.#stream.connection, next);
         this.#bufferedBytes -= next.length - LENGTH_BYTES;
-        if (next.buffer.byteLength === BUFFER_BYTES) this.#spare.push(new Uint8Array(next.buffer));
+        this.#buffers.release(next);
         this.#life.drained();
       }
     } catch (error) {
