@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
+import { SECOND_MS } from "../base/time.ts";
 import { ANSWER_MS } from "../job/client/client_timing.ts";
 import { renamePath } from "../platform/renaming.ts";
 import { CHECKPOINT_FOLDER, withoutCheckpoints } from "../protocol/job/checkpoint.ts";
@@ -19,12 +20,19 @@ import { Claims } from "../runtime/system/claims.ts";
 import { within } from "../runtime/system/deadline.ts";
 import { SPARE_BYTES } from "../runtime/system/disk_room.ts";
 import { removeTree } from "../runtime/system/folder_content.ts";
+import { pause } from "../runtime/system/pause.ts";
 import type { FileCache } from "../runtime/transfer/file_cache.ts";
 import { FileReceiver } from "../runtime/transfer/file_receiver.ts";
 import { linkOrCopy, syncTree } from "./file_linking.ts";
 import { JobCopy } from "./job_copy.ts";
 import type { MandatedSpec } from "./task_order.ts";
 import type { TaskStore } from "./task_store.ts";
+
+/** Inputs whose flush to the disk would hold up the small files that start a trainer. */
+const SLOW_SYNC_BYTES = 50e6;
+/** For the trainer to start before that flush. Higher: a run that cannot start is kept later. */
+const TRAINER_START_MS = 2 * SECOND_MS;
+const POLL_MS = 20;
 
 type Offer = Extract<CopyFromClient, { type: "task_offer" }>;
 
@@ -104,6 +112,8 @@ export class TaskIntake {
       for (const { path } of inputs.files) {
         await linkOrCopy(join(run.inputs, path), join(copy.placeOf("inputs").folder, path));
       }
+      const bytes = inputs.files.reduce((sum, file) => sum + file.bytes, 0);
+      if (bytes >= SLOW_SYNC_BYTES) await awaitTrainer(run);
       await this.#add(copy);
       return true;
     } catch (error) {
@@ -206,6 +216,11 @@ export class TaskIntake {
       this.#transfers.delete(link);
     }
   }
+}
+
+async function awaitTrainer({ run }: JobFolder): Promise<void> {
+  const late = AbortSignal.timeout(TRAINER_START_MS);
+  while (!late.aborted && await run.trainer() === undefined) await pause(POLL_MS, late);
 }
 
 interface Transfer {

@@ -44,6 +44,16 @@ const NODE_NAMES: Plugin = {
   },
 };
 
+/** Leaves out zod's translations, which are half its size. Every command would load them. */
+const ENGLISH_ONLY: Plugin = {
+  name: "English only",
+  setup({ onLoad }) {
+    onLoad({ filter: /zod[/\\]v4[/\\]locales[/\\]index\.js$/ }, () => ({
+      contents: `export { default as en } from "./en.js";`,
+    }));
+  },
+};
+
 /** Takes the sources' packages from `packages`, whatever a `node_modules` above them contains. */
 function lockedPackages(packages: string): Plugin {
   return {
@@ -113,7 +123,7 @@ async function bundle(folder: string, root: string): Promise<void> {
       platform: "node",
       target: "esnext",
       external: EXTERNAL,
-      plugins: [NODE_NAMES, lockedPackages(packages), separateHdf5Module(folder)],
+      plugins: [NODE_NAMES, ENGLISH_ONLY, lockedPackages(packages), separateHdf5Module(folder)],
       banner: { js: REQUIRE },
       logLevel: "error",
     });

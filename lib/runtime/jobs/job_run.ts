@@ -131,10 +131,6 @@ export class JobRun {
     this.#pass();
     if (this.#isLeft) this.#process.leave();
     try {
-      // It loads while the trainer runs, so that neither the GPU nor the results wait for it.
-      const { executables, labels } = this.#options;
-      const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
-      if (spec.kind === "track" || isRealTrainer) labels.begin();
       const end = await this.#process.ended;
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
@@ -187,12 +183,17 @@ export class JobRun {
   }
 
   #processOptions(spec: JobSpec): JobProcessOptions {
-    const { handlers } = this.#options;
+    const { executables, handlers, labels } = this.#options;
+    const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
     return {
       folder: this.#folder.run,
       logs: this.#folder.logsFor(spec),
       handlers: {
-        started: handlers.started,
+        started: (pid) => {
+          handlers.started(pid);
+          // It loads while the trainer runs, so that neither the GPU nor the results wait for it.
+          if (spec.kind === "track" || isRealTrainer) labels.begin();
+        },
         printed: handlers.printed,
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, told) => {
           const row = { epoch, train_loss: trainLoss, val_loss: valLoss };

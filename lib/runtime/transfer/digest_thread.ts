@@ -1,10 +1,9 @@
 /**
- * The thread that digests one large file: it reads the path in `workerData`, or is sent the parts if that
- * is null. Imports next to nothing, so that it starts at once.
+ * The thread that digests one large file: it is sent either the path or the parts. It is a Web Worker
+ * and imports next to nothing, because Node's threads take half as long again to start.
  */
 
 import { createHash } from "node:crypto";
-import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 
 /** One read. Small enough to be still in the processor's cache when it is digested. */
 const PART_BYTES = 256 * 1024;
@@ -21,13 +20,10 @@ export type StreamPart = { readonly buffer: ArrayBuffer; readonly bytes: number 
 /** The answer to a part: its buffer, or the SHA-256 in hex at the end. */
 export type StreamReply = ArrayBuffer | string;
 
-function digestParts(port: MessagePort): void {
-  const hash = createHash("sha256");
-  port.on("message", (part: StreamPart) => {
-    if (part === null) return port.postMessage(hash.digest("hex") satisfies StreamReply);
-    hash.update(new Uint8Array(part.buffer, 0, part.bytes));
-    port.postMessage(part.buffer satisfies StreamReply, [part.buffer]);
-  });
+/** The global object of a Web Worker, which the types of the main thread do not describe. */
+interface ThreadScope {
+  onmessage: (event: MessageEvent<string | StreamPart>) => void;
+  postMessage(reply: DigestReport | StreamReply, transfer?: Transferable[]): void;
 }
 
 function digest(path: string, report: (report: DigestReport) => void): void {
@@ -43,13 +39,25 @@ function digest(path: string, report: (report: DigestReport) => void): void {
   }
 }
 
-if (parentPort !== null && workerData === null) digestParts(parentPort);
-else if (parentPort !== null) {
-  const port = parentPort;
-  const report = (report: DigestReport) => port.postMessage(report);
-  try {
-    digest(String(workerData), report);
-  } catch (error) {
-    report({ failure: error instanceof Error ? error.message : String(error) });
-  }
+function serve(scope: ThreadScope): void {
+  const hash = createHash("sha256");
+  scope.onmessage = ({ data }) => {
+    if (data === null) return scope.postMessage(hash.digest("hex"));
+    if (typeof data !== "string") {
+      hash.update(new Uint8Array(data.buffer, 0, data.bytes));
+      return scope.postMessage(data.buffer, [data.buffer]);
+    }
+    try {
+      digest(data, (report) => scope.postMessage(report));
+    } catch (error) {
+      scope.postMessage({ failure: error instanceof Error ? error.message : String(error) });
+    }
+  };
 }
+
+function isThread(scope: object): scope is ThreadScope {
+  return "WorkerGlobalScope" in scope;
+}
+
+const scope: object = globalThis;
+if (isThread(scope)) serve(scope);

@@ -30,7 +30,7 @@ export async function digestFile(
   path: string,
   beat: (bytes: number) => void = () => {},
 ): Promise<FileDigest> {
-  await using threaded = await ThreadedDigest.ifLarge(path);
+  using threaded = await ThreadedDigest.ifLarge(path);
   if (threaded !== undefined) return await threaded.result(beat);
   const digest = createHash("sha256");
   let bytes = 0;

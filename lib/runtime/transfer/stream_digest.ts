@@ -1,9 +1,7 @@
 /** Hashes the bytes of a file as they pass, on another thread if the file is large. */
 
 import { createHash } from "node:crypto";
-import type { Worker } from "node:worker_threads";
 import { crc32 } from "node:zlib";
-import { errorMessage } from "../../base/error_message.ts";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { StreamPart, StreamReply } from "./digest_thread.ts";
 import { startDigestThread, THREADED_BYTES_MIN } from "./threaded_digest.ts";
@@ -78,24 +76,19 @@ export class StreamDigest implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    void this.#thread?.terminate();
+    this.#thread?.terminate();
     this.#fail(new Error("The digest is no longer needed"));
   }
 
   #start(): Worker {
-    const thread = startDigestThread(null);
-    thread.on("message", (reply: StreamReply) => {
+    return startDigestThread((reply: StreamReply) => {
       if (typeof reply === "string") this.#hex = reply;
       else {
         this.#spare.push(reply);
         this.#partsWaiting--;
       }
       this.#wake();
-    });
-    thread.once("error", (cause) => {
-      this.#fail(new Error(`Cannot hash the file: ${errorMessage(cause)}`, { cause }));
-    });
-    return thread;
+    }, (reason) => this.#fail(new Error(`Cannot hash the file: ${reason}`)));
   }
 
   #fail(error: Error): void {

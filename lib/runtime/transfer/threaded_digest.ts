@@ -1,6 +1,5 @@
 /** The digest of one large file, computed on a thread of its own while this one does other work. */
 
-import { Worker } from "node:worker_threads";
 import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { DigestReport } from "./digest_thread.ts";
@@ -14,14 +13,24 @@ export interface FileDigest {
   readonly sha256: Sha256;
 }
 
-/** Starts a thread that digests the file at `path`, or the parts that it is sent if `path` is null. */
-export function startDigestThread(path: string | null): Worker {
+/** Starts a thread that digests the file whose path, or whose parts, it is sent. */
+export function startDigestThread<Reply>(
+  replied: (reply: Reply) => void,
+  failed: (reason: string) => void,
+): Worker {
   const program = IS_BUNDLE ? BUNDLED.digestThread : "digest_thread.ts";
-  return new Worker(new URL(program, import.meta.url), { workerData: path });
+  const thread = new Worker(new URL(program, import.meta.url), { type: "module" });
+  thread.onmessage = ({ data }) => replied(data);
+  thread.onerror = (event) => {
+    // Otherwise the error ends this thread too.
+    event.preventDefault();
+    failed(event.message);
+  };
+  return thread;
 }
 
 /** A digest under way. Disposing of it ends the thread. */
-export class ThreadedDigest implements AsyncDisposable {
+export class ThreadedDigest implements Disposable {
   readonly path: string;
   readonly #thread: Worker;
   #report: DigestReport = { bytes: 0 };
@@ -29,9 +38,9 @@ export class ThreadedDigest implements AsyncDisposable {
 
   constructor(path: string) {
     this.path = path;
-    this.#thread = startDigestThread(path);
-    this.#thread.on("message", (report: DigestReport) => this.#hear(report));
-    this.#thread.once("error", ({ message }) => this.#hear({ failure: message }));
+    const hear = (report: DigestReport) => this.#hear(report);
+    this.#thread = startDigestThread(hear, (failure) => hear({ failure }));
+    this.#thread.postMessage(path);
   }
 
   /**
@@ -63,8 +72,8 @@ export class ThreadedDigest implements AsyncDisposable {
     }
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#thread.terminate();
+  [Symbol.dispose](): void {
+    this.#thread.terminate();
     this.#hear({ failure: "its digest is no longer needed" });
   }
 
