@@ -12,12 +12,14 @@ const PATIENCE_MS = 300;
 export class PathSearch {
   readonly #timers: Timers;
   readonly #seek: (asked: number) => boolean;
+  readonly #patienceMs: number;
   #asked = 0;
   #isUnderWay = false;
   #cancel: () => void = () => {};
 
   /** @param seek Looks for another path, after so many. Gives whether any may be found. */
-  constructor(timers: Timers, seek: (asked: number) => boolean) {
+  constructor(timers: Timers, seek: (asked: number) => boolean, patienceMs = PATIENCE_MS) {
+    this.#patienceMs = patienceMs;
     this.#timers = timers;
     this.#seek = seek;
   }
@@ -25,7 +27,7 @@ export class PathSearch {
   /** Looks for another path soon, if none opens before. */
   begin(): void {
     this.#cancel = this.#timers.set(
-      PATIENCE_MS,
+      this.#patienceMs,
       () => void (this.#isUnderWay = this.#seek(this.#asked++)),
     );
   }

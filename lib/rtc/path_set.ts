@@ -59,6 +59,8 @@ export interface PathSetOptions
   extends Pick<PathOptions, "id" | "role" | "isNear" | "iceServers" | "self" | "expectedPeerId"> {
   /** For the first path to open, in milliseconds. */
   readonly openTimeoutMs: number;
+  /** Without an open path until a relay is asked for. Default: 300 ms. */
+  readonly relayAfterMs?: number | undefined;
   /** After how many bytes a fresh path is tried; as many as usual where left out. */
   readonly renewAfterBytes?: number | undefined;
   readonly timers: PathOptions["timers"];
@@ -99,7 +101,11 @@ export class PathSet {
       (frame) => this.#newest.send(frame),
       options.renewAfterBytes,
     );
-    this.#search = new PathSearch(options.timers, (asked) => options.handlers.pathless(asked));
+    this.#search = new PathSearch(
+      options.timers,
+      (asked) => options.handlers.pathless(asked),
+      options.relayAfterMs,
+    );
     if (options.role === "offerer") this.#search.begin();
   }
 

@@ -58,6 +58,7 @@ export interface PeerLinkOptions {
   readonly openTimeoutMs?: number;
   /** As of `PathSetOptions`. */
   readonly renewAfterBytes?: number;
+  readonly relayAfterMs?: number | undefined;
 }
 
 /** One link to one peer, from its first attempt on. */

@@ -7,6 +7,9 @@ import { type BackendName, isWebRtc } from "./link/link.ts";
 const WARM_UP_MS = 300;
 /** One measurement. Higher: more time on the slower path; lower: more noise. */
 const WINDOW_MS = 700;
+/** End those two early before the relay is tried: a fast path needs less time to show its rate. */
+const WARM_UP_BYTES = 4e6;
+const WINDOW_BYTES = 10e6;
 /** How much faster the relay must be. Lower: the server carries traffic for little gain. */
 const GAIN_MIN = 1.25;
 /** Consecutive windows below that gain before the relay is left. Lower: one slow write ends it. */
@@ -104,9 +107,14 @@ export class RelayTrial {
       return undefined;
     }
     const elapsedMs = progress.now - window.start.now;
-    if (elapsedMs < (window.isWarm ? WINDOW_MS : WARM_UP_MS)) return undefined;
+    const bytes = window.start.remainingBytes - progress.remainingBytes;
+    const [msMax, bytesMax] = window.isWarm
+      ? [WINDOW_MS, WINDOW_BYTES]
+      : [WARM_UP_MS, WARM_UP_BYTES];
+    const isEnough = this.#state.name === "direct" && elapsedMs > 0 && bytes >= bytesMax;
+    if (elapsedMs < msMax && !isEnough) return undefined;
     this.#window = { start: progress, isWarm: true };
     if (!window.isWarm) return undefined;
-    return (window.start.remainingBytes - progress.remainingBytes) / elapsedMs * SECOND_MS;
+    return bytes / elapsedMs * SECOND_MS;
   }
 }

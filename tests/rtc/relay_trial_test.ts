@@ -38,23 +38,24 @@ function transfer(network: Network, trial = new RelayTrial()): string[] {
   }
 }
 
-const TRIED = "try_relay 1000";
+const TRIED = "try_relay 600";
 const cases: [string, Network, string[]][] = [
   ["keeps a faster relay", { direct: 30, relay: () => 80 }, [TRIED]],
-  ["does so on werift", { direct: 5, relay: () => 80, backend: "werift" }, [TRIED]],
-  ["leaves a slower relay for good", { direct: 30, relay: () => 2 }, [TRIED, "leave_relay 3500"]],
-  ["leaves one that gains little", { direct: 30, relay: () => 36 }, [TRIED, "leave_relay 3500"]],
+  ["does so on werift", { direct: 30, relay: () => 80, backend: "werift" }, [TRIED]],
+  ["measures a slow path for a second", { direct: 5, relay: () => 80 }, ["try_relay 1000"]],
+  ["leaves a slower relay for good", { direct: 30, relay: () => 2 }, [TRIED, "leave_relay 3100"]],
+  ["leaves one that gains little", { direct: 30, relay: () => 36 }, [TRIED, "leave_relay 3100"]],
   ["leaves one that other rooms start to share", {
     direct: 30,
     relay: (now) => now < 4_200 ? 80 : 10,
-  }, [TRIED, "leave_relay 6300"]],
+  }, [TRIED, "leave_relay 6600"]],
   ["ignores a short dip", { direct: 30, relay: (now) => now > 2_000 && now < 3_000 ? 0 : 80 }, [
     TRIED,
   ]],
   ["asks once if no relay path comes", { direct: 30 }, [TRIED]],
   ["does not try a relay whose limit is too low", { direct: 30, limit: 35 }, []],
   ["does not try a relay that announces no limit", { direct: 30, limit: 0 }, []],
-  ["does not try near the end", { direct: 30, mb: 110 }, []],
+  ["does not try near the end", { direct: 30, mb: 100 }, []],
   ["does not try on a slow network", { direct: 0.5, mb: 20 }, []],
   ["does not leave TCP", { direct: 30, backend: "tls" }, []],
   ["does not leave a relay that is the only path", { direct: 2, backend: "websocket" }, []],

@@ -16,6 +16,8 @@ import { WorkerLink, type WorkerLinkOptions } from "../room/worker_link.ts";
 import type { SubmissionEvent } from "./event.ts";
 import type { InputProgress, InputReading } from "./input_reading.ts";
 
+/** Enough for a worker on the same network to answer. A direct path still replaces the relay later. */
+const RELAY_AFTER_MS = 100;
 const NO_DIGEST = sha256Of("0".repeat(64));
 
 /** The files to begin with, and how their worker is reached. */
@@ -89,7 +91,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
         sender?.end(failure);
         answers.end(failure);
       },
-    }, { ...options, signal, callsPort: true });
+    }, { ...options, signal, callsPort: true, relayAfterMs: RELAY_AFTER_MS });
     for (const file of files) {
       await reading.until(() => file.readBytes > 0);
       if (file.sha256 === undefined && !reading.isOver) await send(link, file);

@@ -56,6 +56,8 @@ export interface WorkerLinkOptions {
   readonly isRelayed?: boolean;
   /** Whether to call the worker's direct port while WebRTC negotiates, and use whichever answers first. */
   readonly callsPort?: boolean;
+  /** Without a direct path until the server's relay is asked for. Default: 300 ms. */
+  readonly relayAfterMs?: number;
 }
 
 /** What a worker link tells its owner. */
@@ -321,6 +323,7 @@ export class WorkerLink {
       self: session.self,
       expectedPeerId: worker,
       openTimeoutMs: limitMs,
+      relayAfterMs: options.relayAfterMs,
       timers: systemTimers,
       handlers: {
         signal: (signal) => {
