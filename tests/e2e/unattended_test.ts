@@ -1,10 +1,11 @@
 /** Jobs that nobody waits for: `--detach`, `--notify`, `jobs --watch`, and their names on Tab. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { existsSync, readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, globSync, readdirSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import type { LabWorker } from "../../lib/lab/lab.ts";
 import { type JobNotification, notificationSchema } from "../../lib/runtime/system/webhook.ts";
+import { configFor } from "../../scripts/proof/trainer/models.ts";
 import { eventually } from "./stage/condition.ts";
 import { processesOf } from "./stage/process_table.ts";
 import { trackerScene } from "./stage/slow_tracker.ts";
@@ -189,4 +190,29 @@ Deno.test("e2e: a detached sweep delivers its runs after `stop`, and after `resu
     await run("jobs");
     await backgroundEnds(stage);
     deepEqual([models("second"), models("whole")], [1, 2]);
+  }));
+
+Deno.test("e2e: `stop` ends both models of a pair that trains on two workers, and delivers them", () =>
+  onStage("auto", async (stage) => {
+    const trainer = [...await slowTrainer(stage), "--untried"];
+    const workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+    await holdTrainings(stage);
+    const laptop = { SLEAP_RTC_HOME: join(stage.folder, "laptop") };
+    const configs: string[] = [];
+    for (const head of ["centroid", "centered_instance"]) {
+      const path = join(stage.folder, `${head}.yaml`);
+      await Deno.writeTextFile(path, configFor(head, { epochs: 1, steps: 1 }));
+      configs.push("--config", path);
+    }
+    const args = [await stage.package(), ...configs, "--predict", "--detach", "--output", "pair"];
+    const { stdout } = await endsWith(stage.lab.start(["train", ...args], laptop), 0, LIMIT_MS);
+    const models = (...folder: string[]) => globSync(join(stage.folder, ...folder, "**/best.ckpt"));
+    const hasModel = ({ peerId }: LabWorker) => models("home", "workers", peerId).length > 0;
+    await eventually("two trainings", () => workers.every(hasModel) || undefined, LIMIT_MS);
+    await endsWith(stage.lab.start(["stop", stdout.trim()], laptop), 0, LIMIT_MS);
+    await backgroundEnds(stage);
+    deepEqual(models("pair").map((path) => basename(dirname(path))).toSorted(), [
+      "animal.1.centroid",
+      "animal.2.centered_instance",
+    ]);
   }));
