@@ -6,6 +6,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
+import { MINUTE_MS } from "../../base/time.ts";
 import type { LinkBackend } from "../../rtc/link/link.ts";
 import { pause } from "../../runtime/system/pause.ts";
 import { sha256Of } from "../../runtime/transfer/file_digest.ts";
@@ -18,6 +19,8 @@ import type { InputProgress, InputReading } from "./input_reading.ts";
 
 /** Enough for a worker on the same network to answer. A direct path still replaces the relay later. */
 const RELAY_AFTER_MS = 100;
+/** For the worker to write what was in flight. Lower: a slow link loses its head start. */
+const DRAIN_MS = MINUTE_MS;
 const NO_DIGEST = sha256Of("0".repeat(64));
 
 /** The files to begin with, and how their worker is reached. */
@@ -69,7 +72,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
     }
     if (file.sha256 === undefined) return link.close("The inputs cannot be read");
     link.say({ type: "transfer_digest", ...transfer, sha256: file.sha256 });
-    await Promise.all([answers.next("transfer_done"), own.closed]);
+    await Promise.all([answers.next("transfer_done", DRAIN_MS), own.closed]);
   }
 
   const close = () => link?.close("The job was interrupted");
@@ -98,6 +101,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
     }
   } catch (error) {
     options.log.write("debug", `The upload waits for the digests: ${errorMessage(error)}`);
+    link?.close("The early upload has failed");
   } finally {
     options.signal.removeEventListener("abort", close);
     dialing.abort();
