@@ -5,7 +5,12 @@ import type { Bench } from "./bench.ts";
 import { SLEAP_NN_OPTIONS, SleapNnLab } from "./sleap_nn_lab.ts";
 import { rounded } from "./statistics.ts";
 
-/** Each worker has one core. Times both from the command to the models on disk. */
+const HEADS = ["centroid", "centered_instance"];
+
+/**
+ * Each worker has one core. Times both from the command to the models on disk. Then starts both
+ * trainings by hand on those cores, which shows the most that the machine can gain.
+ */
 export const bench: Bench = {
   summary: "A real top-down training, on two workers and on one",
   rounds: 1,
@@ -15,17 +20,29 @@ export const bench: Bench = {
   },
   async *run({ rounds, options }) {
     const epochs = z.coerce.number().int().min(1).parse(options.get("epochs") ?? "4");
+    const length = { epochs, steps: 50 };
     await using lab = await SleapNnLab.open(options, { isPinned: true });
     await lab.addWorkers("gpu0", "gpu1");
     const args = ["train", lab.path("two.pkg.slp")];
-    for (const head of ["centroid", "centered_instance"]) {
-      args.push("--config", (await lab.training(head, { epochs, steps: 50 })).config);
+    for (const head of HEADS) {
+      args.push("--config", (await lab.training(head, length)).config);
     }
     for (let round = 1; round <= rounds; round++) {
       const twoMs = await lab.remote(...args, "--output", lab.path(`two${round}`));
       const oneMs = await lab.remote(...args, "--sequential", "--output", lab.path(`one${round}`));
-      const [one_worker_ms, two_workers_ms] = [rounded(oneMs), rounded(twoMs)];
-      yield { round, epochs, one_worker_ms, two_workers_ms, speedup: rounded(oneMs / twoMs) };
+      const directMs = await Promise.all(HEADS.map(async (head, core) => {
+        const direct = await lab.trainingArguments(head, lab.path(`direct${round}`), length);
+        return await lab.directOnOneCore(core, ...direct);
+      }));
+      yield {
+        round,
+        epochs,
+        one_worker_ms: rounded(oneMs),
+        two_workers_ms: rounded(twoMs),
+        speedup: rounded(oneMs / twoMs),
+        direct_at_once_ms: rounded(Math.max(...directMs)),
+        direct_speedup: rounded(oneMs / Math.max(...directMs)),
+      };
     }
   },
 };

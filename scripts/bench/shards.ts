@@ -57,6 +57,7 @@ export const bench: Bench = {
         const oneMs = baseline === "worker"
           ? await track("--shards", "off", "--output", one)
           : await lab.directOnOneCore(
+            0,
             "predict",
             "-i",
             video,

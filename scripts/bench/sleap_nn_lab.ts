@@ -141,14 +141,19 @@ export class SleapNnLab implements AsyncDisposable {
 
   /** Runs `sleap-nn train` into `folder/head`, and returns its duration in ms. */
   async trainDirectly(head: string, folder: string, length = MODEL_LENGTH): Promise<number> {
+    return await this.direct(...await this.trainingArguments(head, folder, length));
+  }
+
+  /** Returns sleap-nn's arguments for a training into `folder/head`. */
+  async trainingArguments(head: string, folder: string, length = MODEL_LENGTH): Promise<string[]> {
     const { labels } = await this.training(head, length);
-    return await this.direct(
+    return [
       ...["train", "--config-name", `${head}.yaml`, "--config-dir", this.lab.folder],
       `++data_config.train_labels_path=['${labels}']`,
       "++trainer_config.save_ckpt=true",
       `++trainer_config.ckpt_dir='${folder}'`,
       `++trainer_config.run_name=${head}`,
-    );
+    ];
   }
 
   /** Returns the folder of a model for `head`, which is trained unless it was kept. */
@@ -166,9 +171,9 @@ export class SleapNnLab implements AsyncDisposable {
   }
 
   /** Does the same on one core, like a pinned worker. PyTorch rounds differently with more threads. */
-  async directOnOneCore(...args: string[]): Promise<number> {
+  async directOnOneCore(core: number, ...args: string[]): Promise<number> {
     const since = performance.now();
-    const [program = "", ...leading] = PINNED.within("gpu0");
+    const [program = "", ...leading] = PINNED.within(`gpu${core}`);
     await output(program, [...leading, this.sleapNn, ...args], this.lab.folder);
     return performance.now() - since;
   }
