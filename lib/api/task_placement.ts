@@ -92,7 +92,7 @@ export interface UnsignedJob {
 
 /**
  * Sends large inputs to the worker that will probably get the job, until they are hashed. Skips files
- * that workers may have already. Returns the bytes that arrived.
+ * that workers may have already. Returns the bytes sent, rounded up to whole blocks.
  *
  * @throws {Error} If an input is missing, or the room cannot be entered.
  */
