@@ -23,6 +23,7 @@ import { roomLayer, roomOptions } from "./option/room_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jobFacts, jobLines } from "./view/job_table.ts";
+import { trainerLines } from "./view/room_trainers.ts";
 import { faultLines, isAvailable, statusText } from "./view/worker_table.ts";
 
 /** Finished jobs to show; `jobs` lists all. */
@@ -160,6 +161,7 @@ function capacityLines(list: WorkerList): string[] {
         .map(([text, { length }]) => length === 1 ? text : `${length} x ${text}`);
       return row("", `${nameOf(worker.peer_id)}: ${slots.join("; ")}`);
     }),
+    ...trainerLines(workers, nameOf).map((line, at) => row(at === 0 ? "Trainer" : "", line)),
     ...faultLines(workers, nameOf).map((line, at) => row(at === 0 ? "Faults" : "", line)),
   ];
 }

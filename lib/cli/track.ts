@@ -18,7 +18,7 @@ import { legacyOption, withLegacy } from "./legacy/option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
-import { trackRunnerOption } from "./option/runner_option.ts";
+import { trackRunnerOption, trainerVersionOption } from "./option/runner_option.ts";
 import { trackingOptions } from "./option/tracking_option.ts";
 import { requireValue, typedValue, wordValue } from "./option/typed_value.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
@@ -51,6 +51,7 @@ const parser = merge(
         message`Wait for this training job and use its models, in place of --model (job ID or run name)`,
     })),
     runner: trackRunnerOption,
+    trainerVersion: trainerVersionOption,
     batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
       description: message`Frames per batch`,
     })),

@@ -13,7 +13,7 @@ import { sendJob } from "./job_dispatch.ts";
 import { legacyOption, withLegacy } from "./legacy/option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
-import { trainRunnerOption } from "./option/runner_option.ts";
+import { trainerVersionOption, trainRunnerOption } from "./option/runner_option.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** Has its own error message, because the parser's would round the minimum to 0. */
@@ -35,6 +35,7 @@ const parser = merge(
         message`More labels files with the same skeleton, to train one model on all of them`,
     })),
     runner: trainRunnerOption,
+    trainerVersion: trainerVersionOption,
     configs: multiple(option("--config", path({ metavar: "FILE", type: "file" }), {
       description: message`sleap-nn configuration (YAML or JSON); repeat to train several models`,
     })),

@@ -35,7 +35,7 @@ export async function mirrorCheckpoints(
   copy: JobCopy,
   { job, isLastResort = false }: MirrorOptions,
 ): Promise<void> {
-  await link.watch(job);
+  const { spec } = await link.watch(job);
   let restUntil = 0;
   try {
     for (let progress = link.progress; progress !== undefined; progress = link.progress) {
@@ -44,7 +44,7 @@ export async function mirrorCheckpoints(
       const isResting = !progress.is_over && startedAt < restUntil;
       const isOurs = !isLastResort || !(progress.is_kept || progress.is_over);
       if (isOurs && !isResting && isAhead(progress, copy)) {
-        await fetchCheckpoints(link, copy, job);
+        await fetchCheckpoints(link, copy, job, spec.run?.chosen_trainer);
         restUntil = systemClock.now() + REST_FACTOR * (systemClock.now() - startedAt);
       }
       if (progress.is_over) return;
@@ -61,12 +61,14 @@ export async function mirrorCheckpoints(
 /**
  * Copies the run's current checkpoints.
  *
+ * @param trainer The version of the run's trainer, if known.
  * @throws {Error} If the worker refuses or is lost, they exceed the quota, or the disk fails.
  */
 export async function fetchCheckpoints(
   link: Pick<WorkerClient, "fetch">,
   copy: JobCopy,
   job: ProvenJob,
+  trainer?: string,
 ): Promise<void> {
   const place = copy.placeOf("checkpoints");
   const request = { type: "copy_fetch", ...job, files: "checkpoints" } as const;
@@ -80,7 +82,7 @@ export async function fetchCheckpoints(
       admit: space.admit,
     });
     if (epochsSaved(files.map(({ path }) => path)) >= copy.resumption.epochs) {
-      await copy.hold(files);
+      await copy.hold(files, trainer);
     }
   } finally {
     // Partial and outdated files would use up the quota.

@@ -130,8 +130,10 @@ export class JobCopy {
    */
   async reload(): Promise<boolean> {
     const saved = await JobCopy.load(this.folder);
-    if (saved !== undefined) this.#facts = { ...this.#facts, checkpoints: saved.facts.checkpoints };
-    return saved !== undefined;
+    if (saved === undefined) return false;
+    const { checkpoints, spec } = saved.facts;
+    this.#facts = { ...this.#facts, checkpoints, spec };
+    return true;
   }
 
   /** Restores the epoch count that an earlier command saw. */
@@ -160,9 +162,10 @@ export class JobCopy {
    * Makes the received checkpoints the ones to resume from. They are stored under their digests, so
    * a crash at any point leaves the old set or the new one.
    *
+   * @param trainer The version of the trainer that wrote them, if their worker has said so.
    * @throws {Error} If the disk fails.
    */
-  async hold(checkpoints: CopyFacts["checkpoints"]): Promise<void> {
+  async hold(checkpoints: CopyFacts["checkpoints"], trainer?: string): Promise<void> {
     const { folder: arrived } = this.placeOf("checkpoints");
     const held = join(this.folder, "held");
     await Deno.mkdir(held, { recursive: true, mode: 0o700 });
@@ -170,7 +173,9 @@ export class JobCopy {
       if (await this.heldPath(sha256) !== undefined) continue;
       await renamePath(join(arrived, path), join(held, sha256));
     }
-    await this.save({ checkpoints });
+    const { spec } = this.#facts;
+    const run = { ...spec.run, ...(trainer !== undefined && { chosen_trainer: trainer }) };
+    await this.save({ checkpoints, spec: { ...spec, run } });
     for (const name of await namesIn(held)) {
       if (!checkpoints.some(({ sha256 }) => sha256 === name)) await Deno.remove(join(held, name));
     }

@@ -8,18 +8,21 @@ import type { Log } from "../base/log.ts";
 import { SECOND_MS } from "../base/time.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
+import { keepTrainer } from "../client/job/trainer_preference.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
 import { type ProvenJob, TaskRefused, type WorkerClient } from "../client/room/worker_client.ts";
 import type { JobVerdict } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { mandateProof } from "../protocol/job/mandate.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
-import { runIdOf } from "../protocol/job/run.ts";
+import { runIdOf, trainerVersionSchema } from "../protocol/job/run.ts";
 import type { Run, RunOutcome, TaskInfo, TaskRecord } from "../protocol/job/task.ts";
 import type { JobEvent } from "../protocol/link/job_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
+import { isResuming } from "../sleap/runner/trainer_choice.ts";
+import { trainerFactsOf } from "../sleap/runner/trainer_facts.ts";
 import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
@@ -129,11 +132,13 @@ export class RunningOperation {
     store.flush();
     const copy = await this.#usableCopy();
     await this.#salvage(copy);
-    const { files, origins } = await this.#inputs(copy);
+    const { files, origins, writer } = await this.#inputs(copy);
     const runId = runIdOf(copy.mandate, number);
     const resumed = copy.resumption;
     const { run: order, ...rest } = copy.facts.spec;
-    const { resumed: _resumed, is_kept: _isKept, suspects: _suspects, ...run } = order;
+    const { resumed: _resumed, is_kept: _isKept, suspects: _suspects, chosen_trainer, ...run } =
+      order;
+    const preferred = resumed.epochs > 0 ? chosen_trainer ?? this.#lastWorkersTrainer : writer;
     const suspects = suspectsOf(this.#task.record);
     const spec = {
       ...rest,
@@ -142,6 +147,7 @@ export class RunningOperation {
         number,
         ...(number > 1 && { resumed }),
         ...(suspects.length > 0 && { suspects }),
+        ...(preferred !== undefined && { preferred_trainer: preferred }),
         ...(self && { is_kept: true } as const),
       },
     };
@@ -171,10 +177,11 @@ export class RunningOperation {
       },
     };
     const report = (reason: string) => this.#reportTrouble(reason);
+    const kept = isResuming(spec) ? spec.run.preferred_trainer : undefined;
     try {
       await startInTurn(request, {
         needs: () => scheduler.needsOf(this.#task),
-        narrow: (needs) => avoidSuspects(needs, suspects, workers()),
+        narrow: (needs) => keepTrainer(avoidSuspects(needs, suspects, workers()), kept, workers()),
         join: (needs) => this.#parts.queue({ runId, needs, signal, report }),
         report,
         objection: (worker) => self === undefined ? undefined : outdatedWorker(worker),
@@ -206,8 +213,21 @@ export class RunningOperation {
     }
   }
 
-  /** Returns the task's own files together with the results that it depends on. */
-  async #inputs(copy: JobCopy): Promise<{ files: SentInputs; origins: Sha256[] }> {
+  /** Workers of earlier releases do not say which version a run uses, but they have only one. */
+  get #lastWorkersTrainer(): string | undefined {
+    const last = newestRun(this.#task.record)?.worker;
+    const versions = this.#parts.workers().filter(({ peer_id }) => peer_id === last)
+      .flatMap(({ metadata }) => trainerFactsOf(metadata).versions);
+    return versions.length === 1 ? trainerVersionSchema.safeParse(versions[0]).data : undefined;
+  }
+
+  /**
+   * Returns the task's own files together with the results that it depends on, and the version of the
+   * trainer that wrote those.
+   */
+  async #inputs(
+    copy: JobCopy,
+  ): Promise<{ files: SentInputs; origins: Sha256[]; writer: string | undefined }> {
     const { scheduler, store, results, self } = this.#parts;
     const { manifest, pathOf } = copy.files;
     const runs = originRuns(scheduler.dependenciesOf(this.#task), self) ?? [];
@@ -215,6 +235,7 @@ export class RunningOperation {
       runnerCalled(copy.facts.spec.runner)?.modelFiles ?? {};
     const added: { entry: FileEntry; local: string }[] = [];
     const origins: Sha256[] = [];
+    let writer: string | undefined;
     for (const [index, { task, folders }] of (copy.mandate.after ?? []).entries()) {
       const [run, info] = [runs[index], scheduler.get(task)?.info];
       const found = run && info && await results?.find(store.runId(task, run), info);
@@ -222,6 +243,7 @@ export class RunningOperation {
         throw this.#loseInputs(`It needs the results of ${task}, which were deleted`);
       }
       origins.push(resultsDigest(found.verdict.results));
+      writer ??= found.verdict.trainer_version;
       for (const { from, to, files: wanted } of folders) {
         const names: string[] = [];
         for (const file of found.verdict.results.files) {
@@ -243,7 +265,11 @@ export class RunningOperation {
     const files = [...manifest.files, ...added.map(({ entry }) => entry)];
     const localOf = (index: number) => added[index - manifest.files.length]?.local ?? pathOf(index);
     const isFresh = copy.facts.is_fresh === true;
-    return { files: { manifest: { ...manifest, files }, pathOf: localOf, isFresh }, origins };
+    return {
+      files: { manifest: { ...manifest, files }, pathOf: localOf, isFresh },
+      origins,
+      writer,
+    };
   }
 
   /** Records what delays the task's start, for `why` and for followers. */

@@ -55,7 +55,7 @@ export async function reviewRun(
   if (hasMoved(spec.run)) {
     if (watch === undefined) return verdict;
     remark("The worker is testing whether this error is its own");
-    if (!await watch.confirmFault(slots)) {
+    if (!await watch.confirmFault(slots, spec.run.chosen_trainer)) {
       return failed(
         exitCode,
         `${reason} (on a second attempt; the worker passed its self-test, so the job is not retried)`,

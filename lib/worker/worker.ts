@@ -23,7 +23,7 @@ import type { RtcChoice } from "../settings/config.ts";
 import type { PeerIdentity } from "../settings/credentials.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { Runner } from "../sleap/runner/runner.ts";
-import type { Executables } from "../sleap/runner/runner_command.ts";
+import { trainersOf, withTrainer } from "../sleap/runner/trainer_choice.ts";
 import { FailoverService } from "./failover_service.ts";
 import { reviewRun } from "./failure_review.ts";
 import { JobService } from "./jobs/job_service.ts";
@@ -116,25 +116,29 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   const executables = { ...options.executables, self: selfCommand() };
   const selfTest = trialOf(options.runners);
+  const versions = trainersOf(executables).map(({ version }) => version);
   await using trainerWatch: TrainerWatch | undefined = selfTest && new TrainerWatch({
     slots: options.slots.map(({ device }) =>
       options.slots.length > 1 ? `GPU ${device?.gpu.index}` : undefined
     ),
-    attempt: (slot, ended) => {
+    attempt: (slot, ended, version = "") => {
       const { device, memoryMb = 0 } = options.slots[slot] ?? {};
       return tryTrainer({
         ...selfTest,
         folder: join(options.folder, "trial", String(slot)),
-        executables: { ...executables, gpuUuids: device ? [device.gpu.uuid] : [] },
+        executables: {
+          ...withTrainer(executables, version),
+          gpuUuids: device ? [device.gpu.uuid] : [],
+        },
         sandbox: options.sandbox,
-        bytecodeFolder: join(options.folder, "bytecode"),
+        bytecodeFolder: join(options.folder, "bytecode", versions.length > 1 ? version : ""),
         hasGpu: memoryMb > 0,
         ended,
       });
     },
     isBusy: (slot) => slots.isBusy(slot),
     runner: selfTest.runner.name,
-    version: versionOf(selfTest.runner, executables),
+    versions,
     clock: systemClock,
     log,
     changed: (slot, isTesting) => {
@@ -161,7 +165,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     clock: systemClock,
     log,
     gpus: slots.gpus,
-    runnerFault: (runner) => watchOf(runner)?.fault,
+    runnerFault: (runner, version) => watchOf(runner)?.fault ?? watchOf(runner)?.faultOf(version),
     review: (run) =>
       reviewRun(run, { self: peerId, mounts: options.mounts, watch: watchOf(run.spec.runner) }),
     diskFailed: (jobId) => trainerWatch?.failed(slots.positionsOf(jobId), true),
@@ -210,6 +214,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     tasks: failover.properties,
     gpus: slots.properties,
     trainer: trainerWatch?.properties ?? {},
+    brokenTrainers: versions.filter((version) => trainerWatch?.faultOf(version) !== undefined),
   });
   using port = options.directPort === undefined ? undefined : await DirectPort.open({
     port: options.directPort,
@@ -309,14 +314,6 @@ function trialOf(runners: readonly string[]): { runner: Runner; spec: JobSpec } 
     if (runner?.trial !== undefined) return { runner, spec: runner.trial };
   }
   return undefined;
-}
-
-/** Returns the version of the runner's program, if known. */
-function versionOf(
-  { program }: Runner,
-  { programs }: Omit<Executables, "self">,
-): string | undefined {
-  return program === undefined ? undefined : programs[program.name]?.version;
 }
 
 /** The notice for a job's followers when the server refuses its worker. */

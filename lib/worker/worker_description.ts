@@ -11,6 +11,7 @@ import { holdProperties, type WorkerHold } from "../protocol/worker/hold.ts";
 import { gpuMemoryMb, type Metadata, type Properties } from "../protocol/worker/worker.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import type { Executables } from "../sleap/runner/runner_command.ts";
+import { trainersOf } from "../sleap/runner/trainer_choice.ts";
 import { trainerProperties } from "../sleap/runner/trainer_facts.ts";
 import type { Sandbox } from "./trainer/sandbox.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
@@ -47,17 +48,21 @@ export interface WorkerDynamicFacts {
   readonly gpus: readonly Properties[];
   /** The results of the trainer's self-test. */
   readonly trainer: Metadata["properties"];
+  /** The versions of sleap-nn that have failed it, and are not published. */
+  readonly brokenTrainers?: readonly (string | undefined)[];
 }
 
 /** Returns the metadata to publish to the room. */
 export function describeWorker(
   facts: WorkerFacts,
   rtc: BackendName,
-  { gpus, trainer, hold, needsRestart, tasks }: WorkerDynamicFacts,
+  { gpus, trainer, brokenTrainers = [], hold, needsRestart, tasks }: WorkerDynamicFacts,
 ): Metadata {
   const { name, tags, runners, mounts, executables, sandbox } = facts;
   const commands = Object.keys(executables.commands ?? {});
-  const program = executables.programs["sleap-nn"];
+  const trainers = trainersOf(executables).filter(({ version }) =>
+    !brokenTrainers.includes(version)
+  );
   return {
     tags: [...new Set(["sleap-rtc", "training-worker", ...tags])],
     properties: {
@@ -74,7 +79,7 @@ export function describeWorker(
       ...capabilityProperties(),
       supported_job_types: ["training", "inference"],
       runners: [...runners],
-      ...(program && trainerProperties(program)),
+      ...trainerProperties(trainers),
       ...(commands.length === 0 ? {} : { commands }),
       ...(mounts.labels.length === 0 ? {} : { mounts: mounts.labels }),
       [KEEP_DAYS_PROPERTY]: facts.keepDays ?? KEEP_DAYS_DEFAULT,

@@ -9,6 +9,8 @@ import {
   trainerForShards,
 } from "../../lib/api/submit/common_trainer.ts";
 import { workersWithFitTrainer } from "../../lib/api/submit/task_placement.ts";
+import { keepTrainer, preferredFirst } from "../../lib/client/job/trainer_preference.ts";
+import { needsOf } from "../../lib/client/job/worker_choice.ts";
 import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import { type WorkerView, workerViewSchema } from "../../lib/protocol/worker/worker.ts";
 import { trainerProperties } from "../../lib/sleap/runner/trainer_facts.ts";
@@ -17,13 +19,15 @@ const JOB = { kind: "track", runner: "sleap-nn", run_name: "run", package: "clip
 const SINGLE = { ...JOB, models: ["a"] };
 const TOP_DOWN = { ...JOB, models: ["a", "b"] };
 
-/** Each worker is a version, followed by `busy`, `old` for an earlier release, or `wrapper`. */
+/** Each worker is its versions, followed by `busy`, `old` for an earlier release, or `wrapper`. */
 function room(...workers: string[]): WorkerView[] {
   return workers.map((text, index) => {
-    const [version = "", trait] = text.split(" ");
+    const [versions = "", trait] = text.split(" ");
     const installed = trait === "wrapper" ? { isVersionReported: true } : { python: "python" };
     const properties = {
-      ...trainerProperties({ path: "sleap-nn", version, ...installed }),
+      ...trainerProperties(
+        versions.split("+").map((version) => ({ path: "sleap-nn", version, ...installed })),
+      ),
       ...(trait === "old" ? { capabilities: ["tasks"] } : capabilityProperties()),
     };
     return workerViewSchema.parse({
@@ -45,27 +49,57 @@ const choices: [workers: string[], spec: typeof SINGLE, version: string | undefi
   [["0.3.2", "0.3.2", "0.3.5"], TOP_DOWN, "0.3.5"],
   [["0.3.1", "0.3.1", "0.3.3"], SINGLE, "0.3.3"],
   [["0.3.5 wrapper", "0.3.5 wrapper", "0.3.0"], SINGLE, undefined],
+  [["0.3.5+0.3.4", "0.3.4"], SINGLE, "0.3.4"],
+  [["0.3.5+0.3.4"], SINGLE, "0.3.5"],
 ];
 for (const [workers, spec, version] of choices) {
   Deno.test(`shards of ${spec.models.length} models run on ${version} of ${workers}`, () => {
-    equal(trainerForShards(spec, room(...workers), freePlaces)?.version, version);
+    equal(trainerForShards({ spec }, room(...workers), freePlaces)?.version, version);
   });
 }
 
 Deno.test("parts name their version, or their workers if those would refuse the field", () => {
   const part = { role: "shard", name: "shard", spec: SINGLE } as const;
   const bound = (...workers: string[]) =>
-    bindParts([part], trainerForShards(SINGLE, room(...workers), freePlaces));
+    bindParts([part], trainerForShards({ spec: SINGLE }, room(...workers), freePlaces));
   deepEqual(bound("0.3.5", "0.3.4 old"), [{
     ...part,
     spec: { ...SINGLE, trainer_version: "0.3.5" },
   }]);
-  deepEqual(bound("0.3.5 old", "0.3.4", "0.3.5"), [{ ...part, workers: ["w0", "w2"] }]);
+  deepEqual(bound("0.3.5 old", "0.3.4", "0.3.5"), [{
+    ...part,
+    workers: ["w0", "w2"],
+    preferredTrainer: "0.3.5",
+  }]);
 });
 
 Deno.test("models are bound to a version only if the workers differ", () => {
-  equal(trainerForModels(SINGLE, room("0.3.5", "0.3.5 wrapper"), freePlaces), undefined);
-  equal(trainerForModels(SINGLE, room("0.3.4", "0.3.5 wrapper"), freePlaces)?.version, "0.3.5");
+  const version = (...workers: string[]) =>
+    trainerForModels({ spec: SINGLE }, room(...workers), freePlaces)?.version;
+  equal(version("0.3.5", "0.3.5 wrapper"), undefined);
+  equal(version("0.3.5+0.3.4", "0.3.5+0.3.4"), undefined);
+  equal(version("0.3.4", "0.3.5 wrapper"), "0.3.5");
+  equal(version("0.3.4", "0.3.5+0.3.4"), "0.3.4");
+});
+
+Deno.test("parts get the version that wrote their inputs, unless another has more free GPUs", () => {
+  const job = { spec: SINGLE, preferredTrainer: "0.3.4" };
+  equal(trainerForShards(job, room("0.3.5+0.3.4"), freePlaces)?.version, "0.3.4");
+  equal(trainerForShards(job, room("0.3.5+0.3.4", "0.3.5"), freePlaces)?.version, "0.3.5");
+});
+
+Deno.test("workers with the preferred version come first", () => {
+  const ranked = preferredFirst(room("0.3.5", "0.3.4 old", "0.3.5+0.3.4"), "0.3.4");
+  deepEqual(ranked.map(({ peer_id }) => peer_id), ["w1", "w2", "w0"]);
+});
+
+Deno.test("a resumed run waits for its version only while a worker has it", () => {
+  const kept = (workers: WorkerView[]) =>
+    keepTrainer(needsOf({ runner: "sleap-nn" }), "0.3.4", workers).workers;
+  const mixed = room("0.3.5", "0.3.5+0.3.4 busy");
+  deepEqual(kept(mixed), ["w1"]);
+  equal(kept(mixed.map((worker, at) => ({ ...worker, alive: at === 0 }))), undefined);
+  equal(kept(room("0.3.4", "0.3.4 old")), undefined);
 });
 
 Deno.test("the client routes around workers of earlier releases that would not refuse", async () => {

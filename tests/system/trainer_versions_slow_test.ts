@@ -3,11 +3,22 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
+import { readProvenance } from "../../lib/client/job/provenance.ts";
 import { lacks } from "../requirements.ts";
 import { eventually } from "./harness/condition.ts";
-import { killMachine, onLaptop, said, STEP_MS } from "./harness/failover_scene.ts";
+import {
+  cameHome,
+  caughtUp,
+  copyFolder,
+  killMachine,
+  onLaptop,
+  said,
+  STEP_MS,
+} from "./harness/failover_scene.ts";
+import { markManaged } from "./harness/managed_trainer.ts";
 import { configFor } from "./harness/models.ts";
 import { holdPaced, installPacedSleapNn, pythonOutput } from "./harness/paced_sleap_nn.ts";
+import { holdTrainings, slowTrainer } from "./harness/slow_trainer.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
@@ -16,18 +27,29 @@ const TWO_FLIES = join(import.meta.dirname ?? ".", "../fixtures/flies.pkg.slp");
 const statusesSchema = z.array(z.object({ status: z.string() }));
 const rowsSchema = z.array(z.looseObject({ state: z.string(), worker: z.string().nullable() }));
 
+async function recordedVersion(results: string): Promise<unknown> {
+  return (await readProvenance(join(results, "provenance.json")))?.worker["sleap_nn_version"];
+}
+
 Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
   ignore: lacks("sleap-io"),
 }, (test) =>
   onStage("auto", async (stage) => {
     const path = (name: string) => join(stage.folder, name);
     const old = await installPacedSleapNn(path("old"), PYTHON, "0.3.2");
-    const current = await installPacedSleapNn(path("current"), PYTHON, "0.3.5");
+    const managed = async (version: string) => {
+      const program = await installPacedSleapNn(path("home/trainers"), PYTHON, version, version);
+      await markManaged(path(`home/trainers/${version}`), version);
+      return program;
+    };
+    const [current] = await Promise.all([managed("0.3.5"), managed("0.3.4")]);
     // The first worker has the largest GPU, so jobs prefer it.
     const workers = await stage.workers(
-      Object.entries({ a: old, b: current, c: current }).map(([name, program]) => ({
+      Object.entries({ a: ["--sleap-nn", old], b: ["--sleap-nn", current], c: [] }).map((
+        [name, named],
+      ) => ({
         name,
-        trainer: ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"],
+        trainer: ["--runner", "sleap-nn", ...named, "--untried"],
       })),
     );
     const labels = await stage.package();
@@ -77,6 +99,14 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
       const batch = await run(0, ...job, path("clip2.mp4"), "--output", path("batch"));
       await assertAvoidedOld(batch, 2);
     });
+    await test.step("a pinned batch and pinned shards use that installation", async () => {
+      // A task or warm process of the worker's default version would never finish.
+      using _held = holdPaced(current);
+      const job = ["track", path("clip1.mp4"), ...models, "--trainer-version", "0.3.4"];
+      await run(0, ...job, path("clip2.mp4"), "--output", path("pinned-batch"));
+      await run(0, ...job, "--shards", "2", "--output", path("pinned-shards"));
+      assert.equal(await recordedVersion(path("pinned-shards")), "0.3.4");
+    });
     await test.step("shards stay on one version after a failover", async () => {
       await Deno.mkdir(path("model"));
       await Deno.writeTextFile(path("model/best.ckpt"), "1e9");
@@ -101,5 +131,77 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
       held[Symbol.dispose]();
       await endsWith(track, 0, STEP_MS);
       await assertAvoidedOld(track.lines, 4);
+    });
+  }));
+
+/** Installs a slow trainer that writes its version among its results. */
+async function installSlowTrainer(folder: string, version: string): Promise<readonly string[]> {
+  const metadata = join(folder, "lib", "site-packages", `sleap_nn-${version}.dist-info`);
+  for (const each of [metadata, join(folder, "bin")]) await Deno.mkdir(each, { recursive: true });
+  const args = await slowTrainer({ folder: join(folder, "bin") });
+  const line = `printf ${version} >"$output/version.txt"\n`;
+  await Deno.writeTextFile(join(folder, "bin", "sleap-nn"), line, { append: true });
+  return args;
+}
+
+Deno.test("e2e: a training gets the version that wrote its inputs, and keeps it", {
+  ignore: Deno.build.os === "windows",
+}, (test) =>
+  onStage("auto", async (stage) => {
+    const path = (name: string) => join(stage.folder, name);
+    for (const version of ["0.3.4", "0.3.5"]) {
+      await installSlowTrainer(path(`home/trainers/${version}`), version);
+      await markManaged(path(`home/trainers/${version}`), version);
+    }
+    // Without a preference, a job would go to the first, which has the largest GPU.
+    const [, old] = await stage.workers([
+      { name: "new", trainer: [...await installSlowTrainer(path("new"), "0.3.5"), "--untried"] },
+      { name: "old", trainer: [...await installSlowTrainer(path("old"), "0.3.4"), "--untried"] },
+      { name: "both", trainer: ["--runner", "sleap-nn", "--untried"] },
+    ]);
+    assert.ok(old !== undefined);
+    const labels = await stage.package();
+    const config = configFor("single_instance", { epochs: 12, steps: 1 });
+    await Deno.writeTextFile(path("plain.yaml"), config);
+    await Deno.mkdir(path("model"));
+    await Deno.writeTextFile(path("model/best.ckpt"), "weights");
+    const written = path("model/training_config.yaml");
+    await Deno.writeTextFile(written, `${config}sleap_nn_version: 0.3.4\n`);
+    const train = (output: string, ...args: string[]) =>
+      onLaptop(stage, "train", labels, "--output", path(output), ...args);
+    const assertUsed = async (version: string, output: string) => {
+      assert.equal(await Deno.readTextFile(path(`${output}/version.txt`)), version);
+      assert.equal(await recordedVersion(path(output)), version);
+    };
+
+    await test.step("a version that no worker has is refused with the command", async () => {
+      const pinned = train("none", "--config", written, "--trainer-version", "0.0.9");
+      const { stdout } = await endsWith(pinned, 6, STEP_MS);
+      assert.match(stdout, /run `sleap-rtc trainer install 0\.0\.9` on that worker/);
+    });
+    await test.step("a worker with both takes the configuration's version", async () => {
+      await endsWith(train("first", "--config", written, "--worker", "both"), 0, STEP_MS);
+      await assertUsed("0.3.4", "first");
+    });
+    await test.step("--resume takes the checkpoint's version", async () => {
+      const args = ["--resume", path("model"), "--config", path("plain.yaml")];
+      await endsWith(train("resumed", ...args), 0, STEP_MS);
+      await assertUsed("0.3.4", "resumed");
+    });
+    await test.step("a failover keeps the version of the lost run", async () => {
+      await holdTrainings({ folder: path("old/bin") });
+      const soon = ["--worker", "old", "--failover-after", "3", "--reattach", "1"];
+      const moving = train("moved", "--config", path("plain.yaml"), ...soon);
+      const jobId = String((await said(moving, "started"))["job_id"]);
+      const backup = await eventually("a second keeper", async () => {
+        const why = onLaptop(stage, "why", jobId);
+        await endsWith(why, 0, STEP_MS);
+        const keepers = z.array(z.string()).parse(why.lines.at(-1)?.["keepers"]);
+        return stage.lab.workers.find((one) => one !== old && keepers.includes(one.peerId));
+      }, STEP_MS);
+      await caughtUp(copyFolder(stage, jobId, backup));
+      killMachine(stage, old);
+      assert.equal((await cameHome(moving)).resumed.epochs, 10);
+      await assertUsed("0.3.4", "moved");
     });
   }));

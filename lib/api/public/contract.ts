@@ -48,6 +48,8 @@ export interface PublicJobOptions {
   readonly runName?: string;
   /** `sleap-nn` (the default) or `demo`. */
   readonly runner?: string;
+  /** The only version of sleap-nn that may run it, such as `0.3.5`. */
+  readonly trainerVersion?: string;
   /** A new folder for the results. The default is `models/` or `predictions/` in the project. */
   readonly output?: string;
   /** The worker to use. */

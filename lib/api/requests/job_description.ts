@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { z } from "zod";
 import { UsageError } from "../../base/usage_error.ts";
-import { DEPENDENCIES_MAX } from "../../protocol/job/run.ts";
+import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { prioritySchema } from "../../protocol/worker/shares.ts";
 import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
@@ -34,6 +34,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     file: path,
     moreFiles: paths.default([]),
     runner: z.string().default("sleap-nn"),
+    trainerVersion: trainerVersionSchema.optional(),
     configs: paths.default([]),
     epochs: z.int().min(1).optional(),
     gpus: z.int().min(1).optional(),
@@ -53,6 +54,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     recursive: z.boolean().default(false),
     models: paths.default([]),
     after: jobIdSchema.optional(),
+    trainerVersion: trainerVersionSchema.optional(),
     runner: z.string().default("sleap-nn"),
     batchSize: z.int().min(1).optional(),
     peakThreshold: z.number().min(0).max(1).optional(),

@@ -12,6 +12,8 @@ export interface JobPart {
   readonly spec: JobSpec;
   /** The only workers and pools that may run it. */
   readonly workers?: readonly PeerId[];
+  /** The version of sleap-nn that those of them with several must use. */
+  readonly preferredTrainer?: string;
   /** The results that it needs, each of an earlier part by its index. */
   readonly after?: readonly (Pick<Dependency, "folders"> & { readonly part: number })[];
 }

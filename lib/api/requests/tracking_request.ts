@@ -29,6 +29,8 @@ import {
 export interface TrackingOptions {
   readonly file: string;
   readonly runner: string;
+  /** The only version of sleap-nn that may run it. */
+  readonly trainerVersion?: string | undefined;
   readonly models: readonly string[];
   /** Replaces `models`. */
   readonly training?: TrainingModels | undefined;
@@ -81,6 +83,7 @@ export async function prepareTracking(
     const spec = checkedSpec({
       kind: "track",
       runner: flags.runner,
+      trainer_version: flags.trainerVersion,
       package: path,
       run_name: flags.runName ?? runNameOf(flags.file),
       batch_size: flags.batchSize,

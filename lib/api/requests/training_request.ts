@@ -30,6 +30,8 @@ export interface TrainingOptions {
   /** More labels to train on. */
   readonly moreFiles: readonly string[];
   readonly runner: string;
+  /** The only version of sleap-nn that may run it. */
+  readonly trainerVersion?: string | undefined;
   readonly configs: readonly string[];
   /** Replaces the text of the only configuration. */
   readonly configText?: string;
@@ -146,6 +148,7 @@ export async function prepareTraining(
     const spec = checkedSpec({
       kind: "train",
       runner: flags.runner,
+      trainer_version: flags.trainerVersion,
       package: bundle.labels.path,
       run_name: flags.runName ?? runNameOf(flags.file),
       max_epochs: flags.epochs,

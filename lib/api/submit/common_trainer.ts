@@ -3,8 +3,8 @@
  * results.
  */
 
+import type { AddressedRequest } from "../../client/job/job_request.ts";
 import { namesInNeeds } from "../../client/job/trainer_objection.ts";
-import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -25,6 +25,7 @@ export interface CommonTrainer {
   readonly freePlaces: number;
 }
 
+type WholeJob = Pick<AddressedRequest, "spec" | "preferredTrainer">;
 type FreePlaces = (worker: WorkerView) => number;
 
 /**
@@ -32,15 +33,12 @@ type FreePlaces = (worker: WorkerView) => number;
  * version whose shards often cannot be merged is the last choice.
  */
 export function trainerForShards(
-  spec: JobSpec,
+  job: WholeJob,
   workers: readonly WorkerView[],
   freePlacesOf: FreePlaces,
 ): CommonTrainer | undefined {
-  const able = workers.filter(({ metadata }) => {
-    const { version, hasPython } = trainerFactsOf(metadata);
-    return hasPython && canShard(version);
-  });
-  const ranked = rankTrainers(spec, able, freePlacesOf);
+  const ranked = rankTrainers(job, workers, freePlacesOf, "withPython")
+    .filter(({ version }) => canShard(version));
   return ranked.find(({ version }) => !omitsEmptyFrames(version)) ?? ranked[0];
 }
 
@@ -49,13 +47,14 @@ export function trainerForShards(
  * sweep can take days, and should not be stranded when a lab upgrades all of its workers.
  */
 export function trainerForModels(
-  spec: JobSpec,
+  job: WholeJob,
   workers: readonly WorkerView[],
   freePlacesOf: FreePlaces,
 ): CommonTrainer | undefined {
   const versions = workers.filter((worker) => !isPool(worker))
-    .map(({ metadata }) => trainerFactsOf(metadata).version);
-  return new Set(versions).size > 1 ? rankTrainers(spec, workers, freePlacesOf)[0] : undefined;
+    .map(({ metadata }) => trainerFactsOf(metadata).versions.join());
+  if (new Set(versions).size < 2) return undefined;
+  return rankTrainers(job, workers, freePlacesOf, "versions")[0];
 }
 
 /**
@@ -67,23 +66,31 @@ export function bindParts(parts: JobPart[], trainer: CommonTrainer | undefined):
   const { version, workers } = trainer;
   return workers.every(({ metadata }) => isCapable(metadata, "trainer_table"))
     ? parts.map((part) => ({ ...part, spec: { ...part.spec, trainer_version: version } }))
-    : parts.map((part) => ({ ...part, workers: namesInNeeds(workers) }));
+    : parts.map((part) => ({ ...part, workers: namesInNeeds(workers), preferredTrainer: version }));
 }
 
-/** Returns the versions that can run the job: most free places first, then most workers, then newest. */
+/**
+ * Returns the versions that can run the job: most free places first, then the preferred one, then most
+ * workers, then newest.
+ *
+ * @param offered Which of each worker's versions count.
+ */
 function rankTrainers(
-  spec: JobSpec,
-  workers: readonly WorkerView[],
+  { spec, preferredTrainer }: WholeJob,
+  all: readonly WorkerView[],
   freePlacesOf: FreePlaces,
+  offered: "versions" | "withPython",
 ): CommonTrainer[] {
   if (spec.runner !== sleapNn.name) return [];
-  const byVersion = Map.groupBy(workers, ({ metadata }) => trainerFactsOf(metadata).version);
-  return [...byVersion].flatMap(([version, workers]): CommonTrainer[] => {
-    if (version === undefined || specFault(spec, version) !== undefined) return [];
+  const versionsOf = ({ metadata }: WorkerView) => trainerFactsOf(metadata)[offered];
+  const isPreferred = ({ version }: CommonTrainer) => Number(version === preferredTrainer);
+  return [...new Set(all.flatMap(versionsOf))].flatMap((version): CommonTrainer[] => {
+    if (specFault(spec, version) !== undefined) return [];
+    const workers = all.filter((worker) => versionsOf(worker).includes(version));
     const freePlaces = workers.reduce((sum, worker) => sum + freePlacesOf(worker), 0);
     return [{ version, workers, freePlaces }];
   }).toSorted((one, other) =>
-    other.freePlaces - one.freePlaces || other.workers.length - one.workers.length ||
-    compareVersions(other.version, one.version)
+    other.freePlaces - one.freePlaces || isPreferred(other) - isPreferred(one) ||
+    other.workers.length - one.workers.length || compareVersions(other.version, one.version)
   );
 }

@@ -47,7 +47,7 @@ export async function splitJob(
   if (description.kind === "train") {
     const { sweep, sequential } = description;
     if (sweep.length === 0 && (sequential || !("next_config_contents" in spec))) return undefined;
-    const trainer = trainerForModels(spec, servers, freePlacesOf);
+    const trainer = trainerForModels(request, servers, freePlacesOf);
     const places = trainer?.freePlaces ??
       servers.reduce((sum, worker) => sum + freePlacesOf(worker), 0);
     if (sweep.length === 0 && places < 2) return undefined;
@@ -56,7 +56,7 @@ export async function splitJob(
     return parts && bindParts(parts, trainer);
   }
   if (description.kind !== "track" || description.shards === "off") return undefined;
-  const trainer = trainerForShards(spec, servers, freePlacesOf);
+  const trainer = trainerForShards(request, servers, freePlacesOf);
   const gpus = trainer === undefined || omitsEmptyFrames(trainer.version) ? 0 : trainer.freePlaces;
   if (description.shards === undefined && gpus < 2) return undefined;
   const { framesToPredict, shardCount, shardObstacle, shardParts } = await import(
@@ -80,11 +80,10 @@ export async function signParts(
   const facts = await describeRequest(whole, inputs);
   const signed: SignedTask[] = [];
   try {
-    for (const [index, { role, name, spec, after, workers }] of parts.entries()) {
+    for (const [index, { role, name, after, ...own }] of parts.entries()) {
       const request = {
         ...whole,
-        spec,
-        ...(workers && { workers }),
+        ...own,
         after: after?.map(({ part, folders }) => ({ task: taskIdIn(id, part + 1), folders })),
       };
       const part = { role, job_name: whole.spec.run_name };

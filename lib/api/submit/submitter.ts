@@ -18,6 +18,11 @@ import {
   requestDigest,
 } from "../../client/job/job_request.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
+import {
+  preferredFirst,
+  preferredTrainerOf,
+  withKeptTrainer,
+} from "../../client/job/trainer_preference.ts";
 import { findNamedWorker } from "../../client/room/named_worker.ts";
 import { keepersOf } from "../../keeper/core/task_record.ts";
 import { newJobId } from "../../os/chance.ts";
@@ -61,7 +66,7 @@ interface ReadInput extends AsyncDisposable {
 
 /** The workers that a job may use, and those of them that are free. */
 interface ChosenWorkers {
-  readonly named: Pick<AddressedRequest, "worker" | "workers">;
+  readonly named: Pick<AddressedRequest, "worker" | "workers" | "preferredTrainer">;
   readonly free: readonly WorkerView[];
 }
 
@@ -325,11 +330,17 @@ async function chooseForJob(
   { context: { keeper }, signal }: SubmitParts,
 ): Promise<ChosenWorkers> {
   const one = name ? { worker: await findNamedWorker(name, keeper.session, signal) } : {};
-  const free = await findWorkers(keeper, { ...request, ...one }, signal);
+  const preferredTrainer = await preferredTrainerOf(request);
+  const choose = async (named: ChosenWorkers["named"]) => {
+    const kept = withKeptTrainer({ ...request, ...named }, keeper.list.workers);
+    return {
+      named,
+      free: preferredFirst(await findWorkers(keeper, kept, signal), preferredTrainer),
+    };
+  };
+  const chosen = await choose({ ...one, preferredTrainer });
   const workers = await workersWithFitTrainer(keeper.list, { ...request, ...one });
-  if (workers === undefined) return { named: one, free };
-  const named = { ...one, workers };
-  return { named, free: await findWorkers(keeper, { ...request, ...named }, signal) };
+  return workers === undefined ? chosen : await choose({ ...chosen.named, workers });
 }
 
 /** Returns the first task of each kind. Shards differ only in their range, and variants in values. */

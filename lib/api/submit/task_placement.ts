@@ -22,6 +22,7 @@ import { refusalOfAll } from "../../client/job/refusal.ts";
 import type { Rejection } from "../../client/job/rejection.ts";
 import { saidAlike } from "../../client/job/said_alike.ts";
 import { namesInNeeds, trainerObjections } from "../../client/job/trainer_objection.ts";
+import { preferredFirst } from "../../client/job/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../client/job/worker_choice.ts";
 import { delay } from "../../client/room/delay.ts";
 import type { WorkerReach } from "../../client/room/worker_client.ts";
@@ -182,7 +183,7 @@ export async function startOrQueue(
       signal,
       (reach) => holdersFirst(free, eligibilityOptions(reach, copy), previousWorker),
     );
-  const rejections = await offerRun(ordered, {
+  const rejections = await offerRun(preferredFirst(ordered, request.preferredTrainer), {
     runId: entry.id,
     spec,
     files: {

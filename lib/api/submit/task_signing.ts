@@ -90,6 +90,7 @@ export async function signTask(
     mandate,
     min_gpu_memory_mb: minGpuMemoryMb,
     ...(priority && { priority }),
+    ...(request.preferredTrainer && { preferred_trainer: request.preferredTrainer }),
     ...(note.length <= NOTE_LENGTH_MAX && inputs.files.length <= 100 && { note }),
     terms: {
       name: name.slice(-512),

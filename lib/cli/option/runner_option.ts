@@ -1,10 +1,11 @@
-/** Defines `--runner`, with its choices taken from the runner registry. */
+/** Defines `--runner`, with its choices taken from the runner registry, and `--trainer-version`. */
 
 import { message, text } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
+import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
+import { trainerVersionSchema } from "../../protocol/job/run.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
-import { wordValue } from "./typed_value.ts";
+import { typedValue, wordValue } from "./typed_value.ts";
 
 const NAMES = RUNNERS.map(({ name }) => name);
 
@@ -15,6 +16,21 @@ export const runnerChoice = wordValue(NAMES, { metavar: "RUNNER" });
 export const trainRunnerOption = runnerOption("train");
 /** `--runner RUNNER` of `track`. */
 export const trackRunnerOption = runnerOption("track");
+
+const versionValue = typedValue<string>(
+  "VERSION",
+  "",
+  (typed) =>
+    trainerVersionSchema.safeParse(typed).success
+      ? { ok: true, value: typed }
+      : { ok: false, reason: "Give a version of sleap-nn, such as 0.3.5." },
+);
+
+/** `--trainer-version VERSION` of `train` and `track`. */
+export const trainerVersionOption = optional(option("--trainer-version", versionValue, {
+  description:
+    message`Only this version of sleap-nn (default: prefer the one that wrote the configuration or model)`,
+}));
 
 /** Offers the runners that support `kind`. The first is the default. */
 function runnerOption(kind: string) {

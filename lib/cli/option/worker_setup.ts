@@ -4,15 +4,18 @@ import { join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { isSelf } from "../../os/self_command.ts";
 import { PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
-import type { Config, Setting } from "../../settings/config.ts";
+import type { Config } from "../../settings/config.ts";
 import { command } from "../../sleap/runner/command.ts";
-import { runnerCalled, RUNNERS } from "../../sleap/runner/registry.ts";
+import { RUNNERS } from "../../sleap/runner/registry.ts";
 import type { RunnerProgram } from "../../sleap/runner/runner.ts";
 import type {
   DeclaredCommand,
   Executables,
   InstalledProgram,
 } from "../../sleap/runner/runner_command.ts";
+import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
+import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
+import { managedTrainers } from "../../worker/trainer/managed_trainers.ts";
 import { pythonOf } from "../../worker/trainer/trainer_python.ts";
 import {
   findProgram,
@@ -27,9 +30,6 @@ export interface RunnerSetup {
   readonly runners: readonly string[];
   readonly executables: Omit<Executables, "self">;
 }
-
-/** The setting that overrides each program's path. */
-const PROGRAM_SETTINGS: Readonly<Record<string, Setting>> = { "sleap-nn": "worker.sleap_nn" };
 
 /**
  * Resolves the requested runners, or the default one. Configured commands add the `command` runner.
@@ -49,47 +49,54 @@ export async function runnerSetup(
       "--runner command needs commands. Add [[worker.commands]] to the settings.",
     );
   }
-  const programs: Record<string, InstalledProgram> = {};
-  for (const name of runners) {
-    const program = runnerCalled(name)?.program;
-    if (program !== undefined) {
-      programs[program.name] = await findInstalledProgram(program, config, env);
-    }
-  }
+  const program = runners.includes(sleapNn.name) ? sleapNn.program : undefined;
+  const trainers = program === undefined ? [] : await findTrainers(program, config, env);
   const passedVariables = config.get("worker.pass_variables")?.value;
   return {
     runners,
     executables: {
-      programs,
+      ...rankInstallations(trainers),
       ...(commands && { commands }),
       ...(passedVariables && { passedVariables }),
     },
   };
 }
 
-async function findInstalledProgram(
+/**
+ * Returns the trainer that the settings name, or else all managed ones and the first that the
+ * machine has. A managed one comes first, because it may repair a broken one of the same version.
+ */
+async function findTrainers(
   program: RunnerProgram,
   config: Config,
   env: (name: string) => string | undefined,
-): Promise<InstalledProgram> {
-  const setting = PROGRAM_SETTINGS[program.name];
-  const configured = setting === undefined ? undefined : config.get(setting);
-  const path = configured === undefined ? await findProgram(program, env) : await originalLauncher(
-    await requireExecutable(String(configured.value), configured.from),
-    findPrograms(program, env),
-  );
-  if (path === undefined) {
-    throw new UsageError(
-      `Cannot find ${program.name} on PATH, beside ${
-        program.besides.join(" or ")
-      }, or in a uv, pipx or conda environment: ${program.advice}`,
+): Promise<InstalledProgram[]> {
+  const configured = config.get("worker.sleap_nn");
+  if (configured !== undefined) {
+    const path = await originalLauncher(
+      await requireExecutable(configured.value, configured.from),
+      findPrograms(program, env),
     );
-  }
-  if (configured !== undefined && await isSelf(path)) {
+    if (!await isSelf(path)) return [await describeProgram(path, program)];
     throw new UsageError(
       `${path} (from ${configured.from}) is sleap-rtc itself. Give the path of the real ${program.name} in SLEAP's environment.`,
     );
   }
+  const trainers: InstalledProgram[] = [];
+  for (const { version, program: path } of await managedTrainers(env)) {
+    trainers.push({ ...await describeProgram(path, program), version, isManaged: true });
+  }
+  const found = await findProgram(program, env);
+  if (found !== undefined) trainers.push(await describeProgram(found, program));
+  if (trainers.length > 0) return trainers;
+  throw new UsageError(
+    `Cannot find ${program.name} on PATH, beside ${
+      program.besides.join(" or ")
+    }, or in a uv, pipx or conda environment: ${program.advice}`,
+  );
+}
+
+async function describeProgram(path: string, program: RunnerProgram): Promise<InstalledProgram> {
   const { version, isFromSource } = await installedPackage(path, program.name) ?? {};
   const python = await pythonOf(path);
   return {

@@ -13,6 +13,7 @@ import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { poolLines } from "./pool_view.ts";
+import { trainerLines } from "./room_trainers.ts";
 import { versionColumn, versionNote } from "./room_version.ts";
 import { type Column, tableLines } from "./table.ts";
 
@@ -128,7 +129,7 @@ function footerOf(
   const footer = [summary.join(", ")];
   if (showsAdmin && workers.some((view) => view.is_admin)) footer.push("* admin");
   footer.push(...versionNote(workers, answered.serverVersion).map(cleanText));
-  footer.push(...faultLines(workers, nameOf));
+  footer.push(...trainerLines(workers, nameOf), ...faultLines(workers, nameOf));
   footer.push(...commandLines(workers, nameOf), ...poolLines(workers, nameOf));
   for (const { peer_id } of workers.filter((view) => view.alive && awaitsRestart(view))) {
     footer.push(`${nameOf(peer_id)}: restart this worker to finish its upgrade`);

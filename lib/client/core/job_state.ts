@@ -59,6 +59,7 @@ export class JobState {
   #heard: SavedProgress;
   #standing: RecordedStatus = "running";
   #results: Manifest | undefined;
+  #trainerVersion: string | undefined;
 
   constructor(heard: SavedProgress = NO_PROGRESS) {
     this.#heard = heard;
@@ -86,6 +87,11 @@ export class JobState {
     return this.#results;
   }
 
+  /** The version of the trainer that made the results, if `job_done` has named it. */
+  get trainerVersion(): string | undefined {
+    return this.#trainerVersion;
+  }
+
   get outcome(): JobOutcome {
     return outcomeOf(this.#heard);
   }
@@ -105,6 +111,7 @@ export class JobState {
     this.#standing = statusAfter(event);
     if (event.type === "job_done") {
       this.#results = event.results;
+      this.#trainerVersion = event.trainer_version;
       this.#heard = { ...this.#heard, done: event.stopped_early ? "stopped_early" : "whole" };
     }
     if (event.type !== "job_metric") return;

@@ -20,6 +20,7 @@ import {
 import { eligibleWorkers, type QueueStatus, queueStatusOf } from "./queue_status.ts";
 import { refusalReason } from "./refusal.ts";
 import { trainerObjections } from "./trainer_objection.ts";
+import { preferredFirst, preferredTrainerOf, withKeptTrainer } from "./trainer_preference.ts";
 import { chooseWorkers, mismatchOf, needsOf } from "./worker_choice.ts";
 
 /** One worker's verdict on a job. */
@@ -55,8 +56,10 @@ export async function dryRun(
   const inputs = withExpectedInputs(own, request.after);
   await using linked = await LinkedSession.open(options);
   const addressed = await addressedRequest(request, linked.session, options.signal);
-  const constraints = { ...addressed, runner: request.spec.runner };
   const { list } = await linked.session.discover({});
+  const preferredTrainer = await preferredTrainerOf(request);
+  const kept = withKeptTrainer({ ...addressed, preferredTrainer }, list.workers);
+  const constraints = { ...kept, runner: request.spec.runner };
   const unfit = await trainerObjections(request, eligibleWorkers(list, needsOf(constraints)));
   const workers = list.workers.filter(({ peer_id }) => !unfit.has(peer_id));
   const { candidates } = chooseWorkers(workers, constraints);
@@ -81,10 +84,9 @@ export async function dryRun(
   const willing = new Set(
     answers.flatMap(({ worker, objection }) => objection === undefined ? [worker] : []),
   );
-  const chosen = byCachedBytes(candidates, cachedBytes, previousWorker).find(({ peer_id }) =>
-    willing.has(peer_id)
-  )
-    ?.peer_id;
+  const ranked = byCachedBytes(candidates, cachedBytes, previousWorker);
+  const chosen = preferredFirst(ranked, preferredTrainer)
+    .find(({ peer_id }) => willing.has(peer_id))?.peer_id;
   const servers = eligibleWorkers({ workers }, needsOf(constraints));
   for (const view of workers) {
     const objection = mismatchOf(view, constraints);

@@ -65,10 +65,8 @@ export async function followToEnd(
       received: async ({ home, results }) => {
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
-        await saveProvenance({ jobId, worker: job.ranOn ?? worker, ...home }, recordWriter.record, {
-          isShared,
-          log,
-        });
+        const run = { jobId, worker: job.ranOn ?? worker, trainerVersion: state.trainerVersion };
+        await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log });
         await job.received?.({ home, results });
       },
     });

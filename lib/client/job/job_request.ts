@@ -86,6 +86,8 @@ export interface AddressedRequest extends Omit<JobRequest, "worker"> {
   readonly worker?: PeerId;
   /** The only workers and pools that may run it, if others have the wrong sleap-nn and would not refuse. */
   readonly workers?: readonly PeerId[];
+  /** The version of sleap-nn to use if its worker has it. */
+  readonly preferredTrainer?: string | undefined;
 }
 
 /** The fields of a request that determine where it runs. */

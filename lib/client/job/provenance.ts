@@ -74,17 +74,20 @@ export function provenancePathOf(result: string): string {
 
 /** Selects the properties of a worker that can affect results. */
 export function workerFactsOf(id: PeerId, properties: Properties): WorkerFacts {
+  // Of several versions of sleap-nn, only the run itself can say which one it used.
+  const hasSeveral = "sleap_nn_versions" in properties;
   const kept = Object.entries(properties).filter(([name]) =>
-    /^(worker_name|gpu_model)$|_version$/.test(name)
+    /^(worker_name|gpu_model)$|_version$/.test(name) && !(hasSeveral && name.includes("sleap_nn"))
   );
   return { id, ...Object.fromEntries(kept) };
 }
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, folder, files }: HomeResults & {
+  { jobId, worker, trainerVersion, folder, files }: HomeResults & {
     readonly jobId: JobId;
     readonly worker: PeerId;
+    readonly trainerVersion?: string | undefined;
   },
   known: { readonly request_facts?: RequestFacts; readonly worker_facts?: WorkerFacts },
   { isShared, log }: { readonly isShared: boolean; readonly log: Log },
@@ -95,7 +98,10 @@ export async function saveProvenance(
     format: 1,
     job_id: jobId,
     request: known.request_facts,
-    worker: known.worker_facts?.id === worker ? known.worker_facts : { id: worker },
+    worker: {
+      ...known.worker_facts?.id === worker ? known.worker_facts : { id: worker },
+      ...(trainerVersion && { sleap_nn_version: trainerVersion }),
+    },
   } as const;
   const depth = ({ path }: FileEntry) => path.split("/").length;
   const groups = isShared ? groupByRecord(files) : new Map([[PROVENANCE_NAME, files]]);

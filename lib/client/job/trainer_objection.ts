@@ -1,7 +1,7 @@
 /**
  * Checks a job against the sleap-nn version that each worker publishes. This covers what workers cannot
  * refuse by themselves: those of earlier releases have no version table, and no worker sees the labels
- * before the upload.
+ * or models before the upload.
  */
 
 import type { PeerId } from "../../base/id.ts";
@@ -9,11 +9,22 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { NEWEST_LISTED } from "../../sleap/config/config_keys.ts";
+import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
 import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
-import { needsOneAnimal } from "../../sleap/runner/sleap_nn_version.ts";
+import {
+  compareVersions,
+  needsOneAnimal,
+  versionFault,
+} from "../../sleap/runner/sleap_nn_version.ts";
+import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
 import { inputFiles, type JobRequest, type OriginalJob } from "./job_request.ts";
+import { modelConfigs } from "./saved_configs.ts";
+
+const CANNOT_PIN =
+  "The worker is too old for --trainer-version; update sleap-rtc on that worker, or remove the option";
 
 /**
  * Returns why the sleap-nn of some of `workers` must not run the job.
@@ -27,16 +38,29 @@ export async function trainerObjections(
   const objections = new Map<PeerId, string>();
   if (request.spec.runner !== sleapNn.name) return objections;
   let crowding: Promise<string | undefined> | undefined;
+  let heads: Promise<string[]> | undefined;
+  const pinned = pinnedVersion(request.spec);
   for (const { peer_id, metadata } of workers) {
-    const { version } = trainerFactsOf(metadata);
-    if (version === undefined) continue;
-    let fault = isCapable(metadata, "trainer_table") ? undefined : specFault(request.spec, version);
-    if (needsOneAnimal(version)) {
-      fault ??= await (crowding ??= crowdingFault(request.original ?? request));
+    const { version: newest, versions } = trainerFactsOf(metadata);
+    const version = versions.find((one) => one === pinned) ?? newest;
+    const hasTable = isCapable(metadata, "trainer_table");
+    let fault = hasTable || pinned === undefined ? undefined : CANNOT_PIN;
+    if (version !== undefined) {
+      if (!hasTable) fault ??= specFault(request.spec, version);
+      if (compareVersions(version, NEWEST_LISTED) < 0) {
+        fault ??= versionFault(version, await (heads ??= modelHeads(request)));
+      }
+      if (needsOneAnimal(version)) {
+        fault ??= await (crowding ??= crowdingFault(request.original ?? request));
+      }
     }
     if (fault !== undefined) objections.set(peer_id, fault);
   }
   return objections;
+}
+
+async function modelHeads(job: OriginalJob): Promise<string[]> {
+  return (await modelConfigs(job)).flatMap((config) => modelTypeIn(config) ?? []);
 }
 
 /** Returns the IDs by which a task names `workers`. A pool stands for the workers that it starts. */

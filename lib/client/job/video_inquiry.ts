@@ -58,7 +58,8 @@ export async function inquireVideoSupport(
     );
     const room = {
       hasLegacyPredictor: fitting.some(({ metadata }) =>
-        predictionProgramOf(trainerFactsOf(metadata).version) === "track"
+        [trainerFactsOf(metadata).version, ...trainerFactsOf(metadata).versions]
+          .some((version) => predictionProgramOf(version) === "track")
       ),
       ask: (request: JobRequest) => askWorkers(mounted, request, options),
     };

@@ -85,6 +85,12 @@ export const taskTermsSchema = z.object({
 });
 export type TaskTerms = z.infer<typeof taskTermsSchema>;
 
+/** A version of a trainer, such as `0.3.5`. It selects an installation, and is quoted in commands. */
+export const trainerVersionSchema = z.string().regex(
+  /^\d[0-9A-Za-z.+!-]{0,63}$/,
+  "Must be a version, such as 0.3.5",
+);
+
 /** Identifies one run of a job, with everything needed to start the next. */
 export const runOrderSchema = z.object({
   number: z.int().min(1).max(RUNS_MAX),
@@ -96,6 +102,10 @@ export const runOrderSchema = z.object({
   resumed: resumptionSchema.exactOptional(),
   /** GPUs and workers suspected of making earlier runs fail. */
   suspects: needsSchema.shape.suspects.unwrap().exactOptional(),
+  /** The version of the trainer that wrote the run's checkpoints, configurations or models. */
+  preferred_trainer: trainerVersionSchema.exactOptional(),
+  /** Set by the run's worker: the version that it uses. In a keeper's copy, that of the checkpoints. */
+  chosen_trainer: trainerVersionSchema.exactOptional(),
   /** Absent in jobs from clients that predate tasks. */
   terms: taskTermsSchema.exactOptional(),
   /** Tells the owner's other computers how to name the results. Workers do not read it. */

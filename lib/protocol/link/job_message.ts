@@ -8,7 +8,7 @@ import { jobSpecSchema } from "../job/job_spec.ts";
 import { LIVE_MODELS_MAX, liveModelSchema, previewIdSchema } from "../job/live_folder.ts";
 import { FILES_MAX, manifestSchema, relativePathSchema } from "../job/manifest.ts";
 import { missingFileSchema } from "../job/mount.ts";
-import { resumptionSchema } from "../job/run.ts";
+import { resumptionSchema, trainerVersionSchema } from "../job/run.ts";
 import { jobIdSchema, requestIdSchema } from "../name/name.ts";
 import { suspectSchema } from "../worker/queue_message.ts";
 
@@ -97,6 +97,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     results: manifestSchema,
     /** Whether it was stopped on request, in which case the results are partial. */
     stopped_early: z.boolean(),
+    /** The version of the trainer that ran it, if known. Earlier releases omit it. */
+    trainer_version: trainerVersionSchema.exactOptional(),
   }),
   /** The job failed. */
   z.object({

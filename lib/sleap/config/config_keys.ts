@@ -7,6 +7,7 @@ import { findSimilar } from "@optique/core/suggestion";
 import { z } from "zod";
 import { quote } from "../../base/text.ts";
 import type { ConfigFault } from "./config_fault.ts";
+import { installAdvice } from "./install_advice.ts";
 import TABLE from "./sleap_nn_keys.json" with { type: "json" };
 import { readYaml } from "./yaml_text.ts";
 
@@ -19,6 +20,9 @@ const RELEASES: readonly { version: string; added: Changes; removed: Changes }[]
 
 /** The releases whose keys are known, oldest first. */
 export const LISTED_VERSIONS: readonly string[] = RELEASES.map(({ version }) => version);
+
+/** The newest release whose keys are known. */
+export const NEWEST_LISTED: string = LISTED_VERSIONS.reduce((_older, newer) => newer);
 
 /** YAML's key for copying other sections into this one. */
 const MERGE_KEY = "<<";
@@ -77,11 +81,12 @@ function unknownPath(
 
 function explain(path: readonly string[], version: string, sections: Sections): string {
   const [section, name = ""] = [path.slice(0, -1).join("."), path.at(-1)];
-  const since = LISTED_VERSIONS.slice(LISTED_VERSIONS.indexOf(version))
-    .find((later) => acceptedKeys(later).get(section)?.includes(name));
-  if (since !== undefined) {
+  const accepting = LISTED_VERSIONS.slice(LISTED_VERSIONS.indexOf(version))
+    .filter((later) => acceptedKeys(later).get(section)?.includes(name));
+  const [since, newest] = [accepting[0], accepting.at(-1)];
+  if (newest !== undefined) {
     return `${path.join(".")} needs sleap-nn ${since} or newer, but the worker has ${version}; ` +
-      "update sleap-nn on that worker, or remove the key";
+      `${installAdvice(newest)}, or remove the key`;
   }
   const problem = `sleap-nn ${version} has no key ${quote(name)} ${placeOf(section)}`;
   const homes = [...sections].flatMap(([home, names]) => names.includes(name) ? [home] : []);

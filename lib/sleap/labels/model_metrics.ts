@@ -8,6 +8,7 @@ import { z } from "zod";
 import { readText, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
+import { writerVersion } from "../config/writer_version.ts";
 import { readYaml } from "../config/yaml_text.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
 
@@ -134,7 +135,7 @@ export async function readModelMetrics(
 }
 
 function missingReason(config: string, hasFiles: boolean): Pick<ModelMetrics, "missing_reason"> {
-  const version = /^sleap_nn_version: *['"]?(\d\S*)/m.exec(config)?.[1];
+  const version = writerVersion(config);
   if (version === undefined) return {};
   if (compareVersions(version, METRICS_SINCE) < 0) return { missing_reason: "old_sleap_nn" };
   return hasFiles ? {} : { missing_reason: "not_evaluated" };

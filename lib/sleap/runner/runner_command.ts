@@ -23,6 +23,8 @@ export interface InstalledProgram {
   readonly isVersionReported?: boolean;
   /** Whether it was installed from a repository or folder, and so may differ from that release. */
   readonly isFromSource?: boolean;
+  /** Whether `sleap-rtc trainer install` installed it. */
+  readonly isManaged?: boolean;
   /** The Python that runs it, if it is an installer's unmodified script. */
   readonly python?: string;
 }
@@ -38,6 +40,8 @@ export interface DeclaredCommand {
 export interface Executables {
   /** The runners' programs, by name. */
   readonly programs: Readonly<Record<string, InstalledProgram>>;
+  /** Further versions of sleap-nn. `trainer_choice.ts` moves a job's version into `programs`. */
+  readonly otherTrainers?: readonly InstalledProgram[];
   /** The custom commands, by name. */
   readonly commands?: Readonly<Record<string, DeclaredCommand>>;
   /** Further variables that jobs inherit, as patterns for `isInherited`. */

@@ -3,7 +3,8 @@
 import { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { UploadedKey } from "../config/config_files.ts";
-import { unknownKeyFault } from "../config/config_keys.ts";
+import { NEWEST_LISTED, unknownKeyFault } from "../config/config_keys.ts";
+import { installAdvice } from "../config/install_advice.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
@@ -245,8 +246,9 @@ function pinObjection(
 ): string | undefined {
   const version = versionOf(executables);
   if (wanted === undefined || wanted === version) return undefined;
-  return `All parts of this job must run on sleap-nn ${wanted}, but the worker has ` +
-    `${version ?? "an unknown version"}; start a worker with ${wanted}, or submit the job again`;
+  const others = (executables.otherTrainers ?? []).flatMap((other) => other.version ?? []);
+  return `The job must run on sleap-nn ${wanted}, but the worker has ` +
+    `${[version ?? "an unknown version", ...others].join(", ")}; ${installAdvice(wanted)}`;
 }
 
 /** Models predict together only as the two steps of a top-down pipeline. */
@@ -265,8 +267,8 @@ function shardObjection(
 ): string | undefined {
   const isAble = pythonOf(executables) !== undefined && canShard(versionOf(executables));
   if (shards === undefined || isAble) return undefined;
-  return "Shards need sleap-nn 0.3.1 or newer, installed with uv, pip or conda; update it on that " +
-    "worker, or add --shards off";
+  return "Shards need sleap-nn 0.3.1 or newer, installed with uv, pip or conda; " +
+    `${installAdvice(NEWEST_LISTED)}, or add --shards off`;
 }
 
 /** Returns the options of each prediction that a job makes. */

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { utf8Length } from "../../base/utf8.ts";
 import { jobFields, runNameSchema, VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
 import { relativePathSchema } from "../../protocol/job/manifest.ts";
-import { DEPENDENCIES_MAX } from "../../protocol/job/run.ts";
+import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { SENT_KEYS } from "../config/config_files.ts";
 import { framesSchema } from "./frame_selection.ts";
 import { EXPORT_FORMATS } from "./prediction_export.ts";
@@ -60,7 +60,7 @@ const sleapNnFields = {
   runner: z.literal("sleap-nn"),
   ...jobFields,
   /** The only version of sleap-nn that may run it. Workers of earlier releases refuse the field. */
-  trainer_version: z.string().min(1).max(64).optional(),
+  trainer_version: trainerVersionSchema.optional(),
   /**
    * Set if the labels are a temporary package made from the owner's videos, so the results must
    * refer to those videos. `if_possible` if the owner can recover the package, as from an archive.

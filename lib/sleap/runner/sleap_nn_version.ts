@@ -5,7 +5,8 @@
  * `../config/config_keys.ts`.
  */
 
-import { LISTED_VERSIONS } from "../config/config_keys.ts";
+import { LISTED_VERSIONS, NEWEST_LISTED } from "../config/config_keys.ts";
+import { installAdvice } from "../config/install_advice.ts";
 
 export type PredictionProgram = "track" | "predict";
 
@@ -118,7 +119,7 @@ export function knownBugFault(version: string, uses: readonly TrainerUse[]): str
     uses.includes(use) && !isOlder(version, since) && isOlder(version, fixedIn)
   );
   return bug &&
-    `sleap-nn ${version} ${bug.effect}; update sleap-nn on that worker to ${bug.fixedIn} or newer`;
+    `sleap-nn ${version} ${bug.effect} (fixed in ${bug.fixedIn}); ${installAdvice(NEWEST_LISTED)}`;
 }
 
 /**
@@ -140,8 +141,8 @@ export function versionFault(
   for (const [since, brought] of Object.entries(LATER)) {
     const word = words.find((word) => brought.includes(word));
     if (word === undefined || !isOlder(version, since)) continue;
-    return `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; update ` +
-      "sleap-nn on that worker, or remove the option";
+    return `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; ` +
+      `${installAdvice(NEWEST_LISTED)}, or remove the option`;
   }
   return undefined;
 }

@@ -5,30 +5,48 @@ import type { InstalledProgram } from "./runner_command.ts";
 
 /** What a worker advertises about its sleap-nn. */
 export interface TrainerFacts {
+  /** Its default, which is the newest. */
   readonly version: string | undefined;
-  /** Whether the worker can run stages in the trainer's Python. Assumed of earlier releases. */
-  readonly hasPython: boolean;
+  /** All that it has, the default first. */
+  readonly versions: readonly string[];
+  /** Those whose Python it can run stages in. Assumed of earlier releases. */
+  readonly withPython: readonly string[];
 }
 
+/** A list property holds at most this many. */
+const VERSIONS_MAX = 64;
+
 /**
- * Returns the properties for a worker's sleap-nn. Clients of earlier releases send shards to any worker
- * that has `sleap_nn_version`. A wrapper cannot run shards, so its version gets another name.
+ * Returns the properties for a worker's installations, of which the first is the default. Earlier
+ * releases see only that one. Their clients send shards to any worker that has `sleap_nn_version`. A
+ * wrapper cannot run shards, so its version gets another name.
  */
-export function trainerProperties(
-  { version, python, isVersionReported }: InstalledProgram,
-): Properties {
+export function trainerProperties(trainers: readonly InstalledProgram[]): Properties {
+  const [first, ...others] = trainers;
+  if (first === undefined) return {};
+  const { version, python, isVersionReported } = first;
   const isWrapper = python === undefined && isVersionReported === true;
+  const wrapped = isWrapper ? version : others.find((one) => one.python === undefined)?.version;
+  const versions = trainers.flatMap((one) => one.version ?? []).slice(0, VERSIONS_MAX);
   return {
-    ...(version && { [isWrapper ? "wrapped_sleap_nn_version" : "sleap_nn_version"]: version }),
+    ...(version && !isWrapper && { sleap_nn_version: version }),
+    ...(wrapped && { wrapped_sleap_nn_version: wrapped }),
+    ...(others.length > 0 && { sleap_nn_versions: versions }),
     ...(python === undefined && { lacks_trainer_python: true }),
   };
 }
 
 /** Reads a worker's properties. */
 export function trainerFactsOf({ properties }: Metadata): TrainerFacts {
-  const version = properties["sleap_nn_version"] ?? properties["wrapped_sleap_nn_version"];
-  return {
-    version: typeof version === "string" ? version : undefined,
-    hasPython: properties["lacks_trainer_python"] !== true,
-  };
+  const { sleap_nn_versions: listed, wrapped_sleap_nn_version: wrapped } = properties;
+  const stated = properties["sleap_nn_version"] ?? wrapped;
+  const version = typeof stated === "string" ? stated : undefined;
+  const versions = Array.isArray(listed) ? listed : version === undefined ? [] : [version];
+  const withoutPython = properties["lacks_trainer_python"] === true ? version : wrapped;
+  return { version, versions, withPython: versions.filter((one) => one !== withoutPython) };
+}
+
+/** Returns whether a worker has that version of sleap-nn. */
+export function hasTrainer(metadata: Metadata, version: string): boolean {
+  return trainerFactsOf(metadata).versions.includes(version);
 }

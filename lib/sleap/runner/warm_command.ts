@@ -7,6 +7,7 @@ import CLIENT from "../python/warm_client.py" with { type: "text" };
 import SERVER from "../python/warm_server.py" with { type: "text" };
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
+import { trainersOf } from "./trainer_choice.ts";
 
 /** What a prediction imports, in any version. The last ones are imported only while it runs. */
 const PREDICTION_MODULES = [
@@ -37,14 +38,16 @@ export function cachesCommand(python: string, folder: string): RunnerCommand {
 /** The line that the server prints once clients can connect. */
 export const LISTENING = "listening";
 
-/** Returns the server for these stages, or `undefined` if none is a program for sleap-nn's Python. */
+/** Returns the server for these stages, or `undefined` if none is a program for a trainer's Python. */
 export function serverCommand(
   stages: readonly Stage[],
-  { programs }: Pick<Executables, "programs">,
+  executables: Pick<Executables, "programs" | "otherTrainers">,
   folder: string,
 ): RunnerCommand | undefined {
-  const python = programs["sleap-nn"]?.python;
-  const first = stages.find(({ command }) => isProgramFor(python, command));
+  const trainers = trainersOf(executables);
+  const first = stages.find(({ command }) =>
+    trainers.some(({ python }) => isProgramFor(python, command))
+  );
   return first &&
     {
       ...first.command,

@@ -18,6 +18,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
+import { boundVersion, trainerRemark, withTrainer } from "../../sleap/runner/trainer_choice.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { failed } from "../core/jobs/verdict.ts";
@@ -106,11 +107,12 @@ export class JobBench {
   begin(job: BenchJob, folder: JobFolder): void {
     const { owner, spec, reported } = job;
     if (reported !== undefined) return this.#launch(job, folder, { type: "adopted", reported });
-    const { preparation } = this.#options;
+    const { preparation, executables } = this.#options;
     const gpuMemoryUsedMb = mostUsedMb(this.#gpusOf(job.slots));
     const prepare = async (ended: AbortSignal) => {
       const labels = await preparation.prepareLabels(owner.client_id, spec, folder, ended);
-      for (const text of labels.notes) this.#dispatch({ type: "remarked", jobId: job.jobId, text });
+      const notes = [trainerRemark(spec, executables) ?? [], labels.notes].flat();
+      for (const text of notes) this.#dispatch({ type: "remarked", jobId: job.jobId, text });
       await writeNames(folder, labels);
       return folder.pathsWith(await withPaddedPaths(labels.copies, folder, spec));
     };
@@ -167,7 +169,7 @@ export class JobBench {
     }
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
-      executables: { ...executables, gpuUuids },
+      executables: { ...withTrainer(executables, boundVersion(spec)), gpuUuids },
       sandbox,
       clock,
       from,

@@ -5,6 +5,8 @@
 
 import type { PeerId } from "../../base/id.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
+import type { Executables } from "../../sleap/runner/runner_command.ts";
+import { bindTrainer, boundVersion } from "../../sleap/runner/trainer_choice.ts";
 import type { JobConditions, JobInquiry } from "../core/jobs/job_question.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import { bytesHad, type FilePlaces } from "./bytes_had.ts";
@@ -12,10 +14,11 @@ import type { JobGpu } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 
 export interface JobExaminationOptions {
+  readonly executables: Executables;
   /** The GPU of each slot. Absent if no driver is queried. */
   readonly gpus?: readonly JobGpu[] | undefined;
-  /** Returns why a runner failed its last self-test, if it did. */
-  readonly runnerFault?: (runner: string) => string | undefined;
+  /** Returns why a runner, or that version of its trainer, failed its last self-test, if it did. */
+  readonly runnerFault?: (runner: string, version: string | undefined) => string | undefined;
   /** Returns why the queue reserves a free slot for another job. If absent, there is no queue. */
   readonly queueObjection?: (client: PeerId, job: JobInquiry, slot: number) => string | undefined;
 }
@@ -36,6 +39,14 @@ export class JobExamination {
     this.#parts = parts;
   }
 
+  /** Returns a client's question with the job bound to one of this worker's trainers. */
+  withChosenTrainer(question: JobInquiry): JobInquiry {
+    const { executables, runnerFault } = this.#options;
+    const isBroken = (version: string) =>
+      runnerFault?.(question.spec.runner, version) !== undefined;
+    return { ...question, spec: bindTrainer(question.spec, executables, isBroken) };
+  }
+
   /** Returns the current conditions for a client's job. */
   conditionsFor(client: PeerId, job: JobInquiry): JobConditions {
     const { gpus = [], runnerFault, queueObjection } = this.#options;
@@ -44,7 +55,7 @@ export class JobExamination {
     return {
       gpuFault: isAnyWell ? undefined : gpus[0]?.objection,
       gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
-      trainerFault: runnerFault?.(job.spec.runner),
+      trainerFault: runnerFault?.(job.spec.runner, boundVersion(job.spec)),
       queueObjections: slots.map((slot) => queueObjection?.(client, job, slot)),
     };
   }

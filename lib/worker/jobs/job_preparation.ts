@@ -28,6 +28,7 @@ import { learntMap, movedTogether } from "../../sleap/runner/foreign_path.ts";
 import { runnerCalled, runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
+import { boundVersion, withTrainer } from "../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import { type WorkerSearch, type WorkerVideo, WorkerVideos } from "../inputs/worker_videos.ts";
 
@@ -60,12 +61,13 @@ export interface PreparedFolder {
   manifest(): Promise<Manifest | undefined>;
 }
 
-export interface PreparationOptions {
+/** The programs found at startup. */
+type Programs = Pick<Executables, "programs" | "otherTrainers">;
+
+export interface PreparationOptions extends Programs {
   readonly mounts: MountTable;
   /** The path mappings in the worker's settings. */
   readonly maps: readonly PathMap[];
-  /** The programs found at startup. */
-  readonly programs: Executables["programs"];
   /** Returns the disk space that could be freed for a job's inputs. */
   readonly spareableBytes: () => number;
   /** Maximum upload size per job. By default, only the disk limits it. */
@@ -76,7 +78,7 @@ export class JobPreparation {
   readonly #folder: string;
   readonly #mounts: MountTable;
   readonly #maps: readonly PathMap[];
-  readonly #programs: Executables["programs"];
+  readonly #installed: Programs;
   readonly #spareableBytes: () => number;
   readonly #inputsBytesMax: number;
   readonly #memory: MapMemory;
@@ -84,12 +86,12 @@ export class JobPreparation {
 
   /** @param folder The worker's folder, which holds jobs and learnt path mappings. */
   constructor(folder: string, options: PreparationOptions) {
-    const { mounts, maps, programs, spareableBytes, inputsBytesMax = Infinity } = options;
+    const { mounts, maps, spareableBytes, inputsBytesMax = Infinity } = options;
     this.#folder = folder;
     this.#inputsBytesMax = inputsBytesMax;
     this.#mounts = mounts;
     this.#maps = maps;
-    this.#programs = programs;
+    this.#installed = options;
     this.#spareableBytes = spareableBytes;
     this.#memory = new MapMemory(folder);
     this.#videos = new WorkerVideos(mounts);
@@ -134,9 +136,9 @@ export class JobPreparation {
   }
 
   /** Refuses a job whose trainer has been uninstalled since the worker started. */
-  async checkTrainer({ runner }: JobSpec): Promise<Refused | undefined> {
-    const name = runnerCalled(runner)?.program?.name;
-    const path = name === undefined ? undefined : this.#programs[name]?.path;
+  async checkTrainer(spec: JobSpec): Promise<Refused | undefined> {
+    const name = runnerCalled(spec.runner)?.program?.name;
+    const path = name === undefined ? undefined : this.#programsFor(spec)[name]?.path;
     if (path === undefined) return undefined;
     if (await within(isExecutable(path), CHECK_MS, TIMEOUT_MESSAGE)) return undefined;
     const reason =
@@ -190,6 +192,10 @@ export class JobPreparation {
     );
   }
 
+  #programsFor(spec: JobSpec): Executables["programs"] {
+    return withTrainer(this.#installed, boundVersion(spec)).programs;
+  }
+
   async #prepareLabels(
     client: PeerId,
     spec: JobSpec,
@@ -206,7 +212,8 @@ export class JobPreparation {
       await hdf5Among(videos.flatMap(({ match }) => match?.paths ?? [])),
     );
     const copies = new Map<string, string>();
-    const opensUnread = predictionProgramOf(this.#programs["sleap-nn"]?.version) === "track";
+    const opensUnread =
+      predictionProgramOf(this.#programsFor(spec)["sleap-nn"]?.version) === "track";
     const names: PathPair[][] = [];
     const { origins = [] } = await folder.manifest() ?? {};
     const origin = (path: string | undefined) =>

@@ -24,7 +24,6 @@ import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
 import type { SlotWork } from "../../protocol/worker/worker.ts";
-import type { Executables } from "../../sleap/runner/runner_command.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import type { JobInquiry, PendingRequest } from "../core/jobs/job_question.ts";
@@ -44,7 +43,6 @@ export interface JobServiceOptions extends JobExaminationOptions {
   /** Holds jobs, cached inputs and partial files. */
   readonly folder: string;
   readonly roomId: RoomId;
-  readonly executables: Executables;
   /** If absent, jobs run without a sandbox. */
   readonly sandbox?: Sandbox | undefined;
   /** The names of the runners that it offers. */
@@ -127,6 +125,7 @@ export class JobService {
       mounts,
       maps,
       programs: options.executables.programs,
+      otherTrainers: options.executables.otherTrainers ?? [],
       spareableBytes: () => cleaner.reclaimableBytes,
       inputsBytesMax: options.inputsBytesMax,
     });
@@ -222,8 +221,9 @@ export class JobService {
   /** Handles a client's message. */
   onMessage(client: PeerId, message: JobMessage | TransferMessage): void {
     if (message.type === "job_reserve" || message.type === "job_inquire") {
-      const conditions = this.#examination.conditionsFor(client, message);
-      return this.#push({ type: "client_inquired", client, question: message, conditions });
+      const question = this.#examination.withChosenTrainer(message);
+      const conditions = this.#examination.conditionsFor(client, question);
+      return this.#push({ type: "client_inquired", client, question, conditions });
     }
     if ("purpose" in message && message.purpose === "early") {
       return this.#sessions.hearEarly(client, message);

@@ -24,7 +24,7 @@ const IDLE_MS = 30 * SECOND_MS;
 const LISTEN_MS = MINUTE_MS;
 
 export interface WarmSlotOptions {
-  readonly executables: Pick<Executables, "programs">;
+  readonly executables: Pick<Executables, "programs" | "otherTrainers">;
   readonly sandbox?: Sandbox | undefined;
   readonly warn: (error: unknown) => void;
   readonly idleMs?: number;

@@ -44,7 +44,8 @@ export interface SandboxOptions {
 export class Sandbox {
   readonly #bubblewrap: string;
   readonly #options: SandboxOptions;
-  #bytecode: string | undefined;
+  /** The folder with the bytecode of each Python that needs one. */
+  readonly #bytecode = new Map<string, string | undefined>();
 
   private constructor(bubblewrap: string, options: SandboxOptions) {
     this.#bubblewrap = bubblewrap;
@@ -73,9 +74,9 @@ export class Sandbox {
     return sandbox;
   }
 
-  /** Makes jobs read Python's bytecode from this folder, or from the installation without one. */
-  useBytecode(folder: string | undefined): void {
-    this.#bytecode = folder;
+  /** Makes `python` read its bytecode from this folder, or from the installation without one. */
+  useBytecode(python: string, folder: string | undefined): void {
+    this.#bytecode.set(python, folder);
   }
 
   /**
@@ -91,7 +92,7 @@ export class Sandbox {
       .flatMap(({ program, args }) => started.includes(program) ? args : [])
       .map((arg) => arg.replace(/^-[^=]*=/, ""));
     const places = await Promise.all(started.map((path) => programPaths(path, environment)));
-    const bytecode = this.#bytecode;
+    const bytecode = started.map((path) => this.#bytecode.get(path)).find(Boolean);
     const shown = view && { as: "read", path: view.path, source: view.source } as const;
     const sandbox = await this.#commandPrefix(folder, {
       environment,

@@ -116,7 +116,7 @@ async function prepareCaches(options: TrialOptions): Promise<void> {
       .finally(() => preparations.delete(bytecodeFolder));
   preparations.set(bytecodeFolder, running);
   await running;
-  sandbox.useBytecode(existsSync(bytecodeFolder) ? bytecodeFolder : undefined);
+  sandbox.useBytecode(python, existsSync(bytecodeFolder) ? bytecodeFolder : undefined);
 }
 
 function resultOf(attempt: Attempt): TrialResult {

@@ -1,6 +1,8 @@
 /**
  * Tracks on which of a worker's slots the trainer works. A slot is tested at startup, after jobs have
  * failed suspiciously, and for as long as it fails. Only a failed test takes a slot out of service.
+ *
+ * A test tries each installed version. If only some fail, the worker stops offering those instead.
  */
 
 import { errorMessage } from "../../base/error_message.ts";
@@ -23,14 +25,18 @@ const STREAK_MIN = 4;
 /** Maximum length of a fault. With its prefix, it must fit into a property. */
 const FAULT_LENGTH_MAX = 400;
 
+/** Undefined if a worker's only trainer does not tell. */
+type Version = string | undefined;
+
 export interface TrainerWatchOptions {
   /** For each slot, its GPU's name in the log, such as `GPU 2`; undefined if it needs none. */
   readonly slots: readonly (string | undefined)[];
-  readonly attempt: (slot: number, ended: AbortSignal) => Promise<TrialResult>;
+  readonly attempt: (slot: number, ended: AbortSignal, version: Version) => Promise<TrialResult>;
   readonly isBusy: (slot: number) => boolean;
   /** The runner whose trainer it is. */
   readonly runner: string;
-  readonly version: string | undefined;
+  /** The installed versions; at least one. */
+  readonly versions: readonly Version[];
   readonly clock: Clock;
   readonly log: Log;
   /** Called when a slot's properties have changed. While `isTesting`, it must take no job. */
@@ -38,12 +44,17 @@ export interface TrainerWatchOptions {
   readonly againMs?: number;
 }
 
+/** The fields of the log entry for one test. */
+type TestEvent = { readonly event: string; readonly took_ms: number };
+
 interface Slot {
   readonly position: number;
   /** Why its last test failed. */
   fault?: string | undefined;
-  /** Set once a test has run without any error. */
-  passed?: { readonly device: string | undefined };
+  /** Why versions failed their last test, if another one passed. */
+  broken: ReadonlyMap<Version, string>;
+  /** The versions whose test has run without any error, with the devices that they named. */
+  readonly passed: Map<Version, string | undefined>;
   /** Resolves with the first result of a test that has taken the slot from service. */
   testing?: Promise<void> | undefined;
   /** Jobs that failed with a machine's error since its last test or successful job. */
@@ -61,7 +72,13 @@ export class TrainerWatch {
 
   constructor(options: TrainerWatchOptions) {
     this.#options = options;
-    this.#slots = options.slots.map((_, position) => ({ position, suspicions: 0, streak: 0 }));
+    this.#slots = options.slots.map((_, position) => ({
+      position,
+      broken: new Map(),
+      passed: new Map(),
+      suspicions: 0,
+      streak: 0,
+    }));
   }
 
   /** Why the trainer works on no slot; undefined if it may work on one. */
@@ -71,14 +88,20 @@ export class TrainerWatch {
       : undefined;
   }
 
+  /** Why a version must get no jobs, although others work. */
+  faultOf(version: Version): string | undefined {
+    const fault = this.#slots.find(({ broken }) => broken.has(version))?.broken.get(version);
+    return fault && `${fault} (version ${version})`;
+  }
+
   /** The trainer's properties in the worker's entry. */
   get properties(): Properties {
     const { runner: tried_runner } = this.#options;
     if (this.fault !== undefined) return { tried_runner, trainer_fault: this.fault };
     const isWaiting = ({ testing, fault }: Slot) => testing !== undefined || fault !== undefined;
     if (this.#slots.every(isWaiting)) return { tried_runner, is_trying_trainer: true };
-    const passed = this.#slots.find((slot) => slot.passed !== undefined)?.passed;
-    return passed === undefined ? {} : { tried_runner, trainer_device: passed.device ?? null };
+    const devices = this.#slots.flatMap(({ passed }) => [...passed.values()]);
+    return devices.length === 0 ? {} : { tried_runner, trainer_device: devices[0] ?? null };
   }
 
   /** A slot's additional properties. Every release keeps jobs off a GPU with `gpu_fault`. */
@@ -94,11 +117,14 @@ export class TrainerWatch {
     await Promise.all(this.#idle().map((slot) => this.#test(slot)));
   }
 
-  /** Tests these slots, whose job has ended. Resolves with whether any of them is faulty. */
-  async confirmFault(positions: readonly number[]): Promise<boolean> {
+  /**
+   * Tests these slots, whose job has ended. Resolves with whether one of them, or the job's
+   * version, is faulty.
+   */
+  async confirmFault(positions: readonly number[], version?: string): Promise<boolean> {
     const slots = this.#at(positions);
     await Promise.all(slots.map((slot) => this.#test(slot, { isAlone: true })));
-    return slots.some(({ fault }) => fault !== undefined);
+    return slots.some(({ fault, broken }) => fault !== undefined || broken.has(version));
   }
 
   /** A job has succeeded on these slots. */
@@ -180,38 +206,64 @@ export class TrainerWatch {
     }
   }
 
-  /** Runs one test and logs it. Returns why it failed. */
+  /** Tests each version and logs the failures. Returns why the first failed, if all did. */
   async #attempt(slot: Slot, againMs: number): Promise<string | undefined> {
-    const { attempt, slots, runner, version, clock, log } = this.#options;
+    const { slots, versions, log } = this.#options;
+    const failures: { version: Version; reason: string; event: TestEvent }[] = [];
+    for (const version of versions) {
+      const failure = await this.#attemptVersion(slot, version);
+      if (this.#ended.signal.aborted) return undefined;
+      if (failure !== undefined) failures.push({ version, ...failure });
+    }
+    const isUsable = failures.length < versions.length;
+    slot.broken = new Map(isUsable ? failures.map(({ version, reason }) => [version, reason]) : []);
+    const gpu = slots[slot.position];
+    const effect = gpu === undefined ? "rejects jobs that need it" : "gives that GPU no jobs";
+    const next = isUsable
+      ? "the worker uses its other versions; repair this one, and restart the worker"
+      : `the worker ${effect} and will test again in ${formatDuration(againMs)}`;
+    for (const { version, reason, event } of failures) {
+      const problem = `${this.#nameOf(version)} cannot train on ${gpu ?? "this computer"}`;
+      log.write("error", `${problem}: ${reason}; ${next}`, event);
+    }
+    return isUsable ? undefined : failures[0]?.reason;
+  }
+
+  #nameOf(version: Version): string {
+    return `${this.#options.runner} ${version ?? "(unknown version)"}`;
+  }
+
+  /** Runs one test. Returns its failure, and logs any other result. */
+  async #attemptVersion(
+    slot: Slot,
+    version: Version,
+  ): Promise<{ reason: string; event: TestEvent } | undefined> {
+    const { attempt, slots, clock, log } = this.#options;
     const ended = this.#ended.signal;
-    const name = `${runner} ${version ?? "(unknown version)"}`;
+    const name = this.#nameOf(version);
     const gpu = slots[slot.position];
     const on = gpu === undefined ? "" : ` on ${gpu}`;
     log.write("info", `Running a short training self-test with ${name}${on}`);
     const since = clock.now();
-    const result = await attempt(slot.position, ended)
+    const result = await attempt(slot.position, ended, version)
       .catch((error: unknown): TrialResult => ({ state: "fails", reason: errorMessage(error) }));
     if (ended.aborted) return undefined;
     const event = { event: "trainer_tried", took_ms: Math.round(clock.now() - since) };
     const error = result.state === "fails" ? result.reason : result.complaint;
     if (error === undefined && result.state === "works") {
-      slot.passed = { device: result.device };
+      slot.passed.set(version, result.device);
       const device = gpu ?? result.device;
       log.write("info", `${name} passed its self-test${device ? `, on ${device}` : ""}`, event);
       return undefined;
     }
     const reason = (error ?? "").slice(0, FAULT_LENGTH_MAX);
     // An unknown error may be the test's own, unless the same test has passed before.
-    if (result.state === "works" && (slot.passed === undefined || isOutOfGpuMemory(reason))) {
+    if (result.state === "works" && (!slot.passed.has(version) || isOutOfGpuMemory(reason))) {
       const next = "the worker still accepts jobs, because they may not be affected";
       log.write("warning", `${name} failed its self-test${on}: ${reason}; ${next}`, event);
       return undefined;
     }
-    const effect = gpu === undefined ? "rejects jobs that need it" : "gives that GPU no jobs";
-    const next = `the worker ${effect} and will test again in ${formatDuration(againMs)}`;
-    const place = gpu ?? "this computer";
-    log.write("error", `${name} cannot train on ${place}: ${reason}; ${next}`, event);
-    return reason;
+    return { reason, event };
   }
 }
 

@@ -11,6 +11,7 @@ import {
   NO_CUDA_DEVICES,
   pythonCommand,
 } from "../../sleap/runner/runner_command.ts";
+import { rankInstallations } from "../../sleap/runner/trainer_choice.ts";
 import { runPlanOf } from "./job_process.ts";
 import { PlannedProcess } from "./planned_process.ts";
 import { TrainerOutput } from "./trainer_output.ts";
@@ -45,17 +46,28 @@ export function mayAskForVersion(name: string, head: string): boolean {
 }
 
 /**
- * Returns `executables` with the version that sleap-nn reports, unless its own metadata has it. The
+ * Returns `executables` with the version that each sleap-nn reports, unless its own metadata has it. The
  * answer overrides metadata next to a wrapper, which may run another installation.
  */
 export async function withReportedVersion(
   executables: Omit<Executables, "self">,
   query: VersionQuery,
 ): Promise<Omit<Executables, "self">> {
-  const program = executables.programs["sleap-nn"];
-  if (program === undefined || program.version !== undefined && program.python !== undefined) {
-    return executables;
+  const { programs, otherTrainers = [], ...rest } = executables;
+  const trainers: InstalledProgram[] = [];
+  for (const program of [...Object.values(programs), ...otherTrainers]) {
+    trainers.push(await reported(program, rest.passedVariables ?? [], query));
   }
+  return { ...rest, ...rankInstallations(trainers) };
+}
+
+async function reported(
+  program: InstalledProgram,
+  passedVariables: readonly string[],
+  query: VersionQuery,
+): Promise<InstalledProgram> {
+  const isKnown = program.version !== undefined && program.python !== undefined;
+  if (isKnown || program.isManaged === true) return program;
   if (program.python === undefined) {
     query.log.write(
       "warning",
@@ -64,7 +76,7 @@ export async function withReportedVersion(
         "--sleap-nn.",
     );
   }
-  const answer = await ask(program, executables.passedVariables ?? [], query);
+  const answer = await ask(program, passedVariables, query);
   if ("reason" in answer) {
     if (program.version === undefined && !query.signal.aborted) {
       query.log.write(
@@ -74,11 +86,10 @@ export async function withReportedVersion(
           '--sleap-nn, or a script that runs `sleap-nn "$@"`.',
       );
     }
-    return executables;
+    return program;
   }
-  if (answer.version === program.version) return executables;
-  const reported = { ...program, version: answer.version, isVersionReported: true };
-  return { ...executables, programs: { ...executables.programs, "sleap-nn": reported } };
+  if (answer.version === program.version) return program;
+  return { ...program, version: answer.version, isVersionReported: true };
 }
 
 /** Runs the program with a job's environment, without GPUs, in a folder that is removed afterwards. */

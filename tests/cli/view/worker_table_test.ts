@@ -97,6 +97,22 @@ Deno.test("a failed trainer is shown with its reason", () => {
   match(lines.join("\n"), /^1 of 3 workers, 0 available$/m);
 });
 
+Deno.test("the versions of sleap-nn are listed if the room has several", () => {
+  const listed = (...all: object[]) => {
+    const workers = all.map((properties, at) =>
+      worker(`gpu-${"ab"[at]}-aaaaaaaaaaaaaaaaaaaa`, 1, { metadata: { properties } })
+    );
+    return workerLines(listOf({ ...LIST, workers }), ADMIN, { columns: 100, isColored: false })
+      .filter((line) => line.startsWith("sleap-nn")).join("; ");
+  };
+  const one = { sleap_nn_version: "0.3.5" };
+  equal(listed(one, one), "");
+  equal(
+    listed(one, { ...one, sleap_nn_versions: ["0.3.5", "0.3.4"] }),
+    "sleap-nn 0.3.5: gpu-a, gpu-b; sleap-nn 0.3.4: gpu-b",
+  );
+});
+
 Deno.test("the programs that workers offer are listed", () => {
   const properties = { commands: ["to-csv", "to-nwb"] };
   const list = listOf({

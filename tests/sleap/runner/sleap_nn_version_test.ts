@@ -43,8 +43,9 @@ for (const [version, word, since] of faults) {
       fault,
       since === undefined
         ? undefined
-        : `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; update ` +
-          "sleap-nn on that worker, or remove the option",
+        : `${word} needs sleap-nn ${since} or newer, but the worker has ${version}; run ` +
+          "`sleap-rtc trainer install 0.3.5` on that worker and restart it without --sleap-nn, " +
+          "or remove the option",
     );
   });
 }

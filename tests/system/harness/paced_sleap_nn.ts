@@ -17,13 +17,14 @@ export async function dropFrames(python: string, from: string, to: string): Prom
   await pythonOutput(python, join(import.meta.dirname ?? ".", "dropped_frames.py"), from, to);
 }
 
-/** Creates the environment `folder/paced`, and returns its sleap-nn. */
+/** Creates the environment `folder/name`, and returns its sleap-nn. */
 export async function installPacedSleapNn(
   folder: string,
   base: string,
   version = "0.3.5",
+  name = "paced",
 ): Promise<string> {
-  const venv = join(folder, "paced");
+  const venv = join(folder, name);
   const python = join(venv, "bin", "python");
   await pythonOutput(base, "-m", "venv", "--without-pip", venv);
   const packagesOf = async (one: string) =>

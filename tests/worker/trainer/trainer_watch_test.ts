@@ -21,7 +21,7 @@ function watched(results: (TrialResult | Error)[], againMs = 600_000) {
     },
     isBusy: (slot) => busy.has(slot),
     runner: "sleap-nn",
-    version: "0.3.5",
+    versions: ["0.3.5"],
     clock: systemClock,
     log: { write: (level, message) => void logged.push(`${level} ${message}`) },
     changed: () => {},
@@ -29,6 +29,31 @@ function watched(results: (TrialResult | Error)[], againMs = 600_000) {
   });
   return Object.assign(watch, { tested, logged, busy });
 }
+
+Deno.test("a failing version is withdrawn, and the slot only if all fail", async () => {
+  const failing = new Set<string | undefined>(["0.3.5"]);
+  await using watch = new TrainerWatch({
+    slots: [undefined],
+    attempt: (_slot, _ended, version) => Promise.resolve(failing.has(version) ? ECC : WORKS),
+    isBusy: () => false,
+    runner: "sleap-nn",
+    versions: ["0.3.5", "0.3.4"],
+    clock: systemClock,
+    log: { write: () => {} },
+    changed: () => {},
+  });
+  const faults = () => [watch.fault, watch.faultOf("0.3.5"), watch.faultOf("0.3.4")];
+  await watch.testIdle();
+  deepEqual(faults(), [undefined, "ECC (version 0.3.5)", undefined]);
+  equal(await watch.confirmFault([0], "0.3.5"), true);
+  equal(await watch.confirmFault([0], "0.3.4"), false);
+  failing.clear();
+  await watch.testIdle();
+  deepEqual(faults(), [undefined, undefined, undefined]);
+  failing.add("0.3.5").add("0.3.4");
+  await watch.testIdle();
+  deepEqual(faults(), ["ECC", undefined, undefined]);
+});
 
 Deno.test("a failing trainer is tested until it passes", async () => {
   const results = [new Error("No space left on device") as TrialResult | Error];

@@ -4,6 +4,7 @@ import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { runnerCalled } from "../../../sleap/runner/registry.ts";
 import type { Executables } from "../../../sleap/runner/runner_command.ts";
+import { trainerObjection } from "../../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../slot/refusal.ts";
 import type { JobConditions } from "./job_question.ts";
 
@@ -62,6 +63,6 @@ export function refusalFor(
     const reason = `The inputs are too large: ${bytes} bytes (maximum ${INPUT_BYTES_MAX})`;
     return { code: "too_large", reason };
   }
-  const objection = job.objection(executables);
+  const objection = trainerObjection(job, spec, executables);
   return objection === undefined ? undefined : unsuitable(objection);
 }

@@ -242,7 +242,11 @@ export class JobSlot {
       : verdict.type === "cancelled"
       ? this.#state.lostFor
       : undefined;
-    const fields = verdictFields(reason === undefined ? verdict : { type: "lost", reason });
+    const trainer = this.#state.spec.run?.chosen_trainer;
+    const fields = verdictFields(
+      reason === undefined ? verdict : { type: "lost", reason },
+      trainer,
+    );
     this.#report((stamp) => ({ ...fields, ...stamp, duration_ms }));
     this.#free();
   }

@@ -39,11 +39,16 @@ type Unstamped<Event> = Event extends Ending
   : never;
 
 /** Converts a verdict to an event, without the fields that the slot adds. */
-export function verdictFields(verdict: Verdict): Unstamped<Ending> {
+export function verdictFields(verdict: Verdict, trainer_version?: string): Unstamped<Ending> {
   switch (verdict.type) {
     case "done": {
       const { results, isStoppedEarly: stopped_early } = verdict;
-      return { type: "job_done", results, stopped_early } as const;
+      return {
+        type: "job_done",
+        results,
+        stopped_early,
+        ...(trainer_version && { trainer_version }),
+      } as const;
     }
     case "cancelled": {
       const { reason } = verdict;

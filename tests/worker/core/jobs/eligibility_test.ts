@@ -146,7 +146,7 @@ const versions: [what: string, spec: object, program: object, reason: RegExp][] 
   ["a key of a checkout", withKey("future: 1"), { version: "0.3.5", isFromSource: true }, /^$/],
   ["a key of a custom trainer", withKey("future: 1"), {}, /^$/],
   ["top-down on 0.3.1", PAIR, { version: "0.3.1" }, /^$/],
-  ["top-down on 0.3.2", PAIR, { version: "0.3.2" }, /^sleap-nn 0\.3\.2 loses .* 0\.3\.3 or newer$/],
+  ["top-down on 0.3.2", PAIR, { version: "0.3.2" }, /^sleap-nn 0\.3\.2 loses .* 0\.3\.3\); run `/],
   ["top-down on 0.3.3", PAIR, { version: "0.3.3" }, /^$/],
   ["one model on 0.3.2", { ...PAIR, models: ["a"] }, { version: "0.3.2" }, /^$/],
   [
