@@ -12,6 +12,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "service",
   "worker",
   "pool",
+  "trainer",
   "room",
   "discover",
   "top",
@@ -197,6 +198,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     ),
   ],
   "Maintain a lab": [
+    entry(
+      "trainer",
+      "Install, list or remove sleap-nn for this computer's workers",
+      async () => (await import("./trainer.ts")).trainerCommand,
+    ),
     entry(
       "room",
       "Manage a room and its members",

@@ -27,7 +27,7 @@ import {
   servicePath,
   uninstallService,
 } from "./service/service_manager.ts";
-import { planService, type ServiceRequest } from "./service/service_plan.ts";
+import { planService, prepareServiceTrainer, type ServiceRequest } from "./service/service_plan.ts";
 import { signalCommand } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -107,6 +107,7 @@ const command = defineCommand({
       return report({ installed: false, text }, text);
     }
     if (problems.length > 0) throw new UsageError(problems.join(" "));
+    await prepareServiceTrainer(request, service, { host, io });
     await installService(service, host);
     return report(
       { installed: true },

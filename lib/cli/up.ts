@@ -52,6 +52,7 @@ export const upCommand = defineCommand({
   purpose: "Start a server, a room and a worker on this computer",
   examples: [
     "sleap-rtc up",
+    "sleap-rtc up --install-trainer",
     "sleap-rtc up --room-name 'Fly lab' --mount lab=/mnt/lab",
     "sleap-rtc up --public-url http://gpu-box.example.org:8080",
     "sleap-rtc up --runner demo",

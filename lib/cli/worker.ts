@@ -31,6 +31,7 @@ import { type RoomFlags, roomLayer, roomOptions } from "./option/room_option.ts"
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { runnerChoice } from "./option/runner_option.ts";
 import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option.ts";
+import { installTrainerOption, offerTrainer } from "./option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue } from "./option/typed_value.ts";
 import { workerLayer } from "./option/worker_layer.ts";
 import { runnerSetup, slotPlace } from "./option/worker_setup.ts";
@@ -66,6 +67,7 @@ export const workerOptions = object("Worker", {
     description:
       message`Absolute path to sleap-nn (default: search PATH and uv, pipx and conda environments)`,
   })),
+  installTrainer: installTrainerOption,
   untried: withDefault(
     flag("--untried", {
       description: message`Skip the short training self-test at startup`,
@@ -171,7 +173,10 @@ export async function serveRoom(
   const { name } = place;
   const peerId = identity.peerIdOf(name);
   const leaving = leavingOf(given);
+  await offerTrainer(given, config, io);
   const setup = await runnerSetup(given.runners, config, io.env);
+  const { holdManagedTrainers } = await import("../worker/install/trainer_store.ts");
+  using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
   const { logPermissions } = await import("../os/rights.ts");
   const { selfPlaces } = await import("../os/self_command.ts");
@@ -179,6 +184,7 @@ export async function serveRoom(
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");
   const { runWorker } = await import("../worker/worker.ts");
   const { withReportedVersion } = await import("../worker/trainer/version_query.ts");
+  const { trainerLimitWarning } = await import("../worker/trainer/trainer_limits.ts");
   const { log, stop } = await openLog(given, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   try {
@@ -195,6 +201,8 @@ export async function serveRoom(
     });
     const signal = io.interruption();
     const executables = await withReportedVersion(setup.executables, { log, signal });
+    const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
+    if (limits !== undefined) log.write("warning", limits);
     const hidesGpus = given.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
     const { room, facts, onReady } = await openRoom(log);
     await runWorker({

@@ -23,6 +23,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["node-datachannel", "lib/net/link/webrtc/native_library.ts"],
   ["prom-client", "signaling/metrics/metrics.ts"],
   ["smol-toml", "lib/settings/config_file.ts"],
+  ["smol-toml", "lib/worker/install/package_index.ts"],
   ["socks", "lib/net/paths/socks_handshake.ts"],
   ["uplot", "lib/web/page/line_chart.tsx"],
   ["uqr", "lib/cli/view/qr_code.ts"],

@@ -66,6 +66,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   "lib/worker": {
     jobs: ["trainer", "inputs", "gpu", "core"],
+    install: ["trainer", "gpu", "core"],
     trainer: ["core"],
     inputs: ["core"],
     record: ["core"],

@@ -19,6 +19,7 @@ import { rtcOption } from "../option/rtc_option.ts";
 import { runnerChoice } from "../option/runner_option.ts";
 import { sandboxOption } from "../option/sandbox_option.ts";
 import { keepDaysOption } from "../option/retention_option.ts";
+import { installTrainerOption } from "../option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue, wordValue } from "../option/typed_value.ts";
 
 const poolName = string({
@@ -71,6 +72,7 @@ export const poolOptions = merge(
       description:
         message`Absolute path to sleap-nn on the nodes (default: the one found on this computer)`,
     })),
+    installTrainer: installTrainerOption,
     gpuMemory: optional(option("--gpu-memory", gpuMemoryValue, {
       description: message`GPU memory to report instead of detecting it`,
     })),

@@ -21,10 +21,12 @@ import { encodeInvite } from "../../protocol/signal/invite.ts";
 import { seatName, SEATS } from "../../protocol/worker/pool.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../settings/config.ts";
 import { loadIdentity } from "../../settings/credentials.ts";
+import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import { runWorker, type WorkerReady } from "../../worker/worker.ts";
 import { openLog } from "../option/log_option.ts";
 import { roomLayer } from "../option/room_option.ts";
 import { rtcLayer } from "../option/rtc_option.ts";
+import { offerTrainer } from "../option/trainer_offer.ts";
 import { workerLayer } from "../option/worker_layer.ts";
 import { runnerSetup } from "../option/worker_setup.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -58,9 +60,11 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   // The invite is stored with the keys, because --folder may be under a mount that jobs can read.
   const folder = new PoolFolder(path, join(home, "pools", `${name}.${roomId}.invite`));
   const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self });
+  await offerTrainer(given, config, io);
   // Knowing its workers' programs and mounts lets the pool tell a client at once whether a job
   // would run.
   const setup = await runnerSetup(given.runners, config, io.env);
+  using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
   const { log, stop } = await openLog(given, io, "info");
   using _log = { [Symbol.dispose]: stop };

@@ -12,6 +12,7 @@ import { ConfigError, loadConfig } from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
 import { isSavedUser, roomAccessOf, roomSetting } from "../../settings/room_access.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
+import { lacksTrainer, offerTrainer, type TrainerFlags } from "../option/trainer_offer.ts";
 import { workerLayer } from "../option/worker_layer.ts";
 import { runnerSetup } from "../option/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
@@ -48,8 +49,7 @@ export interface ServiceRequest extends ServiceId {
   readonly args: readonly string[];
   readonly usage: Usage;
   /** The parsed options of `worker` or `up`. */
-  readonly worker?: Parameters<typeof workerLayer>[0] & {
-    readonly runners: readonly string[];
+  readonly worker?: Parameters<typeof workerLayer>[0] & TrainerFlags & {
     readonly leaveJobs: boolean;
     readonly drainTimeout: number | undefined;
   };
@@ -99,8 +99,7 @@ export async function planService(
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
     if (kind === "up" && !args.includes("--no-invite")) args.push("--no-invite");
-    const env = (name: string): string | undefined =>
-      environment[name] ?? (name.endsWith("APPDATA") ? host.env(name) : undefined);
+    const env = serviceEnv(environment, host);
     for (const check of [checkRoom, checkWorker]) {
       try {
         args.push(...await check(request, host, { ...io, env }));
@@ -121,6 +120,25 @@ export async function planService(
     drainSeconds: worker?.drainTimeout,
   };
   return { service, problems };
+}
+
+/**
+ * Installs a missing trainer before the service starts, while the user's proxy settings apply and the
+ * progress is visible. Another user's service installs it at its first start.
+ */
+export async function prepareServiceTrainer(
+  { worker }: ServiceRequest,
+  { user, environment }: Service,
+  { host, io }: { readonly host: Host; readonly io: Io },
+): Promise<void> {
+  if (!worker?.installTrainer || user !== host.user) return;
+  const env = serviceEnv(environment, host);
+  await offerTrainer(worker, await loadConfig(workerLayer(worker), env), { ...io, env });
+}
+
+/** Returns the variables that the service will see. */
+function serviceEnv(environment: Service["environment"], host: Host): Io["env"] {
+  return (name) => environment[name] ?? (name.endsWith("APPDATA") ? host.env(name) : undefined);
 }
 
 function baseService(
@@ -198,10 +216,12 @@ async function checkWorker(
   if (worker === undefined) return [];
   const config = await loadConfig(workerLayer(worker), io.env);
   await openMounts(config);
+  if (worker.installTrainer && await lacksTrainer(worker.runners, config, io.env)) return [];
   const { executables } = await runnerSetup(worker.runners, config, io.env);
-  const found = executables.programs["sleap-nn"]?.path;
-  const isNamed = config.get("worker.sleap_nn") !== undefined;
-  return manager === "windows" && found !== undefined && !isNamed ? ["--sleap-nn", found] : [];
+  const found = executables.programs["sleap-nn"];
+  // A task finds managed trainers by itself, and naming one would hide the others.
+  const isKnown = config.get("worker.sleap_nn") !== undefined || found?.isManaged;
+  return manager === "windows" && found !== undefined && !isKnown ? ["--sleap-nn", found.path] : [];
 }
 
 function warnOfOmissions(id: ServiceId, host: Host): void {

@@ -26,7 +26,10 @@ export function healthOf(
   for (const [part, fault] of [["GPU", gpu], ["trainer", trainer]] as const) {
     if (typeof fault !== "string") continue;
     const says = `The ${part} on ${name} is not working: ${fault}`;
-    const next = "ask the worker's owner to fix it; other workers can still run jobs";
+    const repair = part === "GPU"
+      ? ""
+      : " (`sleap-rtc trainer install` there tests sleap-nn and reinstalls it if needed)";
+    const next = `ask the worker's owner to fix it${repair}; other workers can still run jobs`;
     return { part: "worker", is: "error", says, next, kind: "no_worker" };
   }
   const broken = slots.find(({ properties }) => "gpu_fault" in properties)?.properties;

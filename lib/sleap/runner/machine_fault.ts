@@ -13,7 +13,9 @@ export interface MachineFault {
   readonly advice: string;
 }
 
-const REINSTALL = '`uv tool install --reinstall --torch-backend auto "sleap[nn]"`';
+/** The advice for a broken installation, or one with the wrong PyTorch build. */
+export const REPAIR_ADVICE = "run `sleap-rtc trainer install` on the worker and restart it " +
+  "without --sleap-nn";
 
 /** The advice for a trainer that ends before it does anything. */
 export const START_ADVICE = "sleap-nn does not start; if it does in a shell, add the variables " +
@@ -40,13 +42,12 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
     // From CUDA 12.8 on, PyTorch has no kernels for GPUs older than Turing (capability 7.5).
     /no kernel image is available.*/,
     "gpu",
-    `this PyTorch build does not support the GPU; reinstall with ${REINSTALL} (use cu126 ` +
-    "instead of auto for a GPU from before 2018)",
+    `this PyTorch build does not support the GPU; ${REPAIR_ADVICE}`,
   ],
   [
     /driver version is insufficient|The NVIDIA driver on your system is too old/,
     "worker",
-    `update the NVIDIA driver, or install the PyTorch build for this driver: ${REINSTALL}`,
+    `update the NVIDIA driver, or ${REPAIR_ADVICE}`,
   ],
   [
     /Driver\/library version mismatch|unsupported display driver|forward compatibility was attempted/,
@@ -54,10 +55,17 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
     "the NVIDIA driver was updated while it was loaded; restart the computer",
   ],
   [
+    // Servers without a desktop lack these, and sleap-nn's image libraries link to them.
+    /lib(GL|EGL|glib-2\.0|gthread-2\.0|xcb)\.so[.\d]*: cannot open shared object file/,
+    "worker",
+    "a system library is missing; on Debian or Ubuntu, run " +
+    "`sudo apt install libgl1 libegl1 libglib2.0-0`",
+  ],
+  [
     /[^\s:]+: cannot open shared object file|GLIBC(XX)?_[\d.]+' not found|undefined symbol.*|DLL load failed.*/,
     "worker",
     "a system library is missing or too old; load the cluster's modules before starting the " +
-    "worker, or reinstall sleap-nn",
+    `worker, or ${REPAIR_ADVICE}`,
   ],
   [
     /CUDA-capable device\(s\) is\/are busy/,
@@ -82,12 +90,12 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
   [
     /(ModuleNotFound|Import)Error\b.*|\b\w*(Error|Exception)\b.* \(while importing [\w.]+\)/,
     "worker",
-    'its Python packages are incompatible; reinstall them: `uv tool install --reinstall "sleap[nn]"`',
+    `its Python packages are incompatible; ${REPAIR_ADVICE}`,
   ],
   [
     /^Cannot (start|monitor) the trainer: .*/,
     "worker",
-    "check the worker's sleap-nn and its folder",
+    `check the worker's folder and its sleap-nn, or ${REPAIR_ADVICE}`,
   ],
 ];
 

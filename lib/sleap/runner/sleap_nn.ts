@@ -38,8 +38,8 @@ const PROGRAM = {
   name: "sleap-nn",
   besides: ["sleap"],
   tools: ["sleap", "sleap-nn", "sleap-connect"],
-  advice: 'install it with `uv tool install "sleap[nn]"`, use --sleap-nn PATH, or test without ' +
-    "it using --runner demo",
+  advice: "install it with `sleap-rtc trainer install` or --install-trainer, use --sleap-nn " +
+    "PATH, or test without it using --runner demo",
 } as const;
 
 /**

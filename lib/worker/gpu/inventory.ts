@@ -45,9 +45,16 @@ export interface InventoryOptions extends DriverDeadlines {
   readonly macProcessor?: string;
 }
 
+/** Returns the path of `nvidia-smi`, if it is installed. */
+export function findNvidiaSmi(
+  { env, smiFolders = SMI_FOLDERS }: InventoryOptions,
+): Promise<string | undefined> {
+  return findExecutable("nvidia-smi", env, smiFolders);
+}
+
 /** Detects GPUs. The caller must close the returned source. */
 export async function takeInventory(options: InventoryOptions): Promise<Inventory> {
-  const { env, smiFolders = SMI_FOLDERS } = options;
+  const { env } = options;
   const model = findAppleGpu(env, options.macProcessor);
   if (model !== undefined) return { state: "apple", model };
   const why: string[] = [];
@@ -60,7 +67,7 @@ export async function takeInventory(options: InventoryOptions): Promise<Inventor
       return undefined;
     },
     async () => {
-      const path = await findExecutable("nvidia-smi", env, smiFolders);
+      const path = await findNvidiaSmi(options);
       if (path === undefined) why.push("nvidia-smi was not found");
       return path === undefined ? undefined : new NvidiaSmi(path, options);
     },

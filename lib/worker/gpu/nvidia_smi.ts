@@ -14,6 +14,7 @@ import { describeSharing, type GpuModes, modeObstacle } from "./gpu_mode.ts";
 /** The name comes last, because it is the only field that may contain a comma. */
 const GPU_FIELDS =
   "index,uuid,driver_version,memory.total,memory.used,memory.free,utilization.gpu,name";
+const CAPABILITY_FIELDS = "index,driver_version,compute_cap,name";
 const PROCESS_FIELDS = "gpu_uuid,pid";
 /** Queried separately, because a driver rejects a whole query if it does not know one field. */
 const MODE_FIELDS = "uuid,compute_mode,mig.mode.current,driver_model.current";
@@ -25,6 +26,11 @@ const EXIT_NO_DEVICE = 6;
 const ANSWER_LENGTH_MAX = 256 * 1024;
 /** How long to wait after SIGKILL. A process stuck in the driver cannot be killed. */
 const END_MS_MAX = SECOND_MS;
+
+/** A GPU and its compute capability, such as `8.6`. */
+export interface GpuCapability extends Pick<Gpu, "index" | "driverVersion" | "model"> {
+  readonly capability: string;
+}
 
 /** `nvidia-smi` ran, and exited with an error. */
 class SmiExitError extends Error {
@@ -56,6 +62,20 @@ export class NvidiaSmi implements GpuSource {
         uuid: gpu.uuid,
         reason: "The GPU is no longer detected",
       };
+  }
+
+  /**
+   * Returns the compute capability of each GPU that reports one.
+   *
+   * @throws {Error} If the driver times out, or is older than 510, which added the field.
+   */
+  async capabilities(): Promise<GpuCapability[]> {
+    return linesOf(await this.#query([`--query-gpu=${CAPABILITY_FIELDS}`])).flatMap((line) => {
+      const [index, driverVersion = "", capability = "", ...model] = line.split(/\s*,\s*/);
+      return /^\d+\.\d+$/.test(capability)
+        ? [{ index: Number(index), driverVersion, capability, model: model.join(", ") }]
+        : [];
+    });
   }
 
   /** No resources are held between queries. */

@@ -3,7 +3,7 @@
  * its own, and is complete once it has a record, which is written after its self-test has passed.
  */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { z } from "zod";
 import { namesIn, pathKind } from "../../os/folder_content.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -34,10 +34,9 @@ export interface ManagedTrainer {
   readonly installedAt: string;
 }
 
-/** Returns the folder of all installations, or `undefined` without a home folder. */
-export function trainersFolder(env: (name: string) => string | undefined): string | undefined {
-  const folders = userFolders(env);
-  return folders && join(folders.data, "trainers");
+/** Returns the absolute path of the folder with all installations. */
+export function trainersFolder(dataFolder: string): string {
+  return resolve(dataFolder, "trainers");
 }
 
 /** Returns the path of a program in the Python environment at `folder`. */
@@ -49,8 +48,9 @@ export function environmentProgram(folder: string, name: string): string {
 export async function managedTrainers(
   env: (name: string) => string | undefined,
 ): Promise<ManagedTrainer[]> {
-  const root = trainersFolder(env);
-  if (root === undefined) return [];
+  const folders = userFolders(env);
+  if (folders === undefined) return [];
+  const root = trainersFolder(folders.data);
   const found = await Promise.all((await namesIn(root)).map((name) => trainerIn(join(root, name))));
   return found.flatMap((trainer) => trainer ?? [])
     .toSorted((one, other) =>

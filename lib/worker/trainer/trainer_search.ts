@@ -8,8 +8,6 @@ import { isSelf } from "../../os/self_command.ts";
 import type { RunnerProgram } from "../../sleap/runner/runner.ts";
 import { pythonOf } from "./trainer_python.ts";
 
-const IS_WINDOWS = Deno.build.os === "windows";
-
 /** Returns the program's absolute path, or `undefined` if it is not found. */
 export async function findProgram(
   program: RunnerProgram,
@@ -88,11 +86,20 @@ function toolEnvironments(
   if (home === undefined) return [];
   const data = env("XDG_DATA_HOME") ?? join(home, ".local", "share");
   const roaming = env("APPDATA") ?? join(home, "AppData", "Roaming");
-  const roots = [
-    env("UV_TOOL_DIR") ?? (IS_WINDOWS ? join(roaming, "uv", "tools") : join(data, "uv", "tools")),
-    join(env("PIPX_HOME") ?? join(data, "pipx"), "venvs"),
-    join(home, ".local", "pipx", "venvs"),
+  const local = env("LOCALAPPDATA") ?? join(home, "AppData", "Local");
+  // Both have moved their default folders between releases, and keep using an old one that exists.
+  const uvRoots = [
+    env("UV_TOOL_DIR"),
+    ...[join(data, "uv"), join(roaming, "uv"), join(roaming, "uv", "data")]
+      .map((folder) => join(folder, "tools")),
   ];
+  const pipxRoots = [
+    env("PIPX_HOME"),
+    ...[data, join(home, ".local"), home, join(local, "pipx"), local]
+      .map((folder) => join(folder, "pipx")),
+    join(home, "Library", "Application Support", "pipx"),
+  ].map((folder) => folder && join(folder, "venvs"));
+  const roots = [...uvRoots, ...pipxRoots].flatMap((root) => root ?? []);
   return roots.flatMap((root) => tools.map((tool) => join(root, tool)));
 }
 

@@ -18,6 +18,7 @@ import {
   isOutOfGpuMemory,
   type MachineFault,
   machineFaultOf,
+  REPAIR_ADVICE,
   START_ADVICE,
 } from "../../sleap/runner/machine_fault.ts";
 import type { Runner } from "../../sleap/runner/runner.ts";
@@ -178,8 +179,7 @@ async function tryIn(folder: string, options: TrialOptions): Promise<Attempt> {
   }
   return fails(
     "PyTorch cannot find the GPU and would train on the CPU",
-    "check `nvidia-smi`, or install the build for this driver: " +
-      '`uv tool install --reinstall --torch-backend auto "sleap[nn]"`',
+    `check \`nvidia-smi\`, or ${REPAIR_ADVICE}`,
   );
 }
 

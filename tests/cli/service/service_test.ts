@@ -177,6 +177,13 @@ test("a worker is pinned to its room, and no secret is in the file", async ({ ho
   deepEqual([calls(), existsSync(join(host.home, ".config"))], [[], false]);
 });
 
+test("a service with --install-trainer needs no trainer yet, and --print installs none", async (on) => {
+  const { code, out, err } = await on.run("install up --install-trainer --print");
+  equal(code, 0);
+  match(out, /--install-trainer/);
+  doesNotMatch(err, /sleap-nn/);
+});
+
 test("a service that could not start is not installed", async ({ run, calls }) => {
   const cases: [string, RegExp][] = [
     ["worker -- --runner demo", /Not in a room/],

@@ -6,12 +6,13 @@ import { machineFaultOf } from "../../../lib/sleap/runner/machine_fault.ts";
 const errors: [error: string, fault: RegExp | undefined, exitCode?: number][] = [
   [
     "torch.AcceleratorError: CUDA error: no kernel image is available for execution on the device",
-    /^gpu .*on the device: this PyTorch build does not support the GPU; .*cu126/,
+    /^gpu .*on the device: this PyTorch build does not support the GPU; .*trainer install/,
   ],
-  ["ImportError: cannot import name 'Tensor' from 'kornia.core'", /--reinstall "sleap\[nn\]"/],
-  ["ModuleNotFoundError: No module named 'torch'", /^worker .*--reinstall "sleap\[nn\]"/],
-  ["AttributeError: no attribute 'float' (while importing kornia)", /^worker .*--reinstall/],
-  ["ImportError: libGL.so.1: cannot open shared object file: No such file", /a system library/],
+  ["ImportError: cannot import name 'Tensor' from 'kornia.core'", /`sleap-rtc trainer install`/],
+  ["ModuleNotFoundError: No module named 'torch'", /^worker .*trainer install/],
+  ["AttributeError: no attribute 'float' (while importing kornia)", /^worker .*trainer install/],
+  ["ImportError: libGL.so.1: cannot open shared object file: No such file", /apt install libgl1/],
+  ["ImportError: libhdf5.so: cannot open shared object file: No such file", /cluster's modules/],
   ["RuntimeError: The NVIDIA driver on your system is too old (found version 11040)", /update/],
   ["bwrap: execvp /apps/sleap-nn: No such file or directory", /^worker .*--sandbox off/],
   ["RuntimeError: CUDA error: uncorrectable ECC error encountered", /^gpu .*hardware error/],

@@ -55,6 +55,17 @@ const machines: [string, Machine, string | undefined][] = [
     { programs: ["home/.local/pipx/venvs/sleap/bin/sleap-nn"], variables: { HOME: "home" } },
     "home/.local/pipx/venvs/sleap/bin/sleap-nn",
   ],
+  ...Object.entries({
+    "uv on Windows": "AppData/Roaming/uv/tools",
+    "an old uv on Windows": "AppData/Roaming/uv/data/tools",
+    "pipx on Linux": ".local/share/pipx/venvs",
+    "pipx on Windows": "pipx/venvs",
+    "pipx 1.3 on Windows": "AppData/Local/pipx/pipx/venvs",
+    "pipx 1.3 on macOS": "Library/Application Support/pipx/venvs",
+  }).map(([what, folder]): [string, Machine, string] => {
+    const program = `home/${folder}/sleap-nn/bin/sleap-nn`;
+    return [`the folder of ${what}`, { programs: [program], variables: { HOME: "home" } }, program];
+  }),
   [
     "VIRTUAL_ENV without its PATH",
     { programs: ["venv/bin/sleap-nn"], variables: { VIRTUAL_ENV: "venv" } },

@@ -26,7 +26,7 @@ const trainers: [what: string, script: string, hasGpu: boolean, wanted: RegExp][
     "its PyTorch does not see the GPU",
     "echo 'Training on cpu accelerator'",
     true,
-    /^fails PyTorch cannot find the GPU .*uv tool install/,
+    /^fails PyTorch cannot find the GPU .*sleap-rtc trainer install/,
   ],
   [
     "its PyTorch has no kernels for the GPU",

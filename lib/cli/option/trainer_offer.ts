@@ -1,0 +1,98 @@
+/** Defines `--install-trainer`, and installs sleap-nn for a worker or pool that finds none. */
+
+import { message } from "@optique/core/message";
+import { withDefault } from "@optique/core/modifiers";
+import { flag } from "@optique/core/primitives";
+import { cleanText } from "../../protocol/name/terminal_text.ts";
+import type { Config, Environment } from "../../settings/config.ts";
+import type { InstallResult } from "../../worker/install/trainer_installation.ts";
+import type { TrainerPlan, TrainerRequest } from "../../worker/install/trainer_plan.ts";
+import type { Io } from "../terminal/io.ts";
+
+/** `--install-trainer`. */
+export const installTrainerOption = withDefault(
+  flag("--install-trainer", {
+    description: message`If no sleap-nn is found, install it in the data folder without asking`,
+  }),
+  false,
+);
+
+/** The options of a worker or pool that decide whether and what to install. */
+export interface TrainerFlags {
+  readonly installTrainer: boolean;
+  readonly runners: readonly string[];
+  readonly json: boolean;
+  /** The worker's `--gpu`. Absent for a pool, whose GPUs are on other computers. */
+  readonly gpus?: readonly number[];
+}
+
+/** Whether the runners need sleap-nn, and none is named, installed or found. */
+export async function lacksTrainer(
+  runners: readonly string[],
+  config: Config,
+  env: Environment,
+): Promise<boolean> {
+  const { sleapNn } = await import("../../sleap/runner/sleap_nn.ts");
+  const { managedTrainers } = await import("../../worker/trainer/managed_trainers.ts");
+  const { findProgram } = await import("../../worker/trainer/trainer_search.ts");
+  const isNeeded = runners.length === 0 || runners.includes(sleapNn.name);
+  return isNeeded && sleapNn.program !== undefined && config.get("worker.sleap_nn") === undefined &&
+    (await managedTrainers(env)).length === 0 &&
+    await findProgram(sleapNn.program, env) === undefined;
+}
+
+/**
+ * Installs sleap-nn if there is none, and the flag or the user at a terminal allows it. Otherwise the
+ * worker's setup reports that it is missing.
+ */
+export async function offerTrainer(given: TrainerFlags, config: Config, io: Io): Promise<void> {
+  const ask = io.isErrTerminal && !given.json ? io.ask : undefined;
+  if (!given.installTrainer && ask === undefined) return;
+  if (!await lacksTrainer(given.runners, config, io.env)) return;
+  const { describeTrainerPlan, planTrainer } = await import("../../worker/install/trainer_plan.ts");
+  const request = await requestFor(given, config);
+  const plan = await planTrainer(request, io);
+  if (request.build !== undefined) {
+    io.err(
+      `The nodes' GPUs are unknown here, so the pool chooses the ${request.build} build, for Volta ` +
+        "to Blackwell. For older GPUs, run `sleap-rtc trainer install` on a node.",
+    );
+  }
+  if (!given.installTrainer) {
+    io.err(cleanText(`No sleap-nn was found. This computer can use ${describeTrainerPlan(plan)}.`));
+    const answer = await ask?.("Install it in sleap-rtc's data folder? [y/N] ", {
+      isSecret: false,
+    });
+    if (!/^y(es)?$/i.test(answer ?? "")) return;
+  }
+  io.err(installedText(await runInstallation(plan, config, io)));
+}
+
+/** Installs the plan, with progress on standard error. */
+export async function runInstallation(
+  plan: TrainerPlan,
+  config: Config,
+  io: Io,
+): Promise<InstallResult> {
+  const { installTrainer } = await import("../../worker/install/trainer_installation.ts");
+  return await installTrainer(plan, {
+    env: io.env,
+    variables: Deno.env.toObject(),
+    passedVariables: config.get("worker.pass_variables")?.value ?? [],
+    report: (line) => io.err(cleanText(line)),
+    signal: io.interruption(),
+  });
+}
+
+/** Describes the result of an installation in a sentence. */
+export function installedText({ trainer: { version, build }, outcome }: InstallResult): string {
+  const state = outcome === "kept" ? "is already installed" : "is installed";
+  return cleanText(`sleap-nn ${version} (${build}) ${state} and passed its self-test.`);
+}
+
+async function requestFor({ gpus }: TrainerFlags, config: Config): Promise<TrainerRequest> {
+  const { CLUSTER_BUILD } = await import("../../worker/core/torch_build.ts");
+  const hasNoGpu = config.get("worker.gpu_memory_mb")?.value === 0 && !gpus?.length;
+  if (hasNoGpu) return { gpus: "none" };
+  return gpus === undefined ? { gpus: "none", build: CLUSTER_BUILD } : { gpus };
+}

@@ -1,0 +1,134 @@
+/** Creates a Python environment with sleap-nn and the planned PyTorch build. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { Failure } from "../../base/failure.ts";
+import { formatBytes } from "../../base/text/amount.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { freeBytes } from "../../os/disk_room.ts";
+import { namesIn } from "../../os/folder_content.ts";
+import { installedBuild, type TorchSource } from "../core/torch_build.ts";
+import { environmentProgram } from "../trainer/managed_trainers.ts";
+import type { TrainerPlan } from "./trainer_plan.ts";
+import type { Uv, UvRun } from "./uv_program.ts";
+
+const PYTHON = "3.13";
+/** The Pythons that sleap-nn supports. */
+const OTHER_PYTHONS = ">=3.11,<3.14";
+const FULL_DISK = /No space left on device|quota exceeded|not enough space on the disk/i;
+const MAKE_ROOM = "Free some space and run the command again, or move the data folder with " +
+  "SLEAP_RTC_HOME and uv's cache with UV_CACHE_DIR.";
+const CHECK_NETWORK = "Check the network and HTTPS_PROXY, or name a mirror with UV_DEFAULT_INDEX.";
+
+export interface EnvironmentOptions {
+  readonly uv: Uv;
+  readonly plan: TrainerPlan;
+  readonly report: (line: string) => void;
+}
+
+/**
+ * Fills `folder`, and returns the build that it now has. On failure, the caller removes the folder.
+ *
+ * @throws {UsageError} If Python or a package is unavailable, or the index has another build.
+ * @throws {Failure} If the disk is full.
+ */
+export async function createTrainerEnvironment(
+  folder: string,
+  options: EnvironmentOptions,
+): Promise<string> {
+  const { uv, plan } = options;
+  await createPython(folder, options);
+  const source = await chooseSource(folder, options);
+  await requireTrainerSpace(folder, source);
+  const run = await uv.run(installArguments(folder, plan, source));
+  if (!isDone(run)) {
+    throw new UsageError(`Cannot install sleap-nn: ${run.complaint}. ${CHECK_NETWORK}`);
+  }
+  const build = installedBuild(plan.system, await torchVersionFile(folder));
+  if (build === plan.build || plan.build === "cpu") return build;
+  throw new UsageError(
+    `The package index supplied PyTorch's ${build} build instead of ${plan.build}. ` +
+      "Check the indexes and `torch-backend` in the settings of uv and pip.",
+  );
+}
+
+/** @throws {Failure} If the disk of `folder` is too small for an installation from `source`. */
+async function requireTrainerSpace(folder: string, { bytes }: TorchSource): Promise<void> {
+  const free = await freeBytes(folder);
+  if (free >= bytes) return;
+  throw new Failure(
+    "no_place",
+    `sleap-nn needs about ${formatBytes(bytes)} in ${folder}, but only ${
+      formatBytes(free)
+    } is free. ${MAKE_ROOM}`,
+  );
+}
+
+/** uv downloads Pythons from GitHub, which a site that mirrors only packages may block. */
+async function createPython(folder: string, { uv, report }: EnvironmentOptions): Promise<void> {
+  const venv = ["venv", "--no-project", "--allow-existing", folder, "--python"];
+  const preferred = await uv.run([...venv, PYTHON]);
+  if (isDone(preferred)) return;
+  report(`Python ${PYTHON} is not installed and cannot be downloaded. Looking for 3.11 or 3.12.`);
+  if (isDone(await uv.run([...venv, OTHER_PYTHONS, "--no-python-downloads"]))) return;
+  throw new UsageError(
+    `Cannot get Python ${PYTHON}: ${preferred.complaint}. Put Python 3.11, 3.12 or 3.13 on PATH, ` +
+      "or name a mirror with UV_PYTHON_INSTALL_MIRROR.",
+  );
+}
+
+/** Returns the first source that has all packages. Nothing large is downloaded to find out. */
+async function chooseSource(
+  folder: string,
+  { uv, plan, report }: EnvironmentOptions,
+): Promise<TorchSource> {
+  const complaints: string[] = [];
+  for (const source of plan.sources) {
+    const run = await uv.run([...installArguments(folder, plan, source), "--dry-run"]);
+    if (!isDone(run)) {
+      complaints.push(run.complaint);
+      continue;
+    }
+    if (complaints.length > 0) {
+      report(`Cannot use PyTorch's own index: ${complaints[0]}`);
+      report(
+        plan.build === "cpu"
+          ? "Using this machine's index instead. Its build also runs on the CPU, but may need " +
+            `${formatBytes(source.bytes)}.`
+          : `Using this machine's index instead, which also has the ${plan.build} build.`,
+      );
+    }
+    return source;
+  }
+  const mirror = plan.sources.length > 1
+    ? ` For a mirror of PyTorch's ${plan.build} index, use UV_INDEX.`
+    : "";
+  throw new UsageError(
+    `Cannot find sleap-nn ${plan.version} with PyTorch's ${plan.build} build: ${
+      [...new Set(complaints)].join("; ")
+    }. Check the version. ${CHECK_NETWORK}${mirror}`,
+  );
+}
+
+function installArguments(folder: string, plan: TrainerPlan, source: TorchSource): string[] {
+  return [
+    ...["pip", "install", "--python", environmentProgram(folder, "python")],
+    ...source.index === "pytorch" ? ["--torch-backend", plan.build] : [],
+    `sleap-nn[torch]==${plan.version}`,
+    source.requirement,
+  ];
+}
+
+/** @throws {Failure} If uv failed because a disk is full, which no other attempt would cure. */
+function isDone({ isOk, output, complaint }: UvRun): boolean {
+  if (isOk || !FULL_DISK.test(output.replaceAll(/[\s│]+/g, " "))) return isOk;
+  throw new Failure("no_place", `The disk is full: ${complaint}. ${MAKE_ROOM}`);
+}
+
+async function torchVersionFile(folder: string): Promise<string> {
+  const libraries = ["Lib", ...(await namesIn(join(folder, "lib"))).map((name) => `lib/${name}`)];
+  const path = libraries.map((name) => join(folder, name, "site-packages", "torch", "version.py"))
+    .find((path) => existsSync(path));
+  if (path !== undefined) return await Deno.readTextFile(path);
+  throw new UsageError("uv did not install PyTorch. Check uv's settings for excluded packages.");
+}
