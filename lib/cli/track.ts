@@ -20,7 +20,7 @@ import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption, trainerVersionOption } from "./option/runner_option.ts";
 import { trackingOptions } from "./option/tracking_option.ts";
-import { requireValue, typedValue, wordValue } from "./option/typed_value.ts";
+import { batchSizeValue, requireValue, typedValue, wordValue } from "./option/typed_value.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
@@ -52,8 +52,8 @@ const parser = merge(
     })),
     runner: trackRunnerOption,
     trainerVersion: trainerVersionOption,
-    batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
-      description: message`Frames per batch`,
+    batchSize: optional(option("--batch-size", batchSizeValue, {
+      description: message`Frames per batch; halved if the GPU runs out of memory`,
     })),
     peakThreshold: optional(
       option("--peak-threshold", float({ min: 0, max: 1, metavar: "SCORE" }), {

@@ -14,6 +14,7 @@ import { legacyOption, withLegacy } from "./legacy/option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trainerVersionOption, trainRunnerOption } from "./option/runner_option.ts";
+import { batchSizeValue } from "./option/typed_value.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** Has its own error message, because the parser's would round the minimum to 0. */
@@ -42,8 +43,9 @@ const parser = merge(
     epochs: optional(option("--epochs", integer({ min: 1, max: 10_000, metavar: "N" }), {
       description: message`Maximum number of epochs`,
     })),
-    batchSize: optional(option("--batch-size", integer({ min: 1, max: 256, metavar: "N" }), {
-      description: message`Examples per batch`,
+    batchSize: optional(option("--batch-size", batchSizeValue, {
+      description:
+        message`Examples per batch; auto starts again with half as many if the GPU runs out of memory`,
     })),
     gpus: optional(option("--gpus", integer({ min: 1, max: SLOTS_MAX, metavar: "N" }), {
       description:

@@ -13,7 +13,8 @@ import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
-import { isOutOfGpuMemory, machineFaultOf } from "../sleap/runner/machine_fault.ts";
+import { machineFaultOf } from "../sleap/runner/machine_fault.ts";
+import { AT_SMALLEST_BATCH, isOutOfGpuMemory } from "../sleap/runner/out_of_memory.ts";
 import { runnerJobOf } from "../sleap/runner/registry.ts";
 import { failed } from "./core/jobs/verdict.ts";
 import type { Verdict } from "./core/slot/slot_input.ts";
@@ -47,7 +48,7 @@ export async function reviewRun(
   }
   const fault = machineFaultOf(reason, exitCode);
   watch?.failed(slots, fault !== undefined);
-  if (isOutOfGpuMemory(reason)) return failed(exitCode, `${memoryAdvice(spec)} ${reason}`);
+  if (isOutOfGpuMemory(reason)) return failed(exitCode, `${memoryAdvice(spec, reason)} ${reason}`);
   if (fault === undefined) return verdict;
   if (spec.run === undefined || spec.run.number >= (spec.run.terms?.runs_max ?? RUNS_MAX)) {
     return verdict;
@@ -83,10 +84,13 @@ function hasMoved({ terms, number, suspects }: RunOrder): boolean {
   return terms === undefined ? number > 1 : suspects !== undefined;
 }
 
-function memoryAdvice(spec: JobSpec): string {
-  const size = runnerJobOf(spec).batchSize?.();
+function memoryAdvice(spec: JobSpec, reason: string): string {
+  const size = reason.endsWith(AT_SMALLEST_BATCH) ? 1 : runnerJobOf(spec).batchSize?.();
   const larger = "a larger GPU with --min-gpu-memory";
   if (size === undefined) return `The GPU ran out of memory. Ask for ${larger}.`;
-  const smaller = size > 1 ? `--batch-size ${Math.floor(size / 2)}` : "a smaller input scale";
+  const auto = spec.kind === "train" ? ", --batch-size auto" : "";
+  const smaller = size > 1
+    ? `--batch-size ${Math.floor(size / 2)}${auto}`
+    : "a smaller input scale";
   return `The GPU ran out of memory at batch size ${size}. Try ${smaller}, or ${larger}.`;
 }

@@ -39,6 +39,8 @@ class RoomTest(unittest.TestCase):
         videos = [shutil.copy(LABELS, name) for name in ("b.pkg.slp", "a.pkg.slp")]
         results = self.room.map(videos, model=model, runner="demo")
         self.assertEqual([result.predictions[0].name[0] for result in results], ["b", "a"])
+        summaries = [(one.animals_per_frame, one.tracks, one.missing_parts) for one in results]
+        self.assertEqual(summaries, [(1, 0, [])] * 2)
 
     def test_a_job_is_let_go_of_and_cancelled(self):
         job = self.begun(lambda hear: self.room.train(LABELS, runner="demo", epochs=9_000, on_event=hear))

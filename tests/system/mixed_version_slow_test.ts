@@ -92,6 +92,9 @@ Deno.test("e2e: with workers that keep no tasks, the laptop keeps queued jobs an
     const { workload, laptop, output } = room;
     const [a, b] = await room.workers("old", "a", "b");
     assert.ok(a && b);
+    const auto = await workload.train(laptop.new, 0, "--batch-size", "auto");
+    const { stdout } = await endsWith(auto, 6, STEP_MS);
+    assert.match(stdout, /--batch-size auto needs a newer sleap-rtc on the worker/);
     const fixed = await room.startTraining(
       laptop.new,
       0,

@@ -80,6 +80,15 @@ Deno.test("e2e: shards give the file of one run, although frames were dropped an
     );
     assert.equal(direct.length, 150);
     assert.deepEqual(sharded, direct);
+    const found = z.array(z.object({ instances: z.array(z.object({ track: z.string() })) }))
+      .parse(direct).map(({ instances }) => instances).filter(({ length }) => length > 0);
+    const sizes = found.map(({ length }) => length).toSorted();
+    assert.partialDeepStrictEqual(done, {
+      frames: found.length,
+      animals_per_frame: sizes[Math.floor(sizes.length / 2)],
+      tracks: new Set(found.flat().map(({ track }) => track)).size,
+      missing_parts: [],
+    });
     const facts = "import sleap_io as s, sys; l = s.load_slp(sys.argv[1]); " +
       "print(l.video.filename, [shard['frames'] for shard in l.provenance['shards']])";
     assert.equal(
@@ -123,6 +132,10 @@ Deno.test("e2e: the models of a pair train at once, and a sweep ranks its runs",
     await ended(after);
     const again = doneSchema.parse((await ended(onLaptop(stage, "results", jobId)))["job"]);
     assert.deepEqual(again.files, pair.files);
+    const centroid = join(stage.folder, "pair", "animal.1.centroid");
+    const lone = onLaptop(stage, "track", labels, "--model", centroid, "--dry-run");
+    await ended(lone);
+    assert.match(lone.text.stderr, /centroid is a centroid model, which finds animals but no body/);
 
     const key = "trainer_config.optimizer.lr";
     const swept = [...configs.slice(2), "--sweep", `${key}=0.1,0.9,0.01`, "--run-name", "lr"];

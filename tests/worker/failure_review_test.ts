@@ -46,8 +46,20 @@ const runs: [string, reason: string, Partial<JobSpec>, wanted: RegExp, isFaulty?
   ["without failover", ECC, movable({}, 1), /^failed CUDA error/, true],
   ["without a mandate", ECC, {}, /^failed CUDA error/, true],
   ["its own error", "KeyError: 'head'", movable(), /^failed KeyError: 'head'$/, true],
-  ["memory", MEMORY, movable(), /^failed .* at batch size 16. Try --batch-size 8, .*CUDA out of/],
+  [
+    "memory",
+    MEMORY,
+    movable(),
+    /^failed .* at batch size 16. Try --batch-size 8, --batch-size auto, .*CUDA out of/,
+  ],
   ["memory at --batch-size 3", MEMORY, { batch_size: 3 }, /size 3. Try --batch-size 1,/],
+  ["memory after all retries", `${MEMORY} (at batch size 1)`, {}, /size 1. Try a smaller input/],
+  [
+    "memory that no batch size avoids",
+    MEMORY,
+    { auto_batch_size: true },
+    /memory. Ask for a larger/,
+  ],
   ["memory at --batch-size 1", MEMORY, { batch_size: 1 }, /size 1. Try a smaller input scale/],
 ];
 for (const [what, reason, spec, wanted, isFaulty = false] of runs) {

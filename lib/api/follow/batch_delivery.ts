@@ -13,6 +13,7 @@ import { systemClock } from "../../os/clock.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
@@ -219,7 +220,9 @@ export class BatchDelivery implements Delivery {
         try {
           place.requirePredictions(result);
           const found = await this.#reader.labels.countPredictions(place.predictions);
-          this.#report({ type: "predicted", video, result, found });
+          const warnings = await readWarnings(result);
+          const warned = warnings.length > 0 && { warnings };
+          this.#report({ type: "predicted", video, result, found, ...warned });
         } catch (error) {
           this.reject(video, error);
         }

@@ -58,8 +58,11 @@ export interface PublicJobOptions {
   readonly priority?: "low" | "normal" | "high";
   /** The GPU memory that its worker must have, in MB. */
   readonly minGpuMemory?: number;
-  /** Frames per batch. */
-  readonly batchSize?: number;
+  /**
+   * Frames per batch. With `auto`, a training that runs out of GPU memory starts again with half as
+   * many. A prediction always does.
+   */
+  readonly batchSize?: number | "auto";
   /** Prefixes of video paths, and their replacements. */
   readonly maps?: readonly { readonly from: string; readonly to: string }[];
 }
@@ -291,6 +294,8 @@ export interface Results {
   readonly missingModels: readonly string[];
   /** A summary of each predictions file. */
   readonly predictions: readonly PublicPredictionSummary[];
+  /** Missing exports and reduced batch sizes. In a batch, each begins with its video's name. */
+  readonly warnings: readonly string[];
 }
 
 /** A summary of one predictions file. */

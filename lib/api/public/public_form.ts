@@ -12,6 +12,7 @@ import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { BatchEvent, BatchVideoView } from "../view/batch_event.ts";
 import { type JobEnd, resultOf } from "../view/job_end.ts";
@@ -133,7 +134,10 @@ export async function publicResults(
       const predictions = end.videos.flatMap(({ predictions: file, found }) =>
         found ? publicSummary(file, found) : []
       );
-      return { folder: undefined, files, metrics: [], missingModels: [], predictions };
+      const warnings = end.videos.flatMap(({ name, warnings = [] }) =>
+        warnings.map((warning) => `${name}: ${warning}`)
+      );
+      return { folder: undefined, files, metrics: [], missingModels: [], predictions, warnings };
     }
     const what = `${failed.length} of ${count(files.length, "video")}`;
     const reason = `${first.name}: ${errorMessage(first.error)}`;
@@ -151,6 +155,7 @@ export async function publicResults(
     metrics: metrics.map(publicMetrics),
     missingModels,
     predictions: await summarize(files, log),
+    warnings: await readWarnings(result),
   };
 }
 

@@ -10,6 +10,9 @@ import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 
 const path = z.string().min(1);
 const paths = z.array(path).readonly();
+const batchSize = z.union([z.int().min(1), z.literal("auto")], {
+  error: 'Must be a whole number of 1 or more, or "auto"',
+});
 
 const commonSchema = z.object({
   runName: z.string().optional(),
@@ -38,7 +41,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     configs: paths.default([]),
     epochs: z.int().min(1).optional(),
     gpus: z.int().min(1).optional(),
-    batchSize: z.int().min(1).optional(),
+    batchSize: batchSize.optional(),
     learningRate: z.number().positive().optional(),
     valLabels: paths.default([]),
     resume: z.union([path.transform((one) => [one]), paths]).default([]),
@@ -56,7 +59,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     after: jobIdSchema.optional(),
     trainerVersion: trainerVersionSchema.optional(),
     runner: z.string().default("sleap-nn"),
-    batchSize: z.int().min(1).optional(),
+    batchSize: batchSize.optional(),
     peakThreshold: z.number().min(0).max(1).optional(),
     only: z.enum(["suggested", "user", "predicted"]).optional(),
     excludeUserLabeled: z.boolean().default(false),

@@ -171,7 +171,8 @@ function parseSweep(typed: string): Setting[] {
 function withSetting(spec: JobSpec, { key, value }: Setting): JobSpec {
   const field = OPTION_FIELDS.get(key);
   if (field !== undefined) {
-    if (spec[field] !== undefined) throw new Error(`--${key} sets that too. Remove it.`);
+    const isAuto = field === "batch_size" && spec["auto_batch_size"] === true;
+    if (isAuto || spec[field] !== undefined) throw new Error(`--${key} sets that too. Remove it.`);
     if (!Number.isFinite(Number(value))) throw new Error(`${value} is not a number.`);
     return checkedSpec({ ...spec, [field]: Number(value) });
   }

@@ -9,6 +9,7 @@ import { diskAmount, freeBytes } from "../../os/disk_room.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { decodeFileName } from "../../protocol/name/name_encoding.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
+import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
 
 /** Typical size of a model and its previews. Higher: more false warnings about disk space. */
 const LOW_SPACE_BYTES = 200e6;
@@ -82,6 +83,8 @@ export function projectLayout({ spec, models, runName, nowMs }: ResultNaming): R
   });
   return [
     { from: "predictions.", to: `${predictions}predictions.` },
+    // These are the prediction's. Each model has its own in its folder.
+    { from: WARNINGS_NAME, to: `${predictions}${WARNINGS_NAME}` },
     ...trained,
     { from: "", to: first },
   ];

@@ -34,7 +34,8 @@ export interface TrackingOptions {
   readonly models: readonly string[];
   /** Replaces `models`. */
   readonly training?: TrainingModels | undefined;
-  readonly batchSize?: number | undefined;
+  /** A prediction always lowers its batch size if it must, so `auto` equals the default. */
+  readonly batchSize?: number | "auto" | undefined;
   readonly peakThreshold?: number | undefined;
   readonly only?: "suggested" | "user" | "predicted" | undefined;
   readonly excludeUserLabeled: boolean;
@@ -86,7 +87,7 @@ export async function prepareTracking(
       trainer_version: flags.trainerVersion,
       package: path,
       run_name: flags.runName ?? runNameOf(flags.file),
-      batch_size: flags.batchSize,
+      batch_size: flags.batchSize === "auto" ? undefined : flags.batchSize,
       models: models.paths,
       maps: maps.length === 0 ? undefined : maps,
       peak_threshold: flags.peakThreshold,

@@ -39,7 +39,8 @@ export interface TrainingOptions {
   readonly movedVideos?: readonly PathMap[];
   readonly epochs?: number | undefined;
   readonly gpus?: number | undefined;
-  readonly batchSize?: number | undefined;
+  /** `auto` starts at the configuration's, and halves it while the GPU runs out of memory. */
+  readonly batchSize?: number | "auto" | undefined;
   readonly learningRate?: number | undefined;
   readonly runName?: string | undefined;
   /** Labels to validate on. */
@@ -74,6 +75,7 @@ export async function prepareTraining(
   const { hasConfigurations = false, readsVideos = false } = runnerCalled(flags.runner) ?? {};
   if (!hasConfigurations) {
     refuse("--config", flags.configs[0], flags.runner);
+    if (flags.batchSize === "auto") refuse("--batch-size auto", flags.batchSize, flags.runner);
     refuse("--resume", flags.resume[0], flags.runner);
     refuse("--val-labels", flags.valLabels[0], flags.runner);
     refuse("second file of labels", flags.moreFiles[0], flags.runner);
@@ -154,7 +156,7 @@ export async function prepareTraining(
       max_epochs: flags.epochs,
       // Earlier releases refuse this field, whatever its value.
       gpus: flags.gpus === 1 ? undefined : flags.gpus,
-      batch_size: flags.batchSize,
+      ...(flags.batchSize === "auto" ? { auto_batch_size: true } : { batch_size: flags.batchSize }),
       learning_rate: flags.learningRate,
       predict: predicts ? true : undefined,
       prediction,

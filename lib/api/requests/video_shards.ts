@@ -9,6 +9,7 @@ import { DEPENDENCIES_MAX } from "../../protocol/job/run.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../../sleap/labels/model_metrics.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
+import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
 import { SHARD_RECORD, shardFolders } from "../../sleap/runner/shard_command.ts";
 import { trackingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import { TRACKING_OPTIONS } from "../../sleap/runner/tracking_option.ts";
@@ -87,7 +88,7 @@ export async function requireShardable(job: ShardedJob): Promise<void> {
 export function shardParts(spec: JobSpec, count: number): JobPart[] {
   const { export: _exports, ...predicting } = spec;
   const folders = shardFolders(count);
-  const files = [PREDICTIONS_NAME, SHARD_RECORD];
+  const files = [PREDICTIONS_NAME, SHARD_RECORD, WARNINGS_NAME];
   return [
     ...folders.map((_, shard): JobPart => ({
       role: "shard",

@@ -21,7 +21,7 @@ export interface BatchVideoView {
   readonly jobId?: JobId;
   /** A summary of its predictions. */
   readonly found?: PredictionCount;
-  /** Why some of its other files are missing. Set when the batch has ended. */
+  /** The warnings among its results, such as a missing export or a smaller batch. */
   readonly warnings?: readonly string[];
   /** Why it has no predictions. */
   readonly error?: unknown;
@@ -47,6 +47,7 @@ export type VideoEvent =
     readonly video: number;
     readonly result: JobResult;
     readonly found: PredictionCount;
+    readonly warnings?: readonly string[];
   }
   /** Its worker is lost, and it will run on another. */
   | { readonly type: "again"; readonly video: number; readonly reason: string }
@@ -69,8 +70,8 @@ export function advanceVideo<Video extends BatchVideoView>(video: Video, event: 
       return { ...video, ...runFacts(event.event), state: isKept ? "queued" : "running" };
     }
     case "predicted": {
-      const { result: { worker, jobId }, found } = event;
-      return { ...video, state: "succeeded", worker, jobId, found };
+      const { result: { worker, jobId }, found, warnings } = event;
+      return { ...video, state: "succeeded", worker, jobId, found, ...warnings && { warnings } };
     }
     case "again":
     case "paused":

@@ -5,6 +5,7 @@ import type { ModelProgress, SubmissionEvent } from "../../client/job/event.ts";
 import { isFinished } from "../../keeper/core/task_record.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { type Epoch, isOver } from "../../protocol/link/job_message.ts";
+import { isRetryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { stageOf, titledModel } from "../../sleap/runner/stage_title.ts";
 import type { JobModel } from "./job_models.ts";
 
@@ -53,6 +54,8 @@ export class ModelTracker {
   #title(taskId: JobId, text: string, worker: PeerId | undefined): void {
     const [models, cursor] = [this.#of(taskId), this.#cursors.get(taskId)];
     const index = stageOf(text) === "prediction" ? models.length : titledModel(text);
+    // The model's next epoch has a lower number, but does not belong to the next model.
+    if (cursor && isRetryNotice(text)) this.#update(models[cursor.titled], { epochs: 0 });
     if (index === undefined || cursor === undefined) return;
     cursor.titled = index;
     for (const model of models.slice(0, index)) this.#update(model, { state: "succeeded" });

@@ -32,9 +32,9 @@ export function batchEventJson(
 
 /** Returns the `predicted` event: the path of a video's predictions and a summary of them. */
 export function predictedJson(
-  { name, predictions, found, jobId, worker }: BatchVideoView,
+  { name, predictions, found, jobId, worker, warnings: saved = [] }: BatchVideoView,
 ): Readonly<Record<string, unknown>> {
-  const warnings = found === undefined ? [] : foundWarnings(found);
+  const warnings = [...saved, ...found === undefined ? [] : foundWarnings(found)];
   return {
     event: "predicted",
     video: name,

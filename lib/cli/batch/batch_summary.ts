@@ -14,6 +14,7 @@ import {
   foundWarnings,
   joinCounts,
 } from "../../sleap/labels/prediction_summary.ts";
+import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import type { Io } from "../terminal/io.ts";
 import { type Column, tableLines } from "../view/table.ts";
 import type { VideoProgress } from "./batch_progress.ts";
@@ -71,7 +72,9 @@ export function batchReport(videos: readonly BatchVideoView[], isJson: boolean):
   }
   const folders = new Set(videos.map(({ predictions }) => dirname(predictions)));
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
-  const lacking = videos.filter(({ warnings }) => warnings !== undefined);
+  const lacking = videos.filter(({ warnings = [] }) =>
+    warnings.length > reductionsIn(warnings).length
+  );
   const lacks = lacking.length === 0 ? "" : `. Some files are missing for ${namesOf(lacking)}.`;
   return `Done: ${count(videos.length, "video")}, ${
     foundText(found)
@@ -85,10 +88,10 @@ export function batchNotice(videos: readonly BatchVideoView[]): string {
 }
 
 function batchWarnings(videos: readonly BatchVideoView[]): string[] {
-  const missingFiles = videos.flatMap(({ name, warnings = [] }) =>
+  const saved = videos.flatMap(({ name, warnings = [] }) =>
     warnings.map((warning) => `${cleanText(name)}: ${warning}`)
   );
-  return [...missingFiles, ...predictionWarnings(videos)];
+  return [...saved, ...predictionWarnings(videos)];
 }
 
 /** Returns each distinct warning with the videos that it applies to. */

@@ -23,6 +23,7 @@ export interface ChoiceFlags {
   readonly worker: string | undefined;
   readonly runner: string;
   readonly gpus?: number | undefined;
+  readonly batchSize?: number | "auto" | undefined;
   readonly shards?: number | "off" | undefined;
 }
 
@@ -30,6 +31,7 @@ export interface ChoiceFlags {
 export function unsupportedOption(given: ChoiceFlags): string | undefined {
   if (given.runner !== "sleap-nn") return `--runner ${given.runner}`;
   if ((given.gpus ?? 1) > 1) return "--gpus";
+  if (given.batchSize === "auto") return "--batch-size auto";
   if (Number(given.shards) > 1) return "--shards";
   return Object.entries(given)
     .filter(([, value]) => Array.isArray(value) ? value.length > 0 : Boolean(value))

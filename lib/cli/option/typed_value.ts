@@ -1,7 +1,7 @@
 /** Adapts sleap-rtc's value parsers to command-line options. */
 
 import { text } from "@optique/core/message";
-import { choice, type NonEmptyString, type ValueParser } from "@optique/core/valueparser";
+import { choice, integer, type NonEmptyString, type ValueParser } from "@optique/core/valueparser";
 import { type Parsed, refuse } from "../../base/parsed.ts";
 import { GIGABYTE, MEGABYTE, parseGpuMemory, parseSize } from "../../base/quantity.ts";
 import { UsageError } from "../../base/usage_error.ts";
@@ -43,6 +43,14 @@ export function wordValue<const T extends string>(
 ): ValueParser<"sync", T> {
   return choice(words, { metavar, caseInsensitive: true });
 }
+
+/** A batch size, or `auto`. */
+export const batchSizeValue = typedValue<number | "auto">("N|auto", 1, (typed) => {
+  if (typed.trim().toLowerCase() === "auto") return { ok: true, value: "auto" };
+  const size = integer({ min: 1, max: 256 }).parse(typed);
+  if (size.success) return { ok: true, value: size.value };
+  return refuse(typed, "is not valid. Give a number from 1 to 256, or auto.");
+});
 
 /** GPU memory in MB. */
 export const gpuMemoryValue = typedValue("SIZE", 0, parseGpuMemory);

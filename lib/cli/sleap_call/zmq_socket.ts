@@ -64,7 +64,7 @@ export class ZmqSocket implements Disposable {
       if (!frame.isCommand) listener.message?.(frame.text);
     }
     if (this.#unread.length > BUFFER_BYTES_MAX) {
-      this.#socket.destroy(new Error(`The log is larger than ${BUFFER_BYTES_MAX} bytes`));
+      this.#socket.destroy(new Error(`A ZeroMQ message is larger than ${BUFFER_BYTES_MAX} bytes`));
     }
   }
 }

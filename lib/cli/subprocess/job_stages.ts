@@ -2,7 +2,8 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { option } from "@optique/core/primitives";
+import { withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "../command/command.ts";
 
@@ -10,6 +11,12 @@ const parser = object({
   plan: option("--plan", path({ metavar: "FILE" }), {
     description: message`File with the job's stages, written by the worker`,
   }),
+  isRetry: withDefault(
+    flag("--retry", {
+      description: message`Start with half the batch size, because the GPU ran out of memory`,
+    }),
+    false,
+  ),
 });
 
 export const jobStagesCommand = defineCommand({
@@ -20,6 +27,6 @@ export const jobStagesCommand = defineCommand({
   parser,
   async run(given, io) {
     const { runStages } = await import("../../worker/trainer/job_stages.ts");
-    return await runStages(given.plan, io);
+    return await runStages(given.plan, io, { isRetry: given.isRetry });
   },
 });

@@ -9,6 +9,8 @@ import { makeWhole } from "../../os/disk/whole_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
+import { readWarnings } from "../../sleap/labels/result_warnings.ts";
+import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import { isExportedTable, marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { saveToFree } from "./free_place.ts";
 import type { HomeResults } from "./result_folder.ts";
@@ -61,6 +63,9 @@ const provenanceSchema = z.object({
   job_id: z.string(),
   request: requestFactsSchema,
   worker: workerFactsSchema,
+  /** The steps that ran out of GPU memory and used a smaller batch. Absent if there are none. */
+  batch_size_reductions: z.array(z.object({ step: z.string(), from: z.int(), to: z.int() }))
+    .exactOptional(),
   /** Paths are relative to the record. */
   results: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),
 });
@@ -113,8 +118,10 @@ export async function saveProvenance(
     try {
       // A result with the record's name keeps it, whatever it contains.
       const isResult = files.some(({ path }) => path === name);
+      const reductions = reductionsIn(await readWarnings({ folder, files: group }));
       await write(isResult ? wanted.replace(/json$/, `${jobId}.json`) : wanted, {
         ...facts,
+        ...(reductions.length > 0 && { batch_size_reductions: reductions }),
         results,
       });
     } catch (error) {

@@ -26,6 +26,9 @@ import { modelConfigs } from "./saved_configs.ts";
 const CANNOT_PIN =
   "The worker is too old for --trainer-version; update sleap-rtc on that worker, or remove the option";
 
+const NO_AUTO_BATCH_SIZE = "--batch-size auto needs a newer sleap-rtc on the worker; update it " +
+  "there, or give a number";
+
 /**
  * Returns why the sleap-nn of some of `workers` must not run the job.
  *
@@ -41,6 +44,10 @@ export async function trainerObjections(
   let heads: Promise<string[]> | undefined;
   const pinned = pinnedVersion(request.spec);
   for (const { peer_id, metadata } of workers) {
+    if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
+      objections.set(peer_id, NO_AUTO_BATCH_SIZE);
+      continue;
+    }
     const { version: newest, versions } = trainerFactsOf(metadata);
     const version = versions.find((one) => one === pinned) ?? newest;
     const hasTable = isCapable(metadata, "trainer_table");

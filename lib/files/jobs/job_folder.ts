@@ -22,7 +22,7 @@ import type { JobOwner } from "../core/job_record.ts";
 import { EventLog, EVENTS_NAME } from "./event_log.ts";
 import { type JobFiles, RunFolder } from "./run_folder.ts";
 
-/** The stages of a job that has several. */
+/** The stages of a job that has several, or may repeat one. */
 const PLAN_NAME = "stages.json";
 /** Maps the worker's paths to the client's. */
 const NAMES_NAME = "names.json";
@@ -174,12 +174,15 @@ export class JobFolder {
   /** Writes the job's stages for the process that runs them, and returns the file's path. */
   writePlan(stages: readonly Stage[]): string {
     const path = join(this.path, PLAN_NAME);
-    const plan = stages.map(
-      ({ title, isCleanup, optional, model, command: { executable, args } }) => {
-        const stopFiles = model === undefined ? undefined : this.modelStopFiles(model);
-        return { title, executable, args, is_cleanup: isCleanup, optional, stop_files: stopFiles };
-      },
-    );
+    const plan = stages.map(({ title, isCleanup, optional, retry, model, command }) => ({
+      title,
+      executable: command.executable,
+      args: command.args,
+      is_cleanup: isCleanup,
+      optional,
+      retry,
+      stop_files: model === undefined ? undefined : this.modelStopFiles(model),
+    }));
     Deno.writeTextFileSync(path, `${JSON.stringify({ stages: plan }, null, 2)}\n`);
     return path;
   }

@@ -20,6 +20,8 @@ export const runPlanSchema = z.object({
   folder: z.string(),
   /** The sandbox command that wraps the trainer's. */
   sandbox: z.array(z.string()).optional(),
+  /** The command that runs next if the first runs out of GPU memory. */
+  takeover: z.object({ executable: z.string(), args: z.array(z.string()) }).optional(),
   /** When the run was requested, by this machine's clock. */
   started_at_ms: z.number(),
   /** The memory in use on its fullest GPU before it started. Absent if unknown. */

@@ -2,6 +2,7 @@
  * The files in which a trainer reports its progress. Model N of a job, counted from 1, has:
  *
  * - `N.csv`, with a row for each epoch. Without it, the worker follows the trainer's own log.
+ * - `N.name`, by which a training that starts again finds its number.
  * - `N.json`, a {@linkcode LiveModel}, which is replaced as a whole.
  * - `N.train.EPOCH.png` and `N.validation.EPOCH.png`, written before that epoch's row.
  */

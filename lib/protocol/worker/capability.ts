@@ -22,6 +22,7 @@ const CAPABILITIES = "capabilities";
  * - `early_uploads`: accepts the start of a file before its digest is known.
  * - `stop_model`: stops one of the models that a run trains in order.
  * - `trainer_table`: refuses jobs that its sleap-nn rejects or gets wrong, and obeys `trainer_version`.
+ * - `smaller_batches`: halves the batch size if the GPU runs out of memory, and obeys `auto_batch_size`.
  */
 export type Capability =
   | "queue"
@@ -35,6 +36,7 @@ export type Capability =
   | "early_uploads"
   | "stop_model"
   | "trainer_table"
+  | "smaller_batches"
   | "snapshots";
 
 /** The capabilities of this version. */
@@ -51,6 +53,7 @@ const KNOWN: readonly Capability[] = [
   "early_uploads",
   "stop_model",
   "trainer_table",
+  "smaller_batches",
 ];
 
 /** Returns the property that advertises this version's capabilities. */

@@ -1,4 +1,4 @@
-/** Reads why a job that succeeded lacks some of the files that it was asked for. */
+/** Reads the warnings of a job that succeeded, such as a missing file or a smaller batch. */
 
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";

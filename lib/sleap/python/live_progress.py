@@ -42,10 +42,18 @@ class LiveFiles:
 
     def __init__(self, live: Path, model: Path) -> None:
         self.live, self.model, self.has_warned = live, model, False
-        self.number = next(n for n in itertools.count(1) if not (live / f"{n}.csv").exists())
+        self.number = next(n for n in itertools.count(1) if self.is_available(n))
         self.batches: list[dict[str, float]] = []
         self.previews: list[int] = []
-        self.attempt(self.write, "csv", b"epoch,train/loss,val/loss\n")
+        if not self.path("csv").exists():
+            self.attempt(self.write, "csv", b"epoch,train/loss,val/loss\n")
+            self.attempt(self.write, "name", os.fsencode(model.name))
+
+    def is_available(self, number: int) -> bool:
+        """A model that starts again with a smaller batch continues the log that the worker reads."""
+        name = self.live / f"{number}.name"
+        is_own = name.exists() and name.read_bytes() == os.fsencode(self.model.name)
+        return is_own or not (self.live / f"{number}.csv").exists()
 
     def attempt(self, work: Any, *args: Any) -> None:
         try:

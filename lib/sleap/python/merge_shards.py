@@ -156,6 +156,19 @@ def track(untracked: str, output: str, options: list[str], video: str, stop: int
     run_sleap_nn(["predict", "--data_path", untracked, "-o", output, *options])
 
 
+def copy_warnings(folders: tuple[str, ...], output: str, name: str) -> None:
+    """Adds the shards' warnings to those of the job, each once."""
+    lines: list[str] = []
+    for folder in folders:
+        if os.path.exists(path := os.path.join(folder, name)):
+            with open(path, encoding="utf-8") as file:
+                lines += file.readlines()
+    if lines:
+        with open(os.path.join(os.path.dirname(output), name), "a", encoding="utf-8") as file:
+            file.writelines(dict.fromkeys(lines))
+        print(*dict.fromkeys(lines), sep="", end="", file=sys.stderr)
+
+
 def main(text: str, video: str, output: str, *rest: str) -> None:
     order = json.loads(text)
     shards = []
@@ -184,6 +197,7 @@ def main(text: str, video: str, output: str, *rest: str) -> None:
         tracked = read_provenance(output)
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
+    copy_warnings(rest[: order["count"]], output, order["warnings"])
 
 
 main(*sys.argv[1:])

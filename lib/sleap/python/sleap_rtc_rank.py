@@ -8,6 +8,8 @@ that stopped alone would leave the others waiting for its gradients.
 import os
 import signal
 import sys
+import threading
+import time
 from importlib.machinery import ModuleSpec
 from typing import TYPE_CHECKING, Any
 
@@ -16,7 +18,17 @@ if TYPE_CHECKING:
     from live_progress import make_live  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
 
+
+def exit_with_parent(parent: int) -> None:
+    """Frees this GPU if the first process fails. Waiting for its gradients takes half an hour."""
+    while os.getppid() == parent:
+        time.sleep(0.5)
+    os._exit(1)
+
+
 if __name__ == "__main__":
+    if os.environ.get("LOCAL_RANK", "0") != "0":
+        threading.Thread(target=exit_with_parent, args=[os.getppid()], daemon=True).start()
     __spec__ = ModuleSpec("sleap_rtc_rank", None)
     folders = [os.path.dirname(__file__), os.environ.get("PYTHONPATH")]
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, folders))

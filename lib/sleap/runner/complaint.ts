@@ -1,9 +1,13 @@
 /** Picks the line of a trainer's output that best explains its failure. */
 
+import { isOutOfGpuMemory, isRetryNotice } from "./out_of_memory.ts";
+
 /** Maximum length of the result. */
 const LENGTH_MAX = 500;
 /** The last line of a Python traceback: the qualified exception class and its message. */
 const NAMES_AN_ERROR = /^([A-Za-z_]\w*\.)*[A-Za-z_]*(Error|Exception|Interrupt)\b/;
+/** PyTorch begins each line of a traceback with this if a training has several processes. */
+const RANK = /^\[rank\d+\]: /;
 /** The frame of a traceback in which an installed package runs its top-level code. */
 const IMPORT_FRAME =
   /^\s*File ".*[\\/](?:site|dist)-packages[\\/](\w{1,64}).*", line \d+, in <module>/;
@@ -19,8 +23,15 @@ export class Complaint {
   #importing: string | undefined;
 
   /** Processes the next line. */
-  push(line: string): void {
+  push(printed: string): void {
+    const line = printed.replace(RANK, "");
     if (line.trim() === "") return;
+    // The other processes fail only because one has run out of memory.
+    if (line !== printed && isOutOfGpuMemory(this.#error ?? "")) return;
+    if (isRetryNotice(line)) {
+      [this.#last, this.#error] = ["", undefined];
+      return;
+    }
     this.#last = line;
     if (line.startsWith("Traceback")) this.#importing = undefined;
     // `python -m` runs a package's module, and does not import it.

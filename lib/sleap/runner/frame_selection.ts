@@ -73,3 +73,8 @@ function listLength(frames: string): number {
 function countFrames(ranges: readonly FrameRange[]): number {
   return ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
 }
+
+/** Returns whether reading `frames` skips any, as all but a range from the start do. */
+export function needsSeek(frames: string | undefined): boolean {
+  return frames !== undefined && frameRanges(frames).some(({ from }) => from > 0);
+}

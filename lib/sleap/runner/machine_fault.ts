@@ -3,6 +3,8 @@
  * any of them, so a match is a suspicion that only the self-test can confirm.
  */
 
+import { isOutOfGpuMemory } from "./out_of_memory.ts";
+
 /** An error that points to the machine. */
 export interface MachineFault {
   /** `gpu` if the worker's other GPUs may still work. */
@@ -99,8 +101,6 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
   ],
 ];
 
-const OUT_OF_MEMORY =
-  /(CUDA|HIP|MPS backend|CUDA error:) out of memory|\bOutOfMemoryError\b|(CUBLAS|CUDNN)_STATUS_ALLOC_FAILED/;
 /** CUDA errors that the data or the configuration causes, on any GPU. */
 const OWN_CUDA_ERROR =
   /device-side assert|invalid configuration argument|(CUBLAS|CUDNN)_STATUS_(NOT_SUPPORTED|BAD_PARAM|INVALID_VALUE)/;
@@ -120,11 +120,6 @@ export function machineFaultOf(error: string, exitCode: number | null): MachineF
   }
   if (exitCode === null || !NOT_STARTED.includes(exitCode)) return undefined;
   return { part: "worker", quote: errorQuote(error), advice: START_ADVICE };
-}
-
-/** Returns whether an error says that the GPU had too little memory. */
-export function isOutOfGpuMemory(error: string): boolean {
-  return OUT_OF_MEMORY.test(error);
 }
 
 /** Shortens an error, so that advice fits behind it. */

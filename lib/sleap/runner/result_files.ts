@@ -1,8 +1,8 @@
 /** Recognizes the files among a job's results by their paths, which have forward slashes. */
 
 /**
- * The file that says why a job that succeeded lacks some of its files. It sorts after the predictions,
- * because the provenance record is named after the first file.
+ * The file that says where a job that succeeded differs from its request. It sorts after the
+ * predictions, because the provenance record is named after the first file.
  */
 export const WARNINGS_NAME = "sleap-rtc-warnings.txt";
 

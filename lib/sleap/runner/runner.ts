@@ -6,6 +6,7 @@
 import type { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { decode } from "../../protocol/name/decode.ts";
+import type { BatchRetry } from "./out_of_memory.ts";
 import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.ts";
 
 /** How a failure of an optional stage is handled. */
@@ -29,6 +30,10 @@ export interface Stage {
   readonly optional?: OptionalStage;
   /** Which of {@linkcode RunnerJob.models} it trains. */
   readonly model?: number;
+  /** Set if it may be repeated with a smaller batch. */
+  readonly retry?: BatchRetry;
+  /** A notice for the job's log, if the stage works differently on this worker. */
+  readonly note?: string;
 }
 
 /** A file or folder that a job names among its inputs. */
@@ -54,8 +59,8 @@ export interface RunnerJob {
   readonly models?: readonly { readonly name: string; readonly folder: string }[];
   /** Maximum epochs per model; `undefined` if unset, or if the models differ. */
   epochsMax(): number | undefined;
-  /** The batch size to lower if the GPU runs out of memory; absent if the job has none. */
-  batchSize?(): number;
+  /** The batch size for the user to lower if the GPU runs out of memory, if there is one. */
+  batchSize?(): number | undefined;
   /** Returns why a worker with these programs cannot run it, or `undefined` if it can. */
   objection(executables: Omit<Executables, "self">): string | undefined;
   /**

@@ -5,9 +5,10 @@ import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import MERGE_SHARDS from "../python/merge_shards.py" with { type: "text" };
 import PREDICT_SHARD from "../python/predict_shard.py" with { type: "text" };
+import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
-import { DEFAULT_BATCH_SIZE, predictionOptionArgs } from "./sleap_nn_command.ts";
+import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sleap_nn_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
 import { trackingOptionArgs } from "./tracking_option.ts";
@@ -43,11 +44,13 @@ export function shardStage(
     const order = {
       count,
       notice: ONE_RUN_NOTICE,
+      warnings: WARNINGS_NAME,
       keeps_empty_frames: no_empty_frames !== true,
       tracking: tracking === true ? trackingOptionArgs(options) : null,
     };
     const rest = [...shardFolders(count).map(inputOf), ...models, ...predictionOptionArgs(spec)];
-    return { title: "Merging the shards", command: command(MERGE_SHARDS, order, rest) };
+    const retry = predictionRetry(spec, output);
+    return { title: "Merging the shards", command: command(MERGE_SHARDS, order, rest), retry };
   }
   const [range] = spec.frames === undefined ? [] : frameRanges(spec.frames);
   const order = {
@@ -60,5 +63,7 @@ export function shardStage(
     ...models,
     ...predictionOptionArgs({ ...spec, frames: undefined, options: untracked }),
   ];
-  return { title: "Predicting", command: command(PREDICT_SHARD, order, rest) };
+  // A retry keeps the batch size in `order`, which decides where the shards join.
+  const retry = predictionRetry(spec, output, "A shard");
+  return { title: "Predicting", command: command(PREDICT_SHARD, order, rest), retry };
 }

@@ -9,7 +9,7 @@ import { readTrainingConfig } from "../config/training_config.ts";
 import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
-import { FRAMES_FILE, framesFault, framesFileText } from "./frame_selection.ts";
+import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { PREDICTION_ENTRY, RANK_ENTRY, SLEAP_NN_ENTRY } from "./python_entry.ts";
 import { resultObjection, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
@@ -27,12 +27,14 @@ import {
   numberedName,
   predictionArgs,
   predictionOptionArgs,
+  predictionRetry,
   type PredictionSettings,
   trainingArgs,
+  trainingRetry,
 } from "./sleap_nn_command.ts";
 import { type Tracking, trackingSchema, type Training, trainingSchema } from "./sleap_nn_job.ts";
 import { canShard, knownBugFault, versionFault } from "./sleap_nn_version.ts";
-import { PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
+import { FRAME_NOTE, PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
 
 const PROGRAM = {
   name: "sleap-nn",
@@ -61,6 +63,9 @@ const NEEDED = new RegExp(
   ].map((name) => `^${name}$`).join("|"),
 );
 const HOLDS_WEIGHTS = /^(best|last)\.ckpt$|^best_model\.h5$|^model\.(onnx|trt)$/;
+
+const INEXACT_SEEK = `${FRAME_NOTE} This worker starts sleap-nn through a wrapper script, so ` +
+  "sleap-nn finds --frames by time. If the video has dropped frames, it reads other frames.";
 
 /** sleap-nn's smallest network, trained for one step. */
 const TRIAL_CONFIG = `model_config:
@@ -124,6 +129,8 @@ function trainingJob(spec: Training): RunnerJob {
   const predictingModels = spec.predict === true
     ? models.length + (spec.prediction?.models?.length ?? 0)
     : 0;
+  const isAuto = spec.auto_batch_size === true;
+  const batchSizeOf = (model: ModelRun) => spec.batch_size ?? configuredBatchSize(model);
   const prelude = spec.restore_source_videos === true ? ORDERED_VIDEOS : "";
   return {
     inputs: [
@@ -151,7 +158,7 @@ function trainingJob(spec: Training): RunnerJob {
     ...(models.length > 1 &&
       { models: models.map((model) => ({ name: label(model), folder: model.name })) }),
     epochsMax: () => epochsMaxOf(spec),
-    batchSize: () => spec.batch_size ?? Math.max(...models.map(configuredBatchSize)),
+    batchSize: () => isAuto ? undefined : Math.max(...models.map(batchSizeOf)),
     objection: (executables) =>
       pinObjection(spec, executables) ??
         configObjection(models, executables.programs[PROGRAM.name]) ??
@@ -170,6 +177,8 @@ function trainingJob(spec: Training): RunnerJob {
           ? { title: `Training ${model.name}` }
           : { title: trainingTitle(model.index, models.length, label(model)), model: model.index }),
         command: commandOf(executables, trainingArgs(spec, paths, model), entry),
+        ...(isAuto &&
+          { retry: trainingRetry(batchSizeOf(model), `${paths.output}/${model.name}`) }),
       }]);
       const after = resultStages(spec, paths, pythonOf(executables)).map((stage) => ({
         ...stage,
@@ -180,8 +189,7 @@ function trainingJob(spec: Training): RunnerJob {
         ...models.map(({ name }) => `${paths.output}/${name}`),
         ...(spec.prediction?.models ?? []).map((model) => paths.inputOf(model)),
       ];
-      const predictions = predictionCommands(spec, trained, paths, executables)
-        .map((command) => ({ title: PREDICTION_TITLE, command }));
+      const predictions = predictionStages(spec, trained, paths, executables);
       return [...trainings, ...predictions, ...after];
     },
     lacking: (files) => {
@@ -232,8 +240,7 @@ function trackingJob(spec: Tracking): RunnerJob {
         ];
       }
       const models = spec.models.map((model) => paths.inputOf(model));
-      const predictions = predictionCommands(spec, models, paths, executables)
-        .map((command) => ({ title: "Predicting", command }));
+      const predictions = predictionStages(spec, models, paths, executables);
       return [...predictions, ...resultStages(spec, paths, python)];
     },
     lacking: ({ length }) => length === 0 ? "file" : undefined,
@@ -296,15 +303,30 @@ function predictionObjection(
 }
 
 /** `models` are folders on this worker. */
-function predictionCommands(
+function predictionStages(
   spec: Training | Tracking,
   models: string[],
   paths: RunnerPaths,
   executables: Executables,
-): RunnerCommand[] {
-  return predictionsOf(spec).map((prediction, index) =>
-    predictionCommand({ ...prediction, package: spec.package, models, index }, paths, executables)
-  );
+): Stage[] {
+  return predictionsOf(spec).map((prediction, index) => {
+    const job = { ...prediction, package: spec.package, models, index };
+    return {
+      title: spec.kind === "train" ? PREDICTION_TITLE : "Predicting",
+      command: predictionCommand(job, paths, executables),
+      // Tracking existing predictions uses no batches.
+      ...(models.length > 0 && { retry: predictionRetry(prediction, paths.output) }),
+      ...(pythonOf(executables) === undefined && seeksInVideo(job) && { note: INEXACT_SEEK }),
+    };
+  });
+}
+
+/** Whether a prediction jumps to frames that `exact_frames.py` would count from the start. */
+function seeksInVideo(job: PredictionSettings & Pick<Tracking, "package" | "models">): boolean {
+  const readsVideo = !job.package.endsWith(".slp") ||
+    (job.video_index !== undefined && job.frame_filter === undefined &&
+      !job.package.endsWith(".pkg.slp"));
+  return job.models.length > 0 && readsVideo && needsSeek(job.frames);
 }
 
 function predictionCommand(

@@ -2,6 +2,8 @@
 
 import type { SentKey, UploadedKey } from "../config/config_files.ts";
 import { hydraText } from "../config/hydra_text.ts";
+import { BATCH_SIZE_SLOT, type BatchRetry } from "./out_of_memory.ts";
+import { WARNINGS_NAME } from "./result_files.ts";
 import type { RunnerPaths } from "./runner_command.ts";
 import type { Tracking, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
@@ -13,6 +15,11 @@ import { offlineOverrides } from "../config/wandb.ts";
 
 /** sleap-nn's default, for training and prediction. */
 export const DEFAULT_BATCH_SIZE = 4;
+
+const BATCH_SIZE_KEYS = [
+  "trainer_config.train_data_loader.batch_size",
+  "trainer_config.val_data_loader.batch_size",
+];
 
 /** One of the models that a job trains. */
 export interface ModelRun {
@@ -49,6 +56,22 @@ export function trainingArgs(spec: Training, paths: RunnerPaths, model: ModelRun
   ];
 }
 
+/** Returns how a training that starts at batch size `size` is repeated, as `--batch-size` would. */
+export function trainingRetry(size: number, folder: string): BatchRetry {
+  const args = BATCH_SIZE_KEYS.map((key) => `++${key}=${BATCH_SIZE_SLOT}`);
+  return { step: "The training", size, args, warnings: `${folder}/${WARNINGS_NAME}`, folder };
+}
+
+/** Returns how a prediction is repeated. */
+export function predictionRetry(
+  { batch_size: size = DEFAULT_BATCH_SIZE }: PredictionSettings,
+  output: string,
+  step = "The prediction",
+): BatchRetry {
+  const args = ["--batch_size", BATCH_SIZE_SLOT];
+  return { step, size, args, warnings: `${output}/${WARNINGS_NAME}` };
+}
+
 /** Returns the keys whose values in the configuration have no effect. */
 export function overriddenKeys(spec: Training, model: ModelRun): string[] {
   const paths = { inputOf: (path: string) => path, output: ".", texts: ".", names: "." };
@@ -76,10 +99,7 @@ function jobOverrides(spec: Training, paths: RunnerPaths, model: ModelRun): Over
     overrides.push(["trainer_config.max_epochs", String(spec.max_epochs)]);
   }
   if (spec.batch_size !== undefined) {
-    overrides.push(
-      ["trainer_config.train_data_loader.batch_size", String(spec.batch_size)],
-      ["trainer_config.val_data_loader.batch_size", String(spec.batch_size)],
-    );
+    overrides.push(...BATCH_SIZE_KEYS.map((key): Override => [key, String(spec.batch_size)]));
   }
   if (spec.learning_rate !== undefined) {
     overrides.push(["trainer_config.optimizer.lr", String(spec.learning_rate)]);

@@ -74,6 +74,8 @@ export const trainingSchema = z.strictObject({
   ...sleapNnFields,
   ...trainingFields,
   config_content: configSchema,
+  /** Allows a smaller batch if the GPU runs out of memory. Workers of earlier releases refuse it. */
+  auto_batch_size: z.literal(true).optional(),
   /** The configurations of the models after the first, in training order. */
   next_config_contents: z.array(configSchema).max(MODELS_MAX - 1).refine(
     (texts) => utf8Length(texts.join("")) <= NEXT_CONFIGS_BYTES_MAX,

@@ -40,21 +40,44 @@ function onWorker(
 
 /**
  * Returns one command that runs all stages, so that there is one process to supervise, stop and
- * adopt. A single stage runs directly.
+ * adopt. A single stage runs directly, unless it is a training that may be repeated.
  *
  * @param plan The file that holds the result of {@linkcode stagesOf}.
  */
 export function stagesCommand(
   stages: readonly Stage[],
   plan: string,
+  executables: Executables,
+): RunnerCommand {
+  return directStage(stages)?.command ?? planCommand(stages, ["--plan", plan], executables);
+}
+
+/**
+ * Returns the command that takes over if a stage that runs directly is out of GPU memory. Most
+ * predictions never need it, so they do not pay for the start of another process.
+ */
+export function takeoverCommand(
+  stages: readonly Stage[],
+  plan: string,
+  executables: Executables,
+): RunnerCommand | undefined {
+  const { size = 1 } = directStage(stages)?.retry ?? {};
+  return size > 1 ? planCommand(stages, ["--plan", plan, "--retry"], executables) : undefined;
+}
+
+function directStage([first, ...others]: readonly Stage[]): Stage | undefined {
+  return others.length === 0 && first?.retry?.folder === undefined ? first : undefined;
+}
+
+function planCommand(
+  stages: readonly Stage[],
+  options: readonly string[],
   { self }: Executables,
 ): RunnerCommand {
-  const [first] = stages;
-  if (first !== undefined && stages.length === 1) return first.command;
   const environments = stages.map(({ command }) => command.environment);
   return {
     executable: self.executable,
-    args: [...self.leading, "job-stages", "--plan", plan],
+    args: [...self.leading, "job-stages", ...options],
     environment: {
       inherit: [...new Set([...environments.flatMap(({ inherit }) => inherit), "DENO_DIR"])],
       set: Object.assign({}, ...environments.map(({ set }) => set)),

@@ -1,5 +1,7 @@
 /** The titles and notices that a job's stages print among the trainer's output. */
 
+import { isRetryNotice } from "./out_of_memory.ts";
+
 /** The title of the prediction on the training labels. */
 export const PREDICTION_TITLE = "Predicting on the labels";
 
@@ -38,6 +40,6 @@ export function showsTrainedModel(line: string): boolean {
 
 /** Returns whether a line of a job's output is for the user, and is printed without `--verbose`. */
 export function isNotice(line: string): boolean {
-  return line.endsWith(CLEANUP_FAILED) ||
+  return line.endsWith(CLEANUP_FAILED) || isRetryNotice(line) ||
     [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.startsWith(start));
 }

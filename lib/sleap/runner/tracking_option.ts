@@ -75,7 +75,7 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   },
   tracking_clean_iou_threshold: {
     kind: "part",
-    purpose: "Overlap (IoU) at which instances count as duplicates before tracking",
+    purpose: "Overlap (IoU) at which instances count as duplicates after tracking",
   },
   filter_overlapping: { kind: "flag", purpose: "Remove overlapping instances" },
   filter_overlapping_method: { kind: ["iou", "oks"], purpose: "Method for measuring overlap" },

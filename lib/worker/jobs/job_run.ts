@@ -14,7 +14,7 @@ import type { Epoch } from "../../protocol/link/job_message.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
-import { stagesCommand, stagesOf } from "../../sleap/runner/stage_command.ts";
+import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
@@ -160,9 +160,14 @@ export class JobRun {
       const own = stagesOf(runnerJobOf(spec), paths, executables);
       const shared = await warm?.attach(own, folder, handlers.remarked);
       const stages = shared?.stages ?? own;
-      const stagesPath = stages.length > 1 ? folder.writePlan(stages) : "";
+      for (const note of new Set(own.flatMap(({ note }) => note ?? []))) handlers.remarked(note);
+      const hasPlan = stages.length > 1 || stages.some(({ retry }) => retry !== undefined);
+      const stagesPath = hasPlan ? folder.writePlan(stages) : "";
       const command = stagesCommand(stages, stagesPath, executables);
-      const planned = runPlanOf(command, folder.path, clock.wallMs());
+      const takeover = takeoverCommand(stages, stagesPath, executables);
+      // The takeover needs the stage's variables, and its own.
+      const { environment } = takeover ?? command;
+      const planned = runPlanOf({ ...command, environment }, folder.path, clock.wallMs());
       const checkpoints = spec.run && {
         [CHECKPOINTS_VARIABLE]: folder.checkpoints,
         [RESUME_VARIABLE]: folder.resumedCheckpoints,
@@ -170,10 +175,13 @@ export class JobRun {
       const plan = {
         ...planned,
         environment: { ...planned.environment, ...checkpoints, [LIVE_VARIABLE]: folder.live },
+        ...(takeover &&
+          { takeover: { executable: takeover.executable, args: [...takeover.args] } }),
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
         ...(shared?.pid === undefined ? {} : { warm_pid: shared.pid }),
       };
-      const programs = stages.map(({ command }) => command.executable);
+      const programs = [...stages.map(({ command }) => command), ...takeover ? [takeover] : []]
+        .map(({ executable }) => executable);
       const { inputs } = folder.visibleFiles;
       const outputs = [...folder.visibleFiles.outputs, ...shared ? [shared.folder] : []];
       const confined = await sandbox?.confine(plan, { programs, inputs, outputs });

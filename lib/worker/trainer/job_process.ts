@@ -181,7 +181,10 @@ export class JobProcess {
       for (let poll = 0;; poll++) {
         // Read the end before the output: no output is written after the end, so none is missed.
         const end = isGone ? await settled(folder) : await folder.end();
-        await this.#noticeStart();
+        // The supervisor starts another process if the first runs out of GPU memory.
+        if (this.#trainer === undefined || poll % POLLS_PER_LOG_READ === 0) {
+          await this.#findTrainer();
+        }
         if (isLeft) return undefined;
         while (!this.#journal.read() && end !== undefined);
         if (end !== undefined || poll % POLLS_PER_LOG_READ === 0) this.#log.read();
@@ -207,10 +210,10 @@ export class JobProcess {
     }
   }
 
-  async #noticeStart(): Promise<void> {
-    if (this.#trainer !== undefined) return;
-    this.#trainer = await this.#options.folder.trainer();
-    if (this.#trainer !== undefined) this.#options.handlers.started(this.#trainer.pid);
+  async #findTrainer(): Promise<void> {
+    const known = this.#trainer;
+    this.#trainer = await this.#options.folder.trainer() ?? known;
+    if (known === undefined && this.#trainer) this.#options.handlers.started(this.#trainer.pid);
   }
 
   #pause(): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * Runs a job's stages in order, in this process's group, from the plan that the worker wrote. After
- * a failure only cleanup stages run.
+ * a failure only cleanup stages run. A stage that runs out of GPU memory may first be repeated with
+ * half the batch size.
  */
 
 import { existsSync, writeFileSync } from "node:fs";
@@ -12,9 +13,15 @@ import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { signalTree } from "../../os/platform/process_group.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
+import {
+  AT_SMALLEST_BATCH,
+  BATCH_SIZE_SLOT,
+  retryNotice,
+} from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { OptionalStage } from "../../sleap/runner/runner.ts";
 import { CLEANUP_FAILED } from "../../sleap/runner/stage_title.ts";
+import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 
 /** The plan, as `JobFolder` writes it. */
@@ -27,8 +34,27 @@ const planSchema = z.object({
     optional: z.object({ loss: z.string(), warnings: z.string(), scratch: z.string() }).optional(),
     /** Set if the stage trains one of several models. */
     stop_files: modelStopFilesSchema.optional(),
+    retry: z.object({
+      step: z.string(),
+      size: z.int().min(1),
+      args: z.array(z.string()),
+      warnings: z.string(),
+      folder: z.string().optional(),
+    }).optional(),
   })).min(1),
 });
+type PlannedStage = z.infer<typeof planSchema>["stages"][number];
+
+/** How to run the stages. */
+export interface StageOptions {
+  /** How long a model that was asked to stop may take before it is killed. */
+  readonly stopLimitMs?: number;
+  /** Set if the first stage has already run out of GPU memory once. */
+  readonly isRetry?: boolean;
+}
+
+/** Length of the error that is repeated after the last attempt. Higher: its ending is cut off. */
+const ERROR_LENGTH_MAX = 400;
 
 /**
  * Pause between stages. A signal reaches the stage and us together, but the stage's exit may be
@@ -45,14 +71,14 @@ const SIGNAL_NUMBERS: Readonly<Record<string, number>> = { SIGINT: 2, SIGKILL: 9
  * failed. Signals reach the running stage through the process group; after one, only cleanup stages
  * start.
  *
- * @param stopLimitMs How long a model that was asked to stop may take before it is killed.
  * @throws {Error} If the plan or one of its programs is missing.
  */
 export async function runStages(
   plan: string,
-  { out }: { out(line: string): void },
-  stopLimitMs = STOP_LIMIT_MS,
+  output: StageOutput,
+  { stopLimitMs = STOP_LIMIT_MS, isRetry = false }: StageOptions = {},
 ): Promise<number> {
+  const { out } = output;
   const decoded = decodeJson(await Deno.readTextFile(plan), planSchema);
   if (!decoded.ok) throw new Error(`Cannot read the job's stages from ${plan}: ${decoded.reason}`);
   let isEnding = false;
@@ -68,16 +94,12 @@ export async function runStages(
       if (isOver && !isCleanup) continue;
       if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
       out(title);
-      const child = new Deno.Command(stage.executable, {
-        args: stage.args,
-        env: stopFiles === undefined ? {} : { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
-        stdin: "null",
-        stdout: "inherit",
-        stderr: "inherit",
-      }).spawn();
-      const isStopped = stopFiles !== undefined && await watchModel(child, stopFiles, stopLimitMs);
-      // As with `stop`, the files that a stopped model leaves count, and its exit code does not.
-      const { code, signal } = isStopped ? { code: 0, signal: null } : await child.status;
+      const { code, signal } = await runStage(stage, output, {
+        stopLimitMs,
+        isRetry: isRetry && index === 0,
+        isEnding: () => isEnding || isAskedToStop(),
+      });
+      if (stopFiles !== undefined) writeFileSync(stopFiles.ended, "");
       if (optional !== undefined && code !== 0) await removeTree(optional.scratch);
       if (isCleanup) {
         if (code !== 0) out(`${title} ${CLEANUP_FAILED}`);
@@ -98,6 +120,50 @@ export async function runStages(
     return exitCode;
   } finally {
     for (const signal of signals) Deno.removeSignalListener(signal, onSignal);
+  }
+}
+
+/** Runs a stage until it succeeds, fails for another reason than memory, or has a batch of one. */
+async function runStage(
+  { executable, args, retry, stop_files: stopFiles }: PlannedStage,
+  output: StageOutput,
+  { stopLimitMs, isRetry, isEnding }: Required<StageOptions> & { isEnding(): boolean },
+): Promise<Pick<Deno.CommandStatus, "code" | "signal">> {
+  const prepareRetry = retry && retryPreparer(retry);
+  let size = retry?.size ?? 1;
+  for (let isRepeated = isRetry;; isRepeated = true) {
+    let smaller: string[] = [];
+    if (retry !== undefined && isRepeated) {
+      const previous = size;
+      size = Math.floor(size / 2);
+      output.err(retryNotice(previous, size));
+      await prepareRetry?.(size);
+      smaller = retry.args.map((arg) => arg.replace(BATCH_SIZE_SLOT, String(size)));
+      // A signal that came meanwhile would not reach the next attempt.
+      if (isEnding()) return { code: 1, signal: null };
+    }
+    const streams = retry === undefined ? "inherit" : "piped";
+    const child = new Deno.Command(executable, {
+      args: [...args, ...smaller],
+      env: stopFiles === undefined ? {} : { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
+      stdin: "null",
+      stdout: streams,
+      stderr: streams,
+    }).spawn();
+    const [memoryError, isStopped] = await Promise.all([
+      retry && relayOutput(child, output),
+      stopFiles && watchModel(child, stopFiles, stopLimitMs),
+    ]);
+    // As with `stop`, the files that a stopped model leaves count, and its exit code does not.
+    if (isStopped) return { code: 0, signal: null };
+    const status = await child.status;
+    if (memoryError === undefined) return status;
+    if (size === 1) {
+      output.err(`${memoryError.slice(0, ERROR_LENGTH_MAX)} ${AT_SMALLEST_BATCH}`);
+      return status;
+    }
+    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    if (isEnding()) return status;
   }
 }
 
@@ -146,7 +212,6 @@ async function watchModel(
     break;
   }
   await child.status;
-  writeFileSync(files.ended, "");
   return isStopped;
 }
 

@@ -1,6 +1,6 @@
 /** Tails a trainer's training logs. */
 
-import { closeSync, readSync } from "node:fs";
+import { closeSync, existsSync, readSync } from "node:fs";
 import {
   type EpochRow,
   type LogEntry,
@@ -106,7 +106,14 @@ class OneLog {
   /** Reports new rows if the log is open. */
   read(): void {
     this.#guarded(() => {
-      if (this.#file !== undefined) this.#readOn(this.#file);
+      if (this.#file === undefined) return;
+      // A training that starts again with a smaller batch writes a new log.
+      const isRemoved = !this.#paths.some((path) => existsSync(path));
+      this.#readOn(this.#file);
+      if (!isRemoved) return;
+      this.#report(this.#parser.end());
+      closeSync(this.#file);
+      this.#file = undefined;
     });
   }
 

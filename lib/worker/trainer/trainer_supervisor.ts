@@ -17,6 +17,7 @@ import { PLATFORM } from "../../os/platform/platform.ts";
 import { bindDescendants, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess } from "../../os/process_identity.ts";
 import { Complaint } from "../../sleap/runner/complaint.ts";
+import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
 import { PlannedProcess } from "./planned_process.ts";
@@ -70,7 +71,17 @@ export async function superviseTrainer(
   await folder.writeProcess("supervisor", await identifyProcess(Deno.pid));
   const plan = await folder.plan();
   if (plan === undefined) throw new Error(`No run plan found in ${folder.path}`);
-  await folder.writeEnd(await run(plan, folder, { asked, stopLimitMs }));
+  let end = await run(plan, folder, { asked, stopLimitMs });
+  if (plan.takeover !== undefined && ranOutOfMemory(end) && !await folder.stopRequest()) {
+    end = await run({ ...plan, ...plan.takeover }, folder, { asked, stopLimitMs });
+  }
+  await folder.writeEnd(end);
+}
+
+/** A process that survives keeps its GPU memory, and must stay on record as the trainer. */
+function ranOutOfMemory(end: RunEnd): boolean {
+  return end.type === "exited" && end.exit_code !== 0 && end.is_group_gone &&
+    isOutOfGpuMemory(end.complaint);
 }
 
 async function run(

@@ -15,12 +15,12 @@ import { writeSamplePackage } from "../../sleap/labels/training_package/label_wr
 import { Complaint } from "../../sleap/runner/complaint.ts";
 import {
   errorQuote,
-  isOutOfGpuMemory,
   type MachineFault,
   machineFaultOf,
   REPAIR_ADVICE,
   START_ADVICE,
 } from "../../sleap/runner/machine_fault.ts";
+import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import type { Runner } from "../../sleap/runner/runner.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf } from "../../sleap/runner/stage_command.ts";

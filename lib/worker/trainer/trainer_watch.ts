@@ -10,7 +10,7 @@ import type { Log } from "../../base/log.ts";
 import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
-import { isOutOfGpuMemory } from "../../sleap/runner/machine_fault.ts";
+import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import type { TrialResult } from "./trainer_trial.ts";
 
 /**

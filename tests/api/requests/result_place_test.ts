@@ -72,6 +72,12 @@ const named: [
     "predictions/mice.pkg.slp.260807_175658.predictions.slp",
   ],
   [
+    "the warnings of those predictions",
+    { spec: one, models: trained("centroid") },
+    "sleap-rtc-warnings.txt",
+    "predictions/mice.pkg.slp.260807_175658.sleap-rtc-warnings.txt",
+  ],
+  [
     "predictions",
     { spec: tracking },
     "predictions.slp",

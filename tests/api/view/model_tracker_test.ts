@@ -5,6 +5,7 @@ import { ModelTracker } from "../../../lib/api/view/model_tracker.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import type { ModelProgress, SubmissionEvent } from "../../../lib/client/job/event.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { retryNotice } from "../../../lib/sleap/runner/out_of_memory.ts";
 import { trainingTitle } from "../../../lib/sleap/runner/stage_title.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
 import { idOf } from "../../pool/core/members.ts";
@@ -27,6 +28,7 @@ const epoch = (epoch: number): SubmissionEvent => ({
   type: "epoch",
   epoch: { epoch, train_loss: 0.5, val_loss: 0.25 },
 });
+const RETRY: SubmissionEvent = { type: "output", stream: "stderr", text: retryNotice(4, 2) };
 const TRAINED: SubmissionEvent = { type: "trained", durationMs: 1 };
 
 function tracked(taskIds: readonly JobId[]) {
@@ -55,6 +57,10 @@ const IN_ORDER: Readonly<Record<string, [SubmissionEvent[], string]>> = {
   "after a first model without epochs": [
     [started(), title(0), title(1), epoch(0)],
     "succeeded 0/2, running 1/3",
+  ],
+  "after the first has started again with a smaller batch": [
+    [started(), title(0), epoch(0), epoch(1), RETRY, epoch(0)],
+    "running 1/2, queued 0/3",
   ],
   "stopped in the first": [
     [started(), title(0), epoch(0), TRAINED],

@@ -53,4 +53,5 @@ Deno.test("options that old workers lack are named", () => {
     changes.map((change) => unsupportedOption({ ...plain, ...change })),
     [undefined, "--detach", "--export", "--gpus", "--runner demo"],
   );
+  assert.equal(unsupportedOption({ ...plain, batchSize: "auto" }), "--batch-size auto");
 });

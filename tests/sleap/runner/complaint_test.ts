@@ -2,6 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { Complaint } from "../../../lib/sleap/runner/complaint.ts";
+import { retryNotice } from "../../../lib/sleap/runner/out_of_memory.ts";
 
 const outputs: [string, string[], string][] = [
   ["nothing", [], ""],
@@ -38,6 +39,16 @@ const outputs: [string, string[], string][] = [
       "KeyError: 'head'",
     ],
     "KeyError: 'head'",
+  ],
+  [
+    "a process that runs out of memory, and takes another with it",
+    ["[rank1]: torch.OutOfMemoryError: CUDA out of memory", "[rank0]: RuntimeError: NCCL error"],
+    "torch.OutOfMemoryError: CUDA out of memory",
+  ],
+  [
+    "another failure after a retry",
+    ["torch.OutOfMemoryError: CUDA out of memory", retryNotice(4, 2), "Killed"],
+    "Killed",
   ],
   [
     "one error that led to another",

@@ -48,7 +48,9 @@ await assert.rejects(partial.download(), /No predictions for 1 of 2 videos/);
 assert.partialDeepStrictEqual((await partial.status()).tasks, { succeeded: 1 });
 
 // The example predicted with `after`, and the last batch with `models`.
-const [, awaited = ""] = (await (await room.job(batch.id)).download()).files;
+const { files: [, awaited = ""], predictions } = await (await room.job(batch.id)).download();
+const summary = { file: awaited, frames: 6, animalsPerFrame: 1, animalsPerFrameMax: 1, tracks: 0 };
+assert.deepEqual(predictions[1], { ...summary, missingParts: [], warnings: [] });
 const direct = join("partial", basename(awaited));
 assert.deepEqual(await predictedPoints(awaited), await predictedPoints(direct));
 assert.equal((await readProvenance(`${awaited}.provenance.json`))?.request.model_job, training.id);

@@ -2,7 +2,8 @@
 
 `predict` decodes the video with sleap-io, as sleap-nn does, and turns each picture's brightness into
 points. A model's best.ckpt holds the frames per second. `train` is better the closer its learning
-rate is to 0.01, and fails above 0.5. Both wait while the file `held` exists beside the program.
+rate is to 0.01, and fails above 0.5. Both wait while the file `held` exists beside the program,
+and run out of GPU memory if their batch is larger than the file `batch_max` there allows.
 """
 
 import argparse
@@ -22,7 +23,14 @@ def wait_while_held():
         time.sleep(0.05)
 
 
+def allocate(batch_size):
+    limit = Path(sys.prefix, "batch_max")
+    if limit.exists() and int(batch_size) > int(limit.read_text()):
+        raise RuntimeError("CUDA out of memory. Tried to allocate 2.00 GiB")
+
+
 def detect(args):
+    allocate(args.batch_size)
     rate = float(Path(args.model_paths[0], "best.ckpt").read_text())
     video = sio.load_video(args.data_path)
     skeleton = sio.Skeleton(["head", "tail"])
@@ -43,6 +51,8 @@ def detect(args):
 
 def predict(args):
     is_labels = args.data_path.endswith(".slp")
+    if is_labels and args.model_paths:
+        allocate(args.batch_size)
     labels = sio.load_slp(args.data_path) if is_labels else detect(args)
     if is_labels:
         labels.provenance = {"model_paths": args.model_paths}
@@ -70,7 +80,9 @@ def train(args, words):
     if rate > 0.5:
         sys.exit("The learning rate is too high")
     folder = Path(given["ckpt_dir"].strip("'\""), given["run_name"].strip("'\""))
-    folder.mkdir()
+    folder.mkdir(exist_ok=True)
+    loader = config["trainer_config"].get("train_data_loader", {})
+    allocate(given.get("train_data_loader.batch_size", loader.get("batch_size", 4)))
     error = 1 + abs(math.log10(rate) + 2)
     (folder / "training_config.yaml").write_text(yaml.safe_dump(config))
     (folder / "training_log.csv").write_text(f"epoch,train_loss,val_loss\n0,{error},{error}\n")
@@ -84,6 +96,7 @@ def cli(words=None, prog_name=None):
     parser.add_argument("command")
     for name in ("--data_path", "-o", "--frames", "--config-name", "--config-dir"):
         parser.add_argument(name)
+    parser.add_argument("--batch_size", default=4)
     parser.add_argument("--model_paths", action="append")
     for name in ("--tracking", "--no_empty_frames"):
         parser.add_argument(name, action="store_true")

@@ -3,10 +3,14 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { namesIn } from "../../../lib/os/folder_content.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
+import { reductionsIn } from "../../../lib/sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
 import { runStages } from "../../../lib/worker/trainer/job_stages.ts";
 import { until, withFolder } from "../../support/condition.ts";
+
+const SILENT = { out() {}, err() {} };
 
 function test(what: string, body: (folder: string) => Promise<void>): void {
   Deno.test({
@@ -88,7 +92,7 @@ for (const [what, scripts, code, left] of runs) {
   test(what, async (folder) => {
     const lines: string[] = [];
     const plan = await planOf(folder, scripts(folder));
-    equal(await runStages(plan, { out: (line) => lines.push(line) }), code);
+    equal(await runStages(plan, { ...SILENT, out: (line) => lines.push(line) }), code);
     const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).toSorted();
     deepEqual(names.filter((name) => name !== "stages.json"), left);
     match(lines.join(), /^Stage 1/);
@@ -97,7 +101,7 @@ for (const [what, scripts, code, left] of runs) {
 
 test("the warning says what is missing and how its stage ended", async (folder) => {
   const plan = await planOf(folder, ["kill -KILL $$ # optional", "exit 3 # optional"]);
-  equal(await runStages(plan, { out() {} }), 0);
+  equal(await runStages(plan, SILENT), 0);
   match(
     await Deno.readTextFile(join(folder, "warnings")),
     /^No table, because .* lack of memory.*\nNo table, because .* exit code 3.*\n$/,
@@ -109,7 +113,7 @@ test("no stage starts after a stop request, even without a signal", async (folde
   Deno.env.set(STOP_REQUEST_VARIABLE, request);
   try {
     const plan = await planOf(folder, [`touch ${request}`, `touch ${folder}/b`]);
-    equal(await runStages(plan, { out: () => {} }), 0);
+    equal(await runStages(plan, SILENT), 0);
     equal(existsSync(join(folder, "b")), false);
   } finally {
     Deno.env.delete(STOP_REQUEST_VARIABLE);
@@ -150,15 +154,70 @@ test("a model that ignores its stop request is ended with its children", async (
     { title: "Second", executable: "/bin/sh", args: ["-c", `touch ${at("next")}`] },
   ];
   await Deno.writeTextFile(at("stages.json"), JSON.stringify({ stages }));
-  equal(await runStages(at("stages.json"), { out: () => {} }, 50), 0);
+  equal(await runStages(at("stages.json"), SILENT, { stopLimitMs: 50 }), 0);
   equal(existsSync(at("next")), true);
   const args = ["-o", "stat=", "-p", (await Deno.readTextFile(at("child"))).trim()];
   const { stdout } = await new Deno.Command("ps", { args }).output();
   match(new TextDecoder().decode(stdout), /^(Z|$)/);
 });
 
+const MEMORY = "echo 'torch.OutOfMemoryError: CUDA out of memory' >&2; exit 3";
+const retries: [string, script: string, sizes: string, code: number, last: RegExp][] = [
+  [
+    "the batch is halved until it fits",
+    `[ $size -le 3 ] || { ${MEMORY}; }`,
+    "12 6 3",
+    0,
+    /size 3\.$/,
+  ],
+  ["a batch of one is the last attempt", MEMORY, "12 6 3 1", 3, /memory \(at batch size 1\)$/],
+  ["another error is not retried", "echo 'KeyError: a' >&2; exit 4", "12", 4, /^KeyError/],
+  ["a handled memory error is not retried", `(${MEMORY}); exit 0`, "12", 0, /memory$/],
+  [
+    "a trained model is not lost to its evaluation",
+    `echo 'Finished training at: noon'; ${MEMORY}`,
+    "12",
+    3,
+    /memory$/,
+  ],
+  [
+    "a stopped job is not retried",
+    `touch $${STOP_REQUEST_VARIABLE}; ${MEMORY}`,
+    "12",
+    3,
+    /memory$/,
+  ],
+];
+for (const [what, script, sizes, code, last] of retries) {
+  test(what, async (folder) => {
+    const at = (name: string) => join(folder, name);
+    const warnings = at("model/warnings");
+    const noted = `size=\${1:-12}; echo $size >> ${at("sizes")}`;
+    const args = ["-c", `${noted}; mkdir -p ${at("model")}/$size; ${script}`, "sh"];
+    const retry = { step: "It", size: 12, args: ["{batch_size}"], warnings, folder: at("model") };
+    const stages = [{ title: "Training", executable: "/bin/sh", args, retry }];
+    await Deno.writeTextFile(at("stages.json"), JSON.stringify({ stages }));
+    const errors: string[] = [];
+    Deno.env.set(STOP_REQUEST_VARIABLE, at("stop"));
+    try {
+      const output = { ...SILENT, err: (line: string) => errors.push(line) };
+      equal(await runStages(at("stages.json"), output), code);
+    } finally {
+      Deno.env.delete(STOP_REQUEST_VARIABLE);
+    }
+    const tried = (await Deno.readTextFile(at("sizes"))).trim().split("\n");
+    equal(tried.join(" "), sizes);
+    match(errors.at(-1) ?? "", last);
+    const to = Number(tried.at(-1));
+    deepEqual((await namesIn(at("model"))).toSorted(), to === 12 ? ["12"] : [`${to}`, "warnings"]);
+    if (to === 12) return;
+    const recorded = (await Deno.readTextFile(warnings)).split("\n");
+    deepEqual(reductionsIn(recorded), [{ step: "It", from: 12, to }]);
+  });
+}
+
 test("an invalid plan is refused", async (folder) => {
   const plan = join(folder, "stages.json");
   await Deno.writeTextFile(plan, '{"stages": []}');
-  await rejects(runStages(plan, { out: () => {} }), /Cannot read the job's stages/);
+  await rejects(runStages(plan, SILENT), /Cannot read the job's stages/);
 });

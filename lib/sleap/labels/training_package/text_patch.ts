@@ -53,7 +53,10 @@ export async function overwriteTexts(
     await writeFully(file, after);
   }
   const patched = [...found.values()];
-  return patches.map((patch) => patched.filter((each) => each === patch).length);
+  // Of several patches for one string, only the first is ever found.
+  return patches.map(({ before }) =>
+    patched.filter((each) => Buffer.compare(each.before, before) === 0).length
+  );
 }
 
 function standsAt(bytes: Buffer, at: number, text: Uint8Array): boolean {

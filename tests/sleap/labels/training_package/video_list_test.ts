@@ -60,6 +60,8 @@ Deno.test("a string is overwritten wherever it occurs, also across read boundari
       equal(new TextDecoder().decode(after.subarray(place, place + 4)), "WXYZ");
     }
     equal(after.filter((byte) => byte === 97).length, bytes.length - 4 * places.length);
+    const twice = [0, 1].map(() => ({ before: text("WXYZ"), after: text("abcd") }));
+    deepEqual(await overwriteTexts(path, twice), [places.length, places.length]);
     await rejects(
       overwriteTexts(path, [{ before: text("a"), after: text("ab") }]),
       /2 bytes instead of 1/,

@@ -1,0 +1,72 @@
+/** Recognizes that a trainer ran out of GPU memory, and words the retries with a smaller batch. */
+
+const OUT_OF_MEMORY = new RegExp(
+  [
+    // PyTorch's allocators, and CUDA's own allocations, such as that of a context.
+    /\bOutOfMemoryError\b|(CUDA|HIP|MPS backend|(CUDA|HIP)( driver)? error:) out of memory/,
+    /CU(BLAS|DNN|SOLVER|SPARSE)_STATUS_ALLOC_FAILED|CUFFT_ALLOC_FAILED/,
+    // cuDNN 9
+    /CUDNN_STATUS_INTERNAL_ERROR_DEVICE_ALLOCATION_FAILED/,
+    // Metal: a failed command, and a tensor that exceeds the largest buffer.
+    /CommandBufferCallbackErrorOutOfMemory|Invalid buffer size: [\d.]+ Gi?B/,
+  ].map(({ source }) => source).join("|"),
+);
+
+const RETRY_START = "Out of GPU memory at batch size";
+const REDUCTION =
+  /^(.+) ran out of GPU memory at batch size (\d+), and was repeated with batch size (\d+)\.$/;
+
+/** Ends the error of a stage whose batch cannot be made smaller. */
+export const AT_SMALLEST_BATCH = "(at batch size 1)";
+
+/** Stands for the batch size in {@linkcode BatchRetry.args}. */
+export const BATCH_SIZE_SLOT = "{batch_size}";
+
+/** How a stage is repeated with half the batch size if it runs out of GPU memory. */
+export interface BatchRetry {
+  /** Names the stage, as the start of a sentence. */
+  readonly step: string;
+  /** The batch size of the first attempt. */
+  readonly size: number;
+  /** Appended to the command. sleap-nn takes the last value of a repeated option. */
+  readonly args: readonly string[];
+  /** The file among the results that records the change. */
+  readonly warnings: string;
+  /** The folder of the model that the stage trains. It is emptied before a retry. */
+  readonly folder?: string | undefined;
+}
+
+/** A stage that ran with a smaller batch than it was given. */
+export interface BatchReduction {
+  readonly step: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Returns whether an error says that the GPU had too little memory. */
+export function isOutOfGpuMemory(error: string): boolean {
+  return OUT_OF_MEMORY.test(error);
+}
+
+/** Returns the line of a job's output that announces a retry. */
+export function retryNotice(from: number, to: number): string {
+  return `${RETRY_START} ${from}. Starting again with batch size ${to}.`;
+}
+
+/** Returns whether `line` is a {@linkcode retryNotice}. */
+export function isRetryNotice(line: string): boolean {
+  return line.startsWith(RETRY_START);
+}
+
+/** Returns the warning among the results. Clients of any later release parse it. */
+export function reductionWarning({ step, from, to }: BatchReduction): string {
+  return `${step} ran out of GPU memory at batch size ${from}, and was repeated with batch size ${to}.`;
+}
+
+/** Returns the reductions that a job's warnings report. */
+export function reductionsIn(warnings: readonly string[]): BatchReduction[] {
+  return warnings.flatMap((warning) => {
+    const [, step, from, to] = REDUCTION.exec(warning) ?? [];
+    return step === undefined ? [] : { step, from: Number(from), to: Number(to) };
+  });
+}
