@@ -3,6 +3,7 @@
 import { dirname, join, resolve } from "node:path";
 import { removeIfPresent } from "../os/file_removal.ts";
 import { infoIfPresent, namesIn } from "../os/folder_content.ts";
+import { flushFile } from "../os/platform/flushing.ts";
 import { tryHardLink, trySymlink } from "../os/platform/links.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
 
@@ -23,6 +24,6 @@ export async function syncTree(path: string): Promise<void> {
     for (const name of await namesIn(path)) await syncTree(join(path, name));
   } else if (info?.isFile === true) {
     using file = await Deno.open(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
-    await file.syncData();
+    await flushFile(file);
   }
 }

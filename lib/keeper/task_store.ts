@@ -3,7 +3,7 @@
  * {@linkcode JobCopy} each. Records merge in any order, so several processes can share a journal.
  */
 
-import { appendFileSync, existsSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
@@ -12,6 +12,7 @@ import type { Log } from "../base/log.ts";
 import { readAtSync } from "../os/file_bytes.ts";
 import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
+import { appendFlushedSync } from "../os/platform/flushing.ts";
 import { runIdFrom } from "../protocol/job/run.ts";
 import { parentJobId, type Run, taskInfoSchema, taskRecordSchema } from "../protocol/job/task.ts";
 import { compiledForMany, decodeJson } from "../protocol/name/decode.ts";
@@ -159,7 +160,7 @@ export class TaskStore {
       try {
         Deno.mkdirSync(this.#journals, { recursive: true, mode: 0o700 });
         // The first line feed ends a line that a crash or a full disk has cut off.
-        appendFileSync(this.#journalOf(jobId), `\n${text}`, { mode: 0o600, flush: true });
+        appendFlushedSync(this.#journalOf(jobId), `\n${text}`);
       } catch (cause) {
         throw new UnsavedRecord(`Cannot save the state of a task: ${errorMessage(cause)}`, {
           cause,

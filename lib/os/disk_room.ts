@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { Failure, type FailureKind } from "../base/failure.ts";
 import { ancestorsOf } from "./platform/paths.ts";
+import { isSystemError, PLATFORM } from "./platform/platform.ts";
 
 /**
  * Space that inputs must leave for the trainer's output. Higher: small disks refuse jobs sooner.
@@ -78,20 +79,17 @@ export function diskAmount(bytes: number): string {
 }
 
 /** Whether `error` means that the disk is full or a quota is exceeded. */
-export function isFullDisk(error: unknown): boolean {
-  return matchesError(error, ["ENOSPC", "EDQUOT"], /os error (28|122|112)\b/);
+export function isFullDisk(error: unknown, platform = PLATFORM): boolean {
+  return hasCode(error, ["ENOSPC", "EDQUOT"]) || isSystemError(error, "full_disk", platform);
 }
 
 /** Whether `error` means that the disk is read-only, unmounted, failing or no longer accessible. */
 function isUnwritableDisk(error: unknown): boolean {
-  const codes = ["EROFS", "ENOENT", "EIO", "EACCES", "ESTALE"];
-  return matchesError(error, codes, /os error (30|2|5|13|116|3|19)\b/);
+  return hasCode(error, ["EROFS", "ENOENT", "EIO", "EACCES", "ESTALE"]) ||
+    isSystemError(error, "unwritable_disk");
 }
 
-function matchesError(error: unknown, codes: readonly string[], context: RegExp): boolean {
-  if (!(error instanceof Error)) return false;
-  // Deno gives some errors a code, and others only the Linux or Windows error number in the
-  // message.
-  const code = "code" in error ? error.code : undefined;
-  return codes.some((each) => each === code) || context.test(error.message);
+/** Deno gives some errors a code, and others only the system's error number in the message. */
+function hasCode(error: unknown, codes: readonly string[]): boolean {
+  return error instanceof Error && "code" in error && codes.some((code) => code === error.code);
 }

@@ -3,16 +3,17 @@
 import { equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { Failure } from "../../lib/base/failure.ts";
-import { explainDiskError, freeBytes } from "../../lib/os/disk_room.ts";
+import { explainDiskError, freeBytes, isFullDisk } from "../../lib/os/disk_room.ts";
+import { PLATFORM, PLATFORMS } from "../../lib/os/platform/platform.ts";
 import { withFolder } from "../support/condition.ts";
 
 const words = { kind: "no_place", folder: "results", next: "run `again`" } as const;
 const withCode = (code: string) => Object.assign(new Error("write failed"), { code });
+const numbered = (number: number | undefined) => new Error(`No (os error ${number})`);
 
 const faults: [what: string, error: Error, said: RegExp][] = [
   ["a full disk", withCode("ENOSPC"), /^The disk for results is full .* free some space/],
-  ["a quota", new Error("Quota exceeded (os error 122)"), /^The disk for results is full/],
-  ["a full disk of Windows", new Error("No space (os error 112)"), /^The disk for results is full/],
+  ["a quota", numbered(PLATFORM.errors.full_disk.at(-1)), /^The disk for results is full/],
   ["a read-only disk", new Error("Read-only (os error 30)"), /^Cannot write to results/],
   ["a disk that was taken out", withCode("ENOENT"), /^Cannot write to results/],
   ["a disk that breaks", withCode("EIO"), /^Cannot write to results: write failed/],
@@ -37,3 +38,15 @@ Deno.test("disk: a folder that does not exist yet has the free space of its disk
   withFolder(async (folder) => {
     ok(await freeBytes(join(folder, "a", "b")) > 0);
   }));
+
+Deno.test("disk: an error number means a full disk only on its own system", () => {
+  const cases = [
+    ["linux", [28, 122], [39, 69, 112]],
+    ["darwin", [28, 69], [112, 122]],
+    ["windows", [39, 112, 1295], [28, 122]],
+  ] as const;
+  for (const [os, full, other] of cases) {
+    for (const number of full) ok(isFullDisk(numbered(number), PLATFORMS[os]), `${os} ${number}`);
+    for (const number of other) ok(!isFullDisk(numbered(number), PLATFORMS[os]), `${os} ${number}`);
+  }
+});

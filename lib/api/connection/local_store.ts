@@ -3,7 +3,7 @@
  * their results, and how far each run was followed and downloaded. It never contacts a worker.
  */
 
-import { appendFileSync, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import type { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
@@ -14,6 +14,7 @@ import { JobRecords } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { namesIn } from "../../os/folder_content.ts";
+import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
@@ -54,7 +55,7 @@ export class LocalStore {
     const lines = existsSync(path) ? [task] : [header, task];
     Deno.mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
-    appendFileSync(path, text, { mode: 0o600, flush: true });
+    appendFlushedSync(path, text);
   }
 
   /**

@@ -3,10 +3,13 @@
 import { basename, dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { hasFilesAt, moveToFree } from "../../client/job/free_place.ts";
 import { PROVENANCE_NAME } from "../../client/job/provenance.ts";
 import { type HomeResults, ResultFolder } from "../../client/job/result_folder.ts";
+import { removeTemporary } from "../../os/file_removal.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
+import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 import type { VideoPlace } from "../requests/video_place.ts";
@@ -26,9 +29,9 @@ export class VideoFolder extends ResultFolder {
     return true;
   }
 
-  override async tryLock(): Promise<AsyncDisposable | undefined> {
+  override async tryLock(log: Log = SILENT_LOG): Promise<AsyncDisposable | undefined> {
     await Deno.mkdir(dirname(this.path), { recursive: true });
-    return await super.tryLock();
+    return await super.tryLock(log);
   }
 
   override async find(results: Manifest): Promise<HomeResults | undefined> {
@@ -37,11 +40,11 @@ export class VideoFolder extends ResultFolder {
     // The task was downloaded by itself, into a folder of its own.
     const moved = await this.#placeFiles(results, this.path);
     await removeTree(join(this.path, PROVENANCE_NAME));
-    if ((await namesIn(this.path)).length === 0) await Deno.remove(this.path);
+    if ((await namesIn(this.path)).length === 0) await removePath(this.path);
     return moved;
   }
 
-  override async complete(results: Manifest): Promise<HomeResults> {
+  override async complete(results: Manifest, log: Log = SILENT_LOG): Promise<HomeResults> {
     const placed = await this.#placeFiles(results, this.files);
     if (placed === undefined) {
       throw new Failure(
@@ -49,7 +52,7 @@ export class VideoFolder extends ResultFolder {
         `The results were downloaded to ${this.files}, but their names next to ${this.#place.predictions} are taken`,
       );
     }
-    await removeTree(dirname(this.files));
+    await removeTemporary(dirname(this.files), log);
     return placed;
   }
 

@@ -3,6 +3,7 @@
 import { sharedMode } from "../../base/file_mode.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isFullDisk } from "../../os/disk_room.ts";
+import { writeFlushedSync } from "../../os/platform/flushing.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 
 /** Space reserved for an invite: one disk block. */
@@ -33,7 +34,7 @@ export class InviteFile implements Disposable {
     }
     try {
       // A full disk still accepts an empty file, so reserve the space now.
-      writeAllAndSync(this.#file, new Uint8Array(INVITE_BYTES_MAX));
+      writeFlushedSync(this.#file, new Uint8Array(INVITE_BYTES_MAX));
     } catch (cause) {
       this[Symbol.dispose]();
       throw new UsageError(
@@ -54,7 +55,7 @@ export class InviteFile implements Disposable {
   write(invite: string): void {
     const bytes = new TextEncoder().encode(`${invite}\n`);
     this.#file.seekSync(0, Deno.SeekMode.Start);
-    writeAllAndSync(this.#file, bytes);
+    writeFlushedSync(this.#file, bytes);
     this.#file.truncateSync(bytes.length);
     this.#isWritten = true;
   }
@@ -73,10 +74,4 @@ export function inviteReaders(mode: number | null, platform = PLATFORM): string 
   return platform.hasModes && sharedMode(mode) === undefined
     ? "only you can read"
     : "anyone with access to its folder may be able to read";
-}
-
-/** Writes and syncs all of `bytes`. Some file systems report a full disk only on sync. */
-function writeAllAndSync(file: Deno.FsFile, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
-  file.syncSync();
 }

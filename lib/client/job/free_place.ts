@@ -1,10 +1,12 @@
 /** Moves and saves files and folders without overwriting anything. */
 
 import { randomUUID } from "node:crypto";
-import { rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
+import { flushFile } from "../../os/platform/flushing.ts";
+import { removePath } from "../../os/platform/removing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 
@@ -24,7 +26,7 @@ export async function saveToFree(path: string, tag: string, text: string): Promi
   const whole = [{ path: "", bytes: bytes.length, sha256: sha256OfBytes(bytes) }];
   const aside = join(dirname(path), `.${randomUUID()}.incomplete`);
   try {
-    await writeFile(aside, bytes, { flush: true });
+    await writeNew(aside, bytes);
     for (let number = 0;; number++) {
       const suffix = number === 0 ? "" : number === 1 ? `.${tag}` : `.${tag}.${number}`;
       const place = path.replace(/(\.\w+)?$/, (extension) => `${suffix}${extension}`);
@@ -35,13 +37,19 @@ export async function saveToFree(path: string, tag: string, text: string): Promi
       if (isSame || await moveFile(aside, place)) return place;
     }
   } finally {
-    await rm(aside, { force: true });
+    await removeIfPresent(aside);
   }
+}
+
+async function writeNew(path: string, bytes: Uint8Array): Promise<void> {
+  await Deno.writeFile(path, bytes);
+  using file = await Deno.open(path, { write: true });
+  await flushFile(file);
 }
 
 async function moveFolder(from: string, to: string): Promise<boolean> {
   try {
-    if (await requireEmpty(to)) await Deno.remove(to);
+    if (await requireEmpty(to)) await removePath(to);
     await renamePath(from, to);
     return true;
   } catch (error) {
@@ -63,7 +71,7 @@ async function moveFile(from: string, to: string): Promise<boolean> {
     await renamePath(from, to);
     return true;
   } catch (error) {
-    await Deno.remove(to);
+    await removePath(to);
     throw error;
   }
 }

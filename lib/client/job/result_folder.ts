@@ -6,12 +6,17 @@
  * serializes clients that download the same job.
  */
 
+import { existsSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { type DiskErrorContext, explainDiskError } from "../../os/disk_room.ts";
+import { removeTemporary } from "../../os/file_removal.ts";
 import { type FileLock, tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
+import { isSystemError } from "../../os/platform/platform.ts";
+import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { hasFilesAt, moveToFree, requireEmpty } from "./free_place.ts";
 import { placeOfResult, type ResultLayout } from "./result_layout.ts";
@@ -81,8 +86,10 @@ export class ResultFolder {
   async #requireWritable(): Promise<void> {
     try {
       await Deno.mkdir(this.#incomplete);
-      await Deno.remove(this.#incomplete);
+      await removePath(this.#incomplete);
     } catch (error) {
+      // A folder that a sync client keeps open is used for the download, and removed after it.
+      if (isSystemError(error, "busy") && existsSync(this.#incomplete)) return;
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }
   }
@@ -114,7 +121,7 @@ export class ResultFolder {
    *
    * @throws {Failure} If the lock file cannot be written.
    */
-  async tryLock(): Promise<AsyncDisposable | undefined> {
+  async tryLock(log: Log = SILENT_LOG): Promise<AsyncDisposable | undefined> {
     const lock = await this.#tryLock();
     if (lock === undefined) return undefined;
     // The previous holder may have deleted the file after we opened it, which voids our lock.
@@ -125,7 +132,7 @@ export class ResultFolder {
     return {
       [Symbol.asyncDispose]: async () => {
         using _held = lock;
-        await Deno.remove(this.#lock);
+        await removeTemporary(this.#lock, log);
       },
     };
   }
@@ -161,7 +168,7 @@ export class ResultFolder {
    *
    * @throws {Failure} If a part cannot be moved. It then stays in the staging folder.
    */
-  async complete(results: Manifest): Promise<HomeResults> {
+  async complete(results: Manifest, log: Log = SILENT_LOG): Promise<HomeResults> {
     const places = new Map<Part, string>();
     try {
       for (const part of this.#partsOf(results)) {
@@ -176,7 +183,7 @@ export class ResultFolder {
         { cause },
       );
     }
-    await Deno.remove(this.#incomplete, { recursive: true });
+    await removeTemporary(this.#incomplete, log);
     return savedResultsOf(places, this.path);
   }
 

@@ -161,10 +161,10 @@ export class WorkerSession {
    * @throws The signal's reason, if it is aborted.
    */
   async hold(folder: ResultFolder): Promise<void> {
-    this.#folderLock = await folder.tryLock();
+    this.#folderLock = await folder.tryLock(this.#options.log);
     while (this.#folderLock === undefined) {
       await delay(LOCK_RETRY_MS, this.#options.signal);
-      this.#folderLock = await folder.tryLock();
+      this.#folderLock = await folder.tryLock(this.#options.log);
     }
   }
 
@@ -220,7 +220,7 @@ export class WorkerSession {
     this.#isComplete = true;
     await receiver.closed;
     await foreign.requireSafe(folder.files);
-    return await folder.complete(results);
+    return await folder.complete(results, this.#options.log);
   }
 
   #open(): WorkerClient {

@@ -151,7 +151,7 @@ export class PartFile {
   async moveTo(path: string): Promise<void> {
     this.close();
     await renamePath(this.path, path);
-    await Deno.remove(this.#recordPath);
+    await removeIfPresent(this.#recordPath);
     this.release();
   }
 
@@ -240,7 +240,7 @@ export class PartFile {
       const record = Buffer.from(await Deno.readFile(this.#recordPath));
       const isOurs = HEADER.equals(record.subarray(0, HEADER.length));
       if (isOurs) return record.subarray(HEADER.length);
-      await Deno.remove(this.#recordPath);
+      await removeIfPresent(this.#recordPath);
     } catch (error) {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
     }

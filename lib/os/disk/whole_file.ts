@@ -9,7 +9,9 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { lockFile } from "../platform/file_lock.ts";
+import { flushFile, flushFileSync } from "../platform/flushing.ts";
 import { type LinkCalls, tryHardLink } from "../platform/links.ts";
+import { removePath } from "../platform/removing.ts";
 import { renamePath, renamePathSync } from "../platform/renaming.ts";
 
 /** The default mode: only the owner can read and write. */
@@ -29,10 +31,10 @@ export async function makeWhole(
   try {
     await make(temporary);
     using file = await Deno.open(temporary, { write: true });
-    await file.syncData();
+    await flushFile(file);
     await renamePath(temporary, path);
   } catch (error) {
-    await Deno.remove(temporary).catch(ignoreMissing);
+    await removePath(temporary).catch(ignoreMissing);
     throw error;
   }
 }
@@ -52,7 +54,7 @@ export function writeWholeSync(path: string, text: string): void {
   try {
     Deno.writeTextFileSync(temporary, text, { mode: OWNER_ONLY });
     using file = Deno.openSync(temporary, { write: true });
-    file.syncDataSync();
+    flushFileSync(file);
     renamePathSync(temporary, path);
   } catch (error) {
     try {
@@ -78,7 +80,7 @@ export async function createWhole(path: string, text: string, links?: LinkCalls)
   } catch (error) {
     if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
   } finally {
-    await Deno.remove(temporary).catch(ignoreMissing);
+    await removePath(temporary).catch(ignoreMissing);
   }
 }
 

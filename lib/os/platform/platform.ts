@@ -6,7 +6,14 @@
 import { posix, win32 } from "node:path";
 
 /** The meaning of an operating system error. */
-export type SystemErrorKind = "bad_path" | "busy" | "no_locks";
+export type SystemErrorKind =
+  | "bad_path"
+  | "busy"
+  | "emptying"
+  | "full_disk"
+  | "no_flush"
+  | "no_locks"
+  | "unwritable_disk";
 
 /** One operating system's rules. */
 export interface Platform {
@@ -58,8 +65,19 @@ const LINUX: Platform = {
   executableSuffix: "",
   pythonPrograms: "bin",
   guardedFolders: ["/dev", "/proc", "/sys"],
-  // ENOLCK on NFS without a lock service, ENOSYS on Lustre, EOPNOTSUPP, and ENOTSUPP on Cray DVS.
-  errors: { bad_path: [], busy: [], no_locks: [37, 38, 95, 524] },
+  errors: {
+    bad_path: [],
+    busy: [],
+    emptying: [],
+    // ENOSPC and EDQUOT.
+    full_disk: [28, 122],
+    // EINVAL, ENOSYS and EOPNOTSUPP.
+    no_flush: [22, 38, 95],
+    // ENOLCK on NFS without a lock service, ENOSYS on Lustre, EOPNOTSUPP, and ENOTSUPP on Cray DVS.
+    no_locks: [37, 38, 95, 524],
+    // ENOENT, EIO, EACCES, ENODEV, EROFS, EHOSTDOWN and ESTALE.
+    unwritable_disk: [2, 5, 13, 19, 30, 112, 116],
+  },
 };
 
 const MACOS: Platform = {
@@ -67,8 +85,17 @@ const MACOS: Platform = {
   forksTrainers: false,
   hasProc: false,
   guardedFolders: ["/dev"],
-  // ENOTSUP, ENOLCK, ENOSYS and EOPNOTSUPP.
-  errors: { bad_path: [], busy: [], no_locks: [45, 77, 78, 102] },
+  errors: {
+    ...LINUX.errors,
+    // ENOSPC and EDQUOT.
+    full_disk: [28, 69],
+    // EINVAL, ENOTTY, ENOTSUP and EOPNOTSUPP. Deno asks for F_FULLFSYNC, which most shares lack.
+    no_flush: [22, 25, 45, 102],
+    // ENOTSUP, ENOLCK, ENOSYS and EOPNOTSUPP.
+    no_locks: [45, 77, 78, 102],
+    // ENOENT, EIO, EACCES, ENODEV, EROFS, EHOSTDOWN and ESTALE.
+    unwritable_disk: [2, 5, 13, 19, 30, 64, 70],
+  },
 };
 
 const WINDOWS: Platform = {
@@ -94,8 +121,16 @@ const WINDOWS: Platform = {
     bad_path: [21, 53, 64, 67, 123, 161, 206, 267, 1326],
     // Access denied, sharing violation and lock violation: a virus scanner has the file open.
     busy: [5, 32, 33],
+    // Folder not empty: a removed file stays in its folder until the scanner closes it.
+    emptying: [145],
+    // Disk full, in two forms, and quota exceeded.
+    full_disk: [39, 112, 1295],
     // Invalid function and not supported.
+    no_flush: [1, 50],
     no_locks: [1, 50],
+    // File or path not found, access denied, write-protected, empty drive, read fault, unknown
+    // server and lost share.
+    unwritable_disk: [2, 3, 5, 19, 21, 30, 53, 64],
   },
 };
 

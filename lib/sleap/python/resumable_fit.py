@@ -25,6 +25,13 @@ def make_resumable(trainer_class: Any) -> None:
     source = Path(os.environ["SLEAP_RTC_RESUME"])
     plain_fit, plain_load = trainer_class.fit, ModelCheckpoint.load_state_dict
 
+    def discard(file: Path) -> None:
+        # On Windows, a virus scanner may have the file open. That must not end a training.
+        try:
+            file.unlink(missing_ok=True)
+        except OSError as error:
+            print(f"Cannot remove an old checkpoint: {error}", file=sys.stderr)
+
     class Saver(Checkpoint):  # type: ignore[misc]
         def __init__(self, folder: Path) -> None:
             self.folder, self.epochs, self.due = folder, 0, 0.0
@@ -54,7 +61,7 @@ def make_resumable(trainer_class: Any) -> None:
                 print(f"No checkpoint after epoch {self.epochs}: {error}", file=sys.stderr)
             if trainer.is_global_zero:
                 for name in ("state", "part"):
-                    (target / name).unlink(missing_ok=True)
+                    discard(target / name)
 
         def pack(self, name: str) -> None:
             files = [*self.folder.glob("*.ckpt"), *self.folder.glob("training_log.csv")]
@@ -64,7 +71,7 @@ def make_resumable(trainer_class: Any) -> None:
             older = list(target.glob(self.model + ".*"))
             (target / "part").replace(target / name)
             for file in older:
-                file.unlink(missing_ok=True)
+                discard(file)
 
     def load_here(self: Any, state: dict[str, Any]) -> None:
         def here(path: str) -> str:

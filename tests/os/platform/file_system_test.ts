@@ -1,15 +1,19 @@
 /** Tests file systems without locks or links, and files that a virus scanner holds open. */
 
-import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { Log } from "../../../lib/base/log.ts";
 import { inviteReaders } from "../../../lib/cli/option/invite_file.ts";
 import { FileDestination } from "../../../lib/files/transfer/file_destination.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { createWhole } from "../../../lib/os/disk/whole_file.ts";
+import { removeTemporary } from "../../../lib/os/file_removal.ts";
 import { lockFile, type LockOptions, tryLockFile } from "../../../lib/os/platform/file_lock.ts";
+import { flushFile, flushFileSync } from "../../../lib/os/platform/flushing.ts";
 import type { LinkCalls } from "../../../lib/os/platform/links.ts";
 import { PLATFORMS } from "../../../lib/os/platform/platform.ts";
+import { removePath } from "../../../lib/os/platform/removing.ts";
 import { renamePath } from "../../../lib/os/platform/renaming.ts";
 
 function test(name: string, body: (folder: string) => Promise<void>): void {
@@ -137,6 +141,56 @@ test("renames: the wait ends, and is skipped if it cannot help", async (folder) 
     const calls = scanner(number, Infinity);
     await rejects(renamePath("from", target, PLATFORMS[os], calls), /os error/);
     equal(Math.ceil(calls.pauses.reduce((sum, ms) => sum + ms, 0) / 1000), seconds);
+  }
+});
+
+Deno.test("removals: Windows waits for a scanner, but not for ever or for other errors", async () => {
+  for (
+    const [os, number, recursive, times, seconds, isRemoved] of [
+      ["windows", 32, false, 6, 1, true],
+      ["windows", 145, true, 6, 1, true],
+      ["windows", 5, false, Infinity, 5, false],
+      ["windows", 145, false, 1, 0, false],
+      ["linux", 5, true, 1, 0, false],
+    ] as const
+  ) {
+    const { pauses, pause } = scanner(number, times);
+    const remove = () => pauses.length < times ? failWith(number)() : Promise.resolve();
+    const removal = removePath("file", { recursive }, { platform: PLATFORMS[os], remove, pause });
+    await (isRemoved ? removal : rejects(removal, /os error/));
+    equal(Math.ceil(pauses.reduce((sum, ms) => sum + ms, 0) / 1000), seconds);
+  }
+});
+
+test("removals: a temporary folder that stays is only a warning", async (folder) => {
+  const warnings: string[] = [];
+  const log: Log = { write: (level, text) => warnings.push(`${level}: ${text}`) };
+  await Deno.mkdir(join(folder, "a", "b"), { recursive: true });
+  for (const name of ["a", "missing", "in\0valid"]) await removeTemporary(join(folder, name), log);
+  ok(!existsSync(join(folder, "a")));
+  equal(warnings.length, 1);
+  match(warnings.join(), /^warning: Cannot remove .*valid: .* You can delete it\.$/);
+});
+
+Deno.test("flushes: a share that cannot flush is accepted, and a failing disk is not", async () => {
+  const file = (number: number) => ({
+    syncData: failWith(number),
+    syncDataSync() {
+      throw new Error(`No (os error ${number})`);
+    },
+  });
+  for (
+    const [os, unsupported, full] of [
+      ["darwin", 45, 28],
+      ["darwin", 25, 69],
+      ["linux", 22, 28],
+      ["windows", 1, 112],
+    ] as const
+  ) {
+    await flushFile(file(unsupported), PLATFORMS[os]);
+    flushFileSync(file(unsupported), PLATFORMS[os]);
+    await rejects(flushFile(file(full), PLATFORMS[os]), /os error/);
+    throws(() => flushFileSync(file(full), PLATFORMS[os]), /os error/);
   }
 });
 
