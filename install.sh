@@ -26,8 +26,13 @@ find_system() {
   machine=$(uname -m)
   case $kernel in
     Linux)
-      getconf GNU_LIBC_VERSION >/dev/null 2>&1 ||
+      glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) ||
         fail "sleap-rtc needs a Linux with glibc. On Alpine, run it in a Debian container."
+      case $glibc in
+        'glibc 2.'[0-9] | 'glibc 2.1'[0-9] | 'glibc 2.2'[0-6])
+          fail "sleap-rtc needs glibc 2.27 or newer, but this system has $glibc. Run it in a container."
+          ;;
+      esac
       system=linux target=unknown-linux-gnu
       ;;
     Darwin)

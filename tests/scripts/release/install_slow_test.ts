@@ -175,7 +175,11 @@ test("names a limit on virtual memory if the binary does not run", async (place)
 test("lists the supported systems on an unsupported one", async (place) => {
   place.shadow("getconf", "exit 1");
   match((await place.install()).join(), /^1,Error: sleap-rtc needs a Linux with glibc/);
-  place.shadow("getconf", "echo glibc 2.36");
+  for (const version of ["2.17", "2.26"]) {
+    place.shadow("getconf", `echo glibc ${version}`);
+    match((await place.install()).join(), /^1,Error: sleap-rtc needs glibc 2.27 or newer/);
+  }
+  place.shadow("getconf", "echo glibc 2.27");
   place.shadow("uname", '[ "$1" = -s ] && echo Linux || echo riscv64');
   match(
     (await place.install()).join(),
