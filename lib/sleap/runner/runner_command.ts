@@ -48,7 +48,7 @@ export interface Executables {
   readonly passedVariables?: readonly string[];
   /** The UUIDs of the GPUs that the job may use; without any, it sees what the worker sees. */
   readonly gpuUuids?: readonly string[];
-  /** Whether jobs must stay off all CUDA GPUs. sleap-nn would take any that it sees. */
+  /** Whether jobs must stay off all GPUs. sleap-nn would take any that it sees. */
   readonly hidesGpus?: boolean;
   /** This program, and the arguments before its subcommand. */
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
@@ -61,10 +61,7 @@ export interface EnvironmentPlan {
   readonly set: Readonly<Record<string, string>>;
 }
 
-/**
- * The `CUDA_VISIBLE_DEVICES` that hides all GPUs. Apple's GPU has no safe equivalent: with
- * `SLEAP_NN_DISABLE_MPS`, sleap-nn 0.3.5 cannot import recent versions of PyTorch.
- */
+/** The `CUDA_VISIBLE_DEVICES` that hides all GPUs. */
 export const NO_CUDA_DEVICES = "-1";
 
 /** A command to run without a shell. */

@@ -1,6 +1,7 @@
 /** The commands that predict one shard of a video, and that merge all of its shards. */
 
 import { frameRanges } from "../../base/frames.ts";
+import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import MERGE_SHARDS from "../python/merge_shards.py" with { type: "text" };
@@ -24,7 +25,7 @@ export function shardFolders(count: number): string[] {
 
 /** Returns the stage for the shard that `spec` names, or for the merge if it names none. */
 export function shardStage(
-  spec: Tracking & { readonly shards: number },
+  spec: Tracking & { readonly shards: number; readonly isOnCpu?: boolean | undefined },
   { inputOf, output }: RunnerPaths,
   python: string,
 ): Stage {
@@ -39,6 +40,7 @@ export function shardStage(
       inputOf(spec.package),
       `${output}/${PREDICTIONS_NAME}`,
       ...rest,
+      ...(spec.isOnCpu ? CPU_PREDICTION_ARGS : []),
     ]);
   if (index === undefined) {
     const order = {

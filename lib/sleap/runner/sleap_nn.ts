@@ -5,6 +5,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { UploadedKey } from "../config/config_files.ts";
 import { NEWEST_LISTED, unknownKeyFault } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
+import { withCpuDevice } from "./cpu_device.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
@@ -235,7 +236,7 @@ function trackingJob(spec: Tracking): RunnerJob {
       if (shards !== undefined) {
         if (python === undefined) throw new Error(shardObjection(spec, executables));
         return [
-          shardStage({ ...spec, shards }, paths, python),
+          shardStage({ ...spec, shards, isOnCpu: executables.hidesGpus }, paths, python),
           ...resultStages(spec, paths, python),
         ];
       }
@@ -439,8 +440,8 @@ function versionOf({ programs }: Omit<Executables, "self">): string | undefined 
 
 /** Runs sleap-nn through its Python if that is known, so that a training can be asked to stop. */
 function commandOf(
-  { programs }: Executables,
-  args: readonly string[],
+  { programs, hidesGpus }: Executables,
+  given: readonly string[],
   entry: readonly string[],
 ): RunnerCommand {
   const program = programs[PROGRAM.name];
@@ -448,6 +449,7 @@ function commandOf(
     throw new Error(`sleap-nn is not installed on this worker; ${PROGRAM.advice}`);
   }
   const { path, python } = program;
+  const args = hidesGpus ? withCpuDevice(given) : given;
   if (python === undefined) return pythonCommand(path, args);
   return pythonCommand(python, [...entry, ...args]);
 }
