@@ -44,6 +44,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "job-stages",
   "notifier",
   "background",
+  "service-host",
 ];
 
 function entry(name: string, purpose: string, load: () => Promise<Command>): CommandEntry {
@@ -318,6 +319,14 @@ export const COMMANDS: readonly CommandEntry[] = [
       "job-stages",
       "Run the stages of a job in order",
       async () => (await import("./subprocess/job_stages.ts")).jobStagesCommand,
+    ),
+    isHidden: true,
+  },
+  {
+    ...entry(
+      "service-host",
+      "Run a command without a window and log its output (used by Windows services)",
+      async () => (await import("./subprocess/service_host.ts")).serviceHostCommand,
     ),
     isHidden: true,
   },

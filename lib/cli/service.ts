@@ -10,6 +10,7 @@ import { argument, flag, option } from "@optique/core/primitives";
 import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
+import { windowsAccount } from "../os/platform/windows_session.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
 import { wordValue } from "./option/typed_value.ts";
@@ -137,12 +138,11 @@ export function separateOptions(args: readonly string[]): readonly string[] {
 }
 
 function thisHost({ env, err }: Io): Host {
-  const domain = Deno.build.os === "windows" ? env("USERDOMAIN") : undefined;
   return {
     root: "/",
     env,
     cwd: Deno.cwd(),
-    user: (domain ? `${domain}\\` : "") + userInfo().username,
+    user: Deno.build.os === "windows" ? windowsAccount() : userInfo().username,
     home: env("HOME") || homedir(),
     uid: Deno.uid(),
     warn: (sentence) => err(`Warning: ${cleanText(sentence)}`),

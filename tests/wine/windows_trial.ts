@@ -38,6 +38,13 @@ Deno.test("Windows under Wine", async (t) => {
     const { text } = await exits(windows.start(["demo", "--rtc", "native"]));
     assert.match(text.stdout, /Everything worked/);
   });
+  await t.step("a service names its account, and logs its output", async () => {
+    const { text } = await exits(windows.start(["service", "install", "signal", "--print"]));
+    assert.match(text.stdout, /<UserId>[^<\\]+\\[^<\\]+<[^]*service-host --log-file/);
+    const log = "C:\\service logs\\signal.log";
+    await exits(windows.start(["service-host", "--log-file", log, "--", "signal", "--prot"]), 2);
+    assert.match(await Deno.readTextFile(windows.path(log)), /--prot[^]*exited with code 2/);
+  });
   await t.step("a Windows client with a Linux worker", (t) => windowsClient(t, windows));
   await t.step("a Linux client with a Windows worker", (t) => windowsWorker(t, windows));
 });

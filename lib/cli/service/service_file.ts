@@ -33,7 +33,7 @@ export interface Service extends ServiceId {
   readonly user: string;
   /** Replaces `user` under systemd. */
   readonly dynamic?: DynamicAccount;
-  /** Used by launchd only. */
+  /** Not used by systemd, which has its journal. */
   readonly logFile: string;
   /** How long running jobs get after a stop request. Without it, they outlive the worker. */
   readonly drainSeconds?: number | undefined;
@@ -180,6 +180,8 @@ function launchdPlist(service: Service): string[] {
     entry("WorkingDirectory", service.directory),
     ...when(service.scope === "system", entry("UserName", service.user)),
     "<key>KeepAlive</key><true/>",
+    "<!-- By default, launchd throttles the CPU and disk use of a service and its children. -->",
+    entry("ProcessType", "Interactive"),
     ...when(
       leavesJobs(service),
       "<!-- Trainers keep running while the worker restarts. -->",

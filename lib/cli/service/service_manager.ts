@@ -8,6 +8,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import { makeWhole } from "../../os/disk/whole_file.ts";
 import { findExecutable } from "../../os/executable.ts";
+import { isServiceHosted } from "../../os/hosted_service.ts";
 import { type Environment, installationFolder } from "../../settings/config.ts";
 import { shellWord } from "../command/room_hint.ts";
 import {
@@ -56,7 +57,7 @@ export function inspectCommand(service: Service): string {
   return {
     systemd: `journalctl ${service.scope === "user" ? "--user " : ""}-u ${name}`,
     launchd: `tail ${shellWord(service.logFile)}`,
-    windows: `schtasks /Query /V /FO LIST /TN ${name}`,
+    windows: `notepad "${service.logFile}"`,
   }[service.manager];
 }
 
@@ -83,13 +84,8 @@ export async function installService(service: Service, host: Host): Promise<void
           }`,
         );
       }
-      await host.pause(SETTLE_MS);
-      if ((await run(host, [...systemctl, "is-active", name])).ok) return;
-      throw new UsageError(
-        `${name} is installed but exited after starting. systemd keeps retrying. See \`${
-          inspectCommand(service)
-        }\`.`,
-      );
+      const isActive = async () => (await run(host, [...systemctl, "is-active", name])).ok;
+      return await requireRunning(service, host, isActive);
     }
     case "launchd": {
       const domain = launchdDomain(service, host);
@@ -99,15 +95,54 @@ export async function installService(service: Service, host: Host): Promise<void
         await Deno.mkdir(dirname(service.logFile), { recursive: true });
       }
       await write(path, Buffer.from(text));
-      return await mustRun(host, ["launchctl", "bootstrap", domain, path]);
+      await mustRun(host, ["launchctl", "bootstrap", domain, path]);
+      return await requireRunning(service, host, async () => {
+        const { output } = await run(host, ["launchctl", "print", `${domain}/${name}`]);
+        return /^\s*state = running$/m.test(output);
+      });
     }
     case "windows":
       await write(path, Buffer.from(`\ufeff${text}`, "utf16le"));
       await mustRun(host, ["schtasks", "/Create", "/F", "/TN", name, "/XML", path]);
       if (isUpdate) await mustRun(host, ["schtasks", "/End", "/TN", name]);
-      return await mustRun(host, ["schtasks", "/Run", "/TN", name]);
+      await mustRun(host, ["schtasks", "/Run", "/TN", name]);
+      return await requireRunning(service, host, () => isServiceHosted(service.logFile));
   }
   return service.manager satisfies never;
+}
+
+async function requireRunning(
+  service: Service,
+  host: Host,
+  isRunning: () => Promise<boolean>,
+): Promise<void> {
+  await host.pause(SETTLE_MS);
+  if (await isRunning()) return;
+  const [name, inspect] = [serviceName(service), inspectCommand(service)];
+  if (service.manager !== "windows") {
+    throw new UsageError(
+      `${name} is installed but exited after starting. ${service.manager} keeps retrying. See \`${inspect}\`.`,
+    );
+  }
+  // A virus scanner may delay the first start.
+  await host.pause(SETTLE_MS);
+  if (await isRunning()) return;
+  const signIn = service.scope === "user"
+    ? " Without --system, it runs only while you are signed in to the desktop."
+    : "";
+  throw new UsageError(
+    `${name} is installed but not running. Task Scheduler retries every minute. See \`${inspect}\`.${signIn}`,
+  );
+}
+
+/** Returns why SELinux would keep systemd from starting `program` as a system service. */
+export async function selinuxProblem(program: string, host: Host): Promise<string | undefined> {
+  if ((await run(host, ["getenforce"])).output !== "Enforcing") return undefined;
+  // The label decides, not the path: a moved file keeps its label, and an administrator can change it.
+  const label = await run(host, ["stat", "--dereference", "--format=%C", "--", program]);
+  if (!label.ok || !/:(\w+_home|home_bin|user_tmp)_t(:|$)/.test(label.output)) return undefined;
+  return `SELinux does not let a system service run ${program}, which is labelled as a user's file. ` +
+    "Install sleap-rtc system-wide with `sudo sh install.sh --to /usr/local/bin`, or use --user.";
 }
 
 /** Stops the service and removes its file. Returns false if it was not installed. */

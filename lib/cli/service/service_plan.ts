@@ -1,7 +1,7 @@
 /** Works out a service's account, command and environment, and checks that it could start. */
 
 import { existsSync, lstatSync, readlinkSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
@@ -17,7 +17,7 @@ import { workerLayer } from "../option/worker_layer.ts";
 import { runnerSetup } from "../option/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
 import { type Service, type ServiceId, serviceName } from "./service_file.ts";
-import { homeOf, type Host, servicePath } from "./service_manager.ts";
+import { homeOf, type Host, selinuxProblem, servicePath } from "./service_manager.ts";
 
 /** Copied into the service with absolute paths, if it runs as the same user. */
 const FOLDER_VARIABLES = [
@@ -76,8 +76,12 @@ export async function planService(
     );
   }
   warnOfOmissions(request, host);
-  if (kind === "signal" && manager === "systemd" && scope === "system" && runAs === undefined) {
-    return planSandboxedServer(request, host);
+  const isSystemUnit = manager === "systemd" && scope === "system";
+  const denial = isSystemUnit ? await selinuxProblem(selfCommand().executable, host) : undefined;
+  const problems = denial === undefined ? [] : [denial];
+  if (kind === "signal" && isSystemUnit && runAs === undefined) {
+    const plan = planSandboxedServer(request, host);
+    return { ...plan, problems: [...problems, ...plan.problems] };
   }
   const sudoUser = scope === "system" && host.uid === 0 ? host.env("SUDO_USER") : undefined;
   const user = runAs ?? sudoUser ?? host.user;
@@ -95,7 +99,6 @@ export async function planService(
     ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
   };
   const args = mapPaths(request, host, (_option, path) => path);
-  const problems: string[] = [];
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
     if (kind === "up" && !args.includes("--no-invite")) args.push("--no-invite");
@@ -114,7 +117,7 @@ export async function planService(
   // Relative paths in a project's settings file depend on the working directory.
   const needsCwd = "SLEAP_RTC_CONFIG" in environment || existsSync(join(host.cwd, LOCAL_CONFIG));
   const service = {
-    ...baseService(request, args, { user, home }),
+    ...baseService(request, args, { ...host, user, home }),
     environment,
     directory: needsCwd ? host.cwd : home,
     drainSeconds: worker?.drainTimeout,
@@ -144,11 +147,16 @@ function serviceEnv(environment: Service["environment"], host: Host): Io["env"] 
 function baseService(
   { kind, manager, scope }: ServiceId,
   args: readonly string[],
-  { user, home }: Pick<Host, "user" | "home">,
+  host: Host,
 ): Omit<Service, "environment" | "directory"> {
   const { executable, leading } = selfCommand();
-  const logFile = join(home, "Library", "Logs", `sleap-rtc-${kind}.log`);
-  return { kind, manager, scope, user, logFile, command: [executable, ...leading, kind, ...args] };
+  const id = { kind, manager, scope };
+  const isTask = manager === "windows";
+  const logs = isTask ? dirname(servicePath(id, host)) : join(host.home, "Library", "Logs");
+  const logFile = join(logs, `sleap-rtc-${kind}.log`);
+  const hosting = isTask ? ["service-host", "--log-file", logFile, "--"] : [];
+  const command = [executable, ...leading, ...hosting, kind, ...args];
+  return { ...id, user: host.user, logFile, command };
 }
 
 function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {

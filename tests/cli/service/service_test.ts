@@ -13,6 +13,7 @@ import {
 } from "../../../lib/cli/service/service_manager.ts";
 import { planService, type ServiceRequest } from "../../../lib/cli/service/service_plan.ts";
 import { signalCommand } from "../../../lib/cli/signal.ts";
+import { lockFile } from "../../../lib/os/platform/file_lock.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { encodeInvite } from "../../../lib/protocol/signal/invite.ts";
 import { SavedRooms } from "../../../lib/settings/saved_rooms.ts";
@@ -26,6 +27,15 @@ const INVITE = {
   secret: "s".repeat(26),
 };
 
+/** A launchd whose service is in `state` while it is loaded. */
+function launchctl(state: string): string {
+  return `case $1 in
+    bootstrap) echo loaded >"$0.state" ;;
+    bootout) : >"$0.state" ;;
+    print) [ -s "$0.state" ] && printf 'service = {\\n\\tstate = ${state}\\n}\\n' ;;
+  esac`;
+}
+
 async function machine(root: string) {
   const env: Record<string, string> = { HOME: join(root, "ann"), PATH: root };
   const log = join(root, "calls");
@@ -34,7 +44,7 @@ async function machine(root: string) {
       mode: 0o755,
     });
   for (const name of ["systemctl", "loginctl", "schtasks"]) await standIn(name);
-  await standIn("launchctl", '[ "$1" != print ]');
+  await standIn("launchctl", launchctl("running"));
   const warnings: string[] = [];
   const host: Host = {
     root,
@@ -86,13 +96,13 @@ for (
       "launchd",
       "user",
       "ann/Library/LaunchAgents/local.NAME.plist",
-      /bootstrap gui\/0 FILE;launchctl bootout gui\/0\/local.NAME/,
+      /bootstrap gui\/0 FILE;launchctl print [^;]*;launchctl bootout gui\/0\/local.NAME/,
     ],
     [
       "launchd",
       "system",
       "Library/LaunchDaemons/local.NAME.plist",
-      /bootstrap system FILE;launchctl bootout system\/local.NAME/,
+      /bootstrap system FILE;launchctl print [^;]*;launchctl bootout system\/local.NAME/,
     ],
     [
       "windows",
@@ -104,7 +114,11 @@ for (
 ) {
   test(`${manager} ${scope} is installed, updated and removed`, async ({ host, plan, calls }) => {
     const path = join(host.root, file.replace("NAME", "sleap-rtc-signal"));
-    await installService(await plan({ manager, scope }), host);
+    const first = await plan({ manager, scope });
+    await Deno.mkdir(dirname(first.logFile), { recursive: true });
+    // Held by a running Windows service.
+    using _running = await lockFile(`${first.logFile}.lock`);
+    await installService(first, host);
     const service = await plan({ manager, scope, args: ["--port=9001"] });
     await installService(service, host);
     match(readFileSync(path, manager === "windows" ? "utf16le" : "utf8"), /--port=9001/);
@@ -129,6 +143,44 @@ test("failures of the manager are reported", async ({ host, plan, standIn, warni
   match(warnings.join(), /sudo loginctl enable-linger ann/);
   await rejects(installService({ ...service, scope: "system" }, { ...host, uid: 1000 }), /sudo/);
   await rejects(uninstallService({ ...service, scope: "system" }, host), /Add --user/);
+});
+
+test("launchd and Task Scheduler must have the service running", async ({ host, plan, standIn }) => {
+  await standIn("launchctl", launchctl("spawn scheduled"));
+  await rejects(
+    installService(await plan({ manager: "launchd" }), host),
+    /exited after starting\. launchd keeps retrying.*sleap-rtc-signal\.log/,
+  );
+  await rejects(
+    installService(await plan({ manager: "windows" }), host),
+    /not running.*services.sleap-rtc-signal\.log.*signed in/,
+  );
+});
+
+test("launchd does not throttle a service, and a Windows task has a log", async ({ run }) => {
+  const print = async (manager: string) =>
+    (await run(`install signal --print --manager ${manager} --port 9001`)).out;
+  match(await print("launchd"), /<key>ProcessType<\/key><string>Interactive</);
+  match(await print("windows"), /service-host --log-file \S+signal\.log -- signal --port 9001</);
+});
+
+test("SELinux's refusal of a program from a home folder is predicted", async ({ host, standIn }) => {
+  for (
+    const [mode, type, scope, isRefused] of [
+      ["Enforcing", "home_bin_t", "system", true],
+      ["Enforcing", "data_home_t", "system", true],
+      ["Enforcing", "bin_t", "system", false],
+      ["Enforcing", "user_home_t", "user", false],
+      ["Permissive", "user_home_t", "system", false],
+    ] as const
+  ) {
+    await standIn("getenforce", `echo ${mode}`);
+    await standIn("stat", `echo unconfined_u:object_r:${type}:s0`);
+    const id = { kind: "signal", manager: "systemd", scope, runAs: "ann" } as const;
+    const request = { ...id, args: [], usage: signalCommand.parser.usage };
+    const { problems } = await planService(request, host, fakeIo());
+    equal(/^SELinux .* system-wide/.test(problems.join()), isRefused, `${mode} ${type} ${scope}`);
+  }
 });
 
 test("a unit written by hand is left alone", async ({ host, plan, calls }) => {
