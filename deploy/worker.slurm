@@ -2,6 +2,8 @@
 # A worker on a Slurm node for as long as the job lasts: sbatch worker.slurm
 #SBATCH --job-name=sleap-rtc
 #SBATCH --gres=gpu:1
+#SBATCH --cpus-per-task=4
+#SBATCH --mem=16G
 #SBATCH --time=24:00:00
 # SIGTERM two minutes before the end: the worker takes no more jobs, and says so to the room.
 #SBATCH --signal=B:TERM@120

@@ -14,7 +14,7 @@ import { selfCommand } from "../../os/self_command.ts";
 import { PoolFolder } from "../../pool/slurm/pool_folder.ts";
 import { PoolRunner } from "../../pool/slurm/pool_runner.ts";
 import { requestedGpus, sbatchOptionFault } from "../../pool/slurm/sbatch.ts";
-import { SchedulerError } from "../../pool/slurm/scheduler.ts";
+import { SchedulerError, SubmitLimitError } from "../../pool/slurm/scheduler.ts";
 import { Slurm } from "../../pool/slurm/slurm.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
@@ -59,7 +59,6 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   const path = resolve(given.folder ?? join(home, "pools"), `${name}.${roomId}`);
   // The invite is stored with the keys, because --folder may be under a mount that jobs can read.
   const folder = new PoolFolder(path, join(home, "pools", `${name}.${roomId}.invite`));
-  const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self });
   await offerTrainer(given, config, io);
   // Knowing its workers' programs and mounts lets the pool tell a client at once whether a job
   // would run.
@@ -69,6 +68,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   const { log, stop } = await openLog(given, io, "info");
   using _log = { [Symbol.dispose]: stop };
   using _guard = guardAgainstBrokenConnections(log);
+  const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self, log });
   await trySubmission(slurm, log);
   const gpus = requestedGpus(sbatchOptions);
   if (gpus === undefined) {
@@ -119,7 +119,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
 
 function slurmFor(
   given: PoolFlags,
-  { folder, roomId, self }: { folder: PoolFolder; roomId: RoomId; self: PeerId },
+  { folder, roomId, self, log }: { folder: PoolFolder; roomId: RoomId; self: PeerId; log: Log },
 ): { slurm: Slurm; timeLimitMs: number } {
   const walltimeMs = Math.ceil(given.walltimeMs / MINUTE_MS) * MINUTE_MS;
   const timeLimitMs = walltimeMs - Math.min(WALLTIME_MARGIN_MS, walltimeMs / 5);
@@ -144,15 +144,23 @@ function slurmFor(
     sbatchOptions: given.sbatchOptions,
     folder,
     environment: Deno.env.toObject(),
+    log,
   });
   return { slurm, timeLimitMs };
 }
 
 async function trySubmission(slurm: Slurm, log: Log): Promise<void> {
   try {
-    const answer = await slurm.trySubmission();
-    log.write("info", `Slurm accepted a test submission: ${answer}`, { event: "pool_tried" });
+    await slurm.trySubmission();
   } catch (error) {
+    // A restarted pool's own workers may be what fills the limit.
+    if (error instanceof SubmitLimitError) {
+      return log.write(
+        "warning",
+        `Slurm accepts no more of your jobs for now (${error.message}). The pool will keep ` +
+          "trying. If you have no other jobs, check the account and partition.",
+      );
+    }
     if (!(error instanceof SchedulerError)) throw error;
     throw new UsageError(`Slurm rejected a test submission: ${error.message}`, { cause: error });
   }

@@ -11,7 +11,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { PoolAnnouncement } from "../../protocol/worker/pool.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
@@ -39,6 +39,11 @@ const SHORTAGE_MS = 2 * SECOND_MS;
  * position.
  */
 const SURPLUS_MS = 30 * SECOND_MS;
+/**
+ * The wait after a refusal at the user's job limit, unless an allocation ends first. Higher: the end
+ * of the user's other jobs is noticed later. Lower: more refused submissions.
+ */
+const LIMITED_MS = 2 * MINUTE_MS;
 
 export interface PoolSettings {
   readonly self: PeerId;
@@ -68,6 +73,7 @@ export class Pool {
   #listedAt: Instant = -Infinity;
   /** When it last submitted, or one of its workers joined or left. */
   #changedAt: Instant = -Infinity;
+  #limitedUntil: Instant = -Infinity;
   /** Whether there is a shortage (1) or a surplus (-1) of workers, and since when. */
   #balance = { sign: 0, since: -Infinity };
 
@@ -96,6 +102,7 @@ export class Pool {
         awaited: this.#table.awaited,
         isRoomFull: this.#freeCapacity <= 0,
         pauseReason: this.#breaker.pauseReason(now),
+        isLimited: now < this.#limitedUntil,
         outage: this.#outage,
       }),
     };
@@ -118,18 +125,24 @@ export class Pool {
     switch (input.type) {
       case "tick":
         return this.#observeRoom(input.room, now);
-      case "listed":
+      case "listed": {
+        const countBefore = this.#table.all.length;
         this.#table.update(input.allocations, now);
+        if (this.#table.all.length < countBefore) this.#limitedUntil = -Infinity;
         this.#listedAt = now;
         this.#isTableStale = false;
         this.#outage = undefined;
         return this.#reportGone();
+      }
       case "submitted":
         this.#table.put({ id: input.id, seat: input.seat, state: "pending" }, now);
         this.#changedAt = now;
         return this.#log("info", "submitted", `Submitted ${this.#nameOf(input)}`);
       case "cancelled":
         return this.#log("info", "cancelled", `Cancelled pending ${this.#nameOf(input)}`);
+      case "limited":
+        this.#limitedUntil = now + LIMITED_MS;
+        return this.#log("info", "limited", input.reason);
       case "failed":
         this.#isTableStale = true;
         this.#listedAt = now;
@@ -202,6 +215,7 @@ export class Pool {
 
   /** Submits one allocation per tick, so that each decision uses a fresh view of the room. */
   #submit(now: Instant): void {
+    if (now < this.#limitedUntil) return;
     const { all } = this.#table;
     const starting = all.filter(({ start }) => start === "awaited" || start === "joined").length;
     if (all.length >= this.#options.workersMax || starting >= this.#breaker.startsMax(now)) return;

@@ -17,6 +17,8 @@ export interface PoolFacts {
   readonly awaited: readonly Allocation[];
   readonly isRoomFull: boolean;
   readonly pauseReason: string | undefined;
+  /** Whether the scheduler takes no more jobs from this user for now. */
+  readonly isLimited: boolean;
   /** Why the scheduler is unreachable. */
   readonly outage: string | undefined;
 }
@@ -37,6 +39,7 @@ export function poolStatusOf(facts: PoolFacts): Status {
     return status(`has ${workers(pending.length)} pending in ${scheduler}`, next);
   }
   if (allocations >= workersMax) return status(`is at its limit of ${workers(workersMax)}`);
+  if (facts.isLimited) return status(`is waiting: its user is at ${scheduler}'s job limit`);
   if (facts.isRoomFull) return status("cannot start a worker: the room is full");
   return status(`can start ${workers(workersMax - allocations)} in ${scheduler}`);
 }

@@ -11,6 +11,8 @@ export type PoolInput =
   | { readonly type: "listed"; readonly allocations: readonly Allocation[] }
   | { readonly type: "submitted"; readonly id: string; readonly seat: number }
   | { readonly type: "cancelled"; readonly id: string }
+  /** A submission was refused because the user has as many jobs as the scheduler allows. */
+  | { readonly type: "limited"; readonly reason: string }
   /** The request may still have taken effect, for example after a timeout. */
   | { readonly type: "failed"; readonly request: SchedulerRequest; readonly reason: string };
 

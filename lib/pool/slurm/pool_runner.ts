@@ -9,7 +9,7 @@ import { timeLeftProperties } from "../../protocol/worker/time_left.ts";
 import { Pool, type PoolSettings } from "../core/pool.ts";
 import type { PoolInput, SchedulerRequest } from "../core/pool_step.ts";
 import type { PoolFolder } from "./pool_folder.ts";
-import { type Scheduler, SchedulerError } from "./scheduler.ts";
+import { type Scheduler, SchedulerError, SubmitLimitError } from "./scheduler.ts";
 import type { ManagedWorker, WorkerManager } from "./worker_manager.ts";
 
 export interface PoolRunnerOptions extends Omit<PoolSettings, "scheduler"> {
@@ -85,6 +85,7 @@ export class PoolRunner implements WorkerManager {
           return request satisfies never;
       }
     } catch (error) {
+      if (error instanceof SubmitLimitError) return { type: "limited", reason: error.message };
       if (!(error instanceof SchedulerError)) throw error;
       return { type: "failed", request, reason: error.message };
     }

@@ -7,6 +7,9 @@ export class SchedulerError extends Error {
   override readonly name = "SchedulerError";
 }
 
+/** The user or their group has as many jobs as the site allows. That passes when one of them ends. */
+export class SubmitLimitError extends SchedulerError {}
+
 /** One pool's jobs in a scheduler. Every method may throw a {@linkcode SchedulerError}. */
 export interface Scheduler {
   /** The display name. */

@@ -3,22 +3,26 @@
  */
 
 import { join } from "node:path";
+import type { Log } from "../../base/log.ts";
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
 import { SEATS } from "../../protocol/worker/pool.ts";
 import type { Allocation } from "../core/allocation.ts";
 import type { PoolFolder } from "./pool_folder.ts";
-import { batchScript, requestedCluster } from "./sbatch.ts";
-import { type Scheduler, SchedulerError } from "./scheduler.ts";
+import { parsePlacement, resourceOptions, SINFO_FORMAT } from "./resource_request.ts";
+import { batchScript, requestedCluster, requestedGpus } from "./sbatch.ts";
+import { type Scheduler, SchedulerError, SubmitLimitError } from "./scheduler.ts";
 import { parseSqueue, SQUEUE_FORMAT } from "./squeue.ts";
 
 /** Command timeout. Higher: a hung controller stalls the pool. Lower: a busy one counts as down. */
 const COMMAND_MS = MINUTE_MS;
 
 /** The room's secrets, which Slurm would store with each job, and personal filters that would hide jobs. */
-const WITHHELD_VARIABLE = /^(SLEAP_RTC_(INVITE$|WEBHOOK$|ROOM_)|SQUEUE_|SCANCEL_)/;
+const WITHHELD_VARIABLE = /^(SLEAP_RTC_(INVITE$|WEBHOOK$|ROOM_)|SQUEUE_|SCANCEL_|SINFO_)/;
 /** Defaults for the options that a pool reserves. The cluster is passed to all commands alike. */
 const RESERVED_VARIABLE =
   /^(SBATCH_(ARRAY_INX|CLUSTERS|ERROR|EXPORT|JOB_NAME|OUTPUT|TIMELIMIT|WAIT)|SLURM_CLUSTERS)$/;
+/** Such as `QOSMaxSubmitJobPerUserLimit`. The sentence after it is the same for permanent refusals. */
+const SUBMIT_LIMIT = /(Max|Grp)SubmitJob/;
 
 export interface SlurmOptions {
   /** The name of a seat's job, which must be unique among the user's jobs. */
@@ -30,6 +34,7 @@ export interface SlurmOptions {
   /** The user's own options. */
   readonly sbatchOptions: readonly string[];
   readonly folder: PoolFolder;
+  readonly log: Log;
   /** The environment of Slurm's commands, which the workers inherit. */
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -38,22 +43,63 @@ export interface SlurmOptions {
 export class Slurm implements Scheduler {
   readonly name = "Slurm";
   readonly #options: SlurmOptions;
+  /** The options for CPUs and memory that the pool adds. Unknown until a test submission passes. */
+  #resources: readonly string[] | undefined;
 
   constructor(options: SlurmOptions) {
     this.#options = options;
   }
 
   /**
-   * Validates a submission without queueing it, and returns Slurm's message.
+   * Validates a submission without queueing it, and chooses the workers' CPUs and memory.
    *
-   * @throws {SchedulerError} If Slurm would refuse it.
+   * @throws {SchedulerError} If Slurm would refuse the user's options.
    */
-  async trySubmission(): Promise<string> {
-    return (await this.#sbatch(1, "--test-only")).remarks;
+  async trySubmission(): Promise<void> {
+    const { log } = this.#options;
+    const { remarks } = await this.#sbatch(1, ["--test-only"]);
+    log.write("info", `Slurm accepted a test submission: ${remarks}`, { event: "pool_tried" });
+    try {
+      this.#resources = await this.#chooseResources(remarks);
+    } catch (error) {
+      if (!(error instanceof SchedulerError)) throw error;
+      this.#resources = [];
+      log.write(
+        "warning",
+        `Workers get Slurm's default CPUs and memory (${error.message}). To choose them, add ` +
+          "--cpus-per-task and --mem after `--`.",
+      );
+    }
+    if (this.#resources.length === 0) return;
+    const message = `Requesting ${this.#resources.join(" ")} for each worker`;
+    log.write("info", message, { event: "pool_resources" });
+  }
+
+  /** @throws {SchedulerError} If the site's settings cannot be read, or it refuses the request. */
+  async #chooseResources(remarks: string): Promise<readonly string[]> {
+    const { environment, sbatchOptions: options } = this.#options;
+    const placement = parsePlacement(remarks);
+    if (placement === undefined) throw new SchedulerError("sbatch did not name a partition");
+    const read = async (program: string, ...args: string[]) =>
+      (await this.#run(program, args)).output;
+    const { cpus, partition } = placement;
+    const nodes = ["--all", "--exact", "--noheader", `--partition=${partition}`];
+    const resources = resourceOptions({
+      options,
+      environment,
+      gpus: requestedGpus(options) ?? 1,
+      cpus,
+      partition: await read("scontrol", "--all", "show", "partition", partition),
+      config: await read("scontrol", "show", "config"),
+      nodes: await read("sinfo", ...nodes, `--format=${SINFO_FORMAT}`),
+    });
+    if (resources.length > 0) await this.#sbatch(1, ["--test-only", ...resources]);
+    return resources;
   }
 
   async submit(seat: number): Promise<string> {
-    const { output } = await this.#sbatch(seat, "--parsable");
+    if (this.#resources === undefined) await this.trySubmission();
+    const { output } = await this.#sbatch(seat, ["--parsable", ...this.#resources ?? []]);
     const id = /^(\d+)(;\S+)?$/m.exec(output)?.[1];
     if (id !== undefined) return id;
     throw new SchedulerError(`sbatch printed \`${output.trim()}\` instead of a job ID`);
@@ -78,10 +124,10 @@ export class Slurm implements Scheduler {
     await this.#run("scancel", ["--state=PENDING", id]);
   }
 
-  #sbatch(seat: number, mode: string) {
+  #sbatch(seat: number, first: readonly string[]) {
     const { command, environment, folder, jobName, sbatchOptions, walltimeMs } = this.#options;
     return this.#run("sbatch", [
-      mode,
+      ...first,
       "--nodes=1",
       `--job-name=${jobName(seat)}`,
       `--time=${walltimeMs / MINUTE_MS}`,
@@ -104,6 +150,7 @@ export class Slurm implements Scheduler {
     const decoder = new TextDecoder();
     const messages = decoder.decode(stderr).trim().split(/\s*\n\s*/).join("; ");
     if (code === 0) return { output: decoder.decode(stdout), remarks: messages };
+    if (SUBMIT_LIMIT.test(messages)) throw new SubmitLimitError(messages);
     const end = signal === "SIGKILL"
       ? `did not respond within ${formatDuration(COMMAND_MS)}`
       : `exited with code ${code}`;

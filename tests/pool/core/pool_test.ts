@@ -1,7 +1,7 @@
 /** Tests a pool's submissions, cancellations and backoff with a fake scheduler. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import type { Allocation } from "../../../lib/pool/core/allocation.ts";
+import { type Allocation, hasEnded } from "../../../lib/pool/core/allocation.ts";
 import type { RoomWorker } from "../../../lib/pool/core/demand.ts";
 import { Pool } from "../../../lib/pool/core/pool.ts";
 import { poolText } from "../../../lib/protocol/worker/pool.ts";
@@ -17,6 +17,9 @@ class Scene {
   workers: RoomWorker[] = [];
   workersMax = 10;
   listings = 0;
+  /** How many jobs the scheduler accepts from this user. */
+  jobsMax = Infinity;
+  refusals = 0;
   #now = 0;
 
   constructor(public jobs: number, public outcome: Partial<Allocation> = {}) {}
@@ -34,6 +37,11 @@ class Scene {
     for (const effect of pool.step({ type: "tick", room }, now)) {
       if (effect.type === "cancel") this.cancelled.push(effect.id);
       if (effect.type === "submit") {
+        if (this.allocations.filter((one) => !hasEnded(one)).length >= this.jobsMax) {
+          this.refusals++;
+          pool.step({ type: "limited", reason: "QOSMaxSubmitJobPerUserLimit" }, now);
+          continue;
+        }
         const job = { id: String(this.allocations.length + 1), seat: effect.seat };
         this.allocations.push({ ...job, state: "pending", ...this.outcome });
         pool.step({ type: "submitted", ...job }, now);
@@ -81,6 +89,22 @@ Deno.test("three failed starts pause a pool, for longer each time, until one wor
   scene.workers = [worker("slurm-1")];
   equal(scene.after(20), "is starting 3 workers");
   equal(scene.pool.announcement(0).pool_gpu_memory_mb, 16_000);
+});
+
+Deno.test("the user's job limit does not pause a pool, which submits when any job ends", () => {
+  const scene = new Scene(5, { state: "running" });
+  scene.jobsMax = 1;
+  scene.after(10);
+  scene.workers = [worker("slurm-1")];
+  equal(scene.after(3_600), "is waiting: its user is at Slurm's job limit");
+  equal(scene.refusals, 31);
+  scene.workers = [];
+  scene.allocations[0] = { id: "1", seat: 1, state: "ended" };
+  scene.after(10);
+  equal(scene.allocations.length, 2);
+  scene.jobsMax = 2;
+  scene.after(125);
+  equal(scene.allocations.length, 3);
 });
 
 Deno.test("workers that hang or cannot train are failed starts, and preempted ones are not", () => {

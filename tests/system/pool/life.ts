@@ -27,6 +27,7 @@ export async function pendingWorker(lab: PoolLab): Promise<Line> {
     /1 worker pending in Slurm, about .*\d\d:\d\d/,
   );
   equal((await lab.jobs()).length, 1);
+  equal(await lab.slurm("squeue", "--noheader", "--format=%C"), "4", "the CPUs of a worker");
   equal((await pool.end()).code, 0);
   equal((await lab.jobs()).length, 0);
   return { why };
