@@ -182,6 +182,8 @@ export async function serveRoom(
   const { selfPlaces } = await import("../os/self_command.ts");
   const { gpuSetup } = await import("./option/gpu_setup.ts");
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");
+  const { smallAllocationWarning } = await import("../pool/slurm/resource_request.ts");
+  const { enableWakeLock } = await import("../os/wake_lock.ts");
   const { runWorker } = await import("../worker/worker.ts");
   const { withReportedVersion } = await import("../worker/trainer/version_query.ts");
   const { trainerLimitWarning } = await import("../worker/trainer/trainer_limits.ts");
@@ -189,6 +191,9 @@ export async function serveRoom(
   using _guard = guardAgainstBrokenConnections(log);
   try {
     await logPermissions(log);
+    await enableWakeLock(log);
+    const smallAllocation = smallAllocationWarning(io.env);
+    if (smallAllocation !== undefined) log.write("warning", smallAllocation);
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
     const folder = resolve(place.folder ?? join(home, "workers", peerId));

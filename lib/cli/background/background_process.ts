@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { jobsFolderIn } from "../../api/local_jobs.ts";
 import { Room } from "../../api/room.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import type { Log, LogLevel } from "../../base/log.ts";
+import { type Log, type LogLevel, SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { loadNativeCode } from "../../net/link/webrtc/backend.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
@@ -12,6 +12,7 @@ import { jsonLine } from "../../os/logging.ts";
 import { pause } from "../../os/pause.ts";
 import { redactedFields, withoutInvites } from "../../os/redaction.ts";
 import { dropPermissions } from "../../os/rights.ts";
+import { enableWakeLock } from "../../os/wake_lock.ts";
 import { escapeHarmful } from "../../protocol/name/terminal_text.ts";
 import { loadIdentity } from "../../settings/credentials.ts";
 import type { Io } from "../terminal/io.ts";
@@ -39,6 +40,8 @@ interface SharedRoom {
 export async function serveTickets(tickets: Tickets, lock: Disposable, io: Io): Promise<void> {
   await using relay = new NotificationRelay(tickets);
   await loadNativeCode("auto");
+  // This process has no log of its own.
+  await enableWakeLock(SILENT_LOG);
   await dropPermissions();
   const stopped = io.interruption();
   const rooms = new Map<string, SharedRoom>();

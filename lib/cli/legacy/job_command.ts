@@ -16,6 +16,7 @@ import { type OldWorkerJobOptions, runOnOldWorker } from "../../legacy/old_worke
 import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { pause } from "../../os/pause.ts";
 import { dropPermissions } from "../../os/rights.ts";
+import { enableWakeLock, stayAwake } from "../../os/wake_lock.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { loadConfig, type RoomAccess } from "../../settings/config.ts";
 import { requireNewFolder } from "../job/job_option.ts";
@@ -124,6 +125,11 @@ async function runOnOld(
   };
   const library = await requireNativeLibrary();
   await using job = await prepare(given);
+  const { log, stop } = await openLog(given, io, "warning");
+  using _log = { [Symbol.dispose]: stop };
+  await enableWakeLock(log);
+  // An old worker's job is lost with its connection.
+  using _awake = stayAwake();
   await dropPermissions();
   const place = await resultPlaceFor(undefined, {
     ...job,
@@ -135,20 +141,15 @@ async function runOnOld(
   for (const fact of job.facts) io.err(cleanText(fact));
   io.err(`Using old worker ${worker}. Keep this command running: the job cannot be resumed.`);
   report({ event: "worker_chosen", worker });
-  const { log, stop } = await openLog(given, io, "warning");
-  try {
-    const files = await runOnOldWorker(job, {
-      ...target,
-      library,
-      log,
-      outputFolder: folder,
-      signal: io.interruption(),
-      onOutput: (text) => report({ event: "output", stream: "stdout", text }, text),
-    });
-    report({ event: "done", ok: true, job: { id: null, worker, folder, files } });
-    if (!given.json) io.out(`Results saved to ${cleanText(folder)}`);
-    return EXIT.ok;
-  } finally {
-    stop();
-  }
+  const files = await runOnOldWorker(job, {
+    ...target,
+    library,
+    log,
+    outputFolder: folder,
+    signal: io.interruption(),
+    onOutput: (text) => report({ event: "output", stream: "stdout", text }, text),
+  });
+  report({ event: "done", ok: true, job: { id: null, worker, folder, files } });
+  if (!given.json) io.out(`Results saved to ${cleanText(folder)}`);
+  return EXIT.ok;
 }

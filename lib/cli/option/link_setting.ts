@@ -22,7 +22,10 @@ export async function linkSettings(
   const { loadNativeCode } = await import("../../net/link/webrtc/backend.ts");
   const { dropPermissions, logPermissions } = await import("../../os/rights.ts");
   const rtc = config.get("rtc")?.value ?? "auto";
-  if (willLink) await loadNativeCode(rtc);
+  if (willLink) {
+    await loadNativeCode(rtc);
+    await (await import("../../os/wake_lock.ts")).enableWakeLock(log);
+  }
   if (!keepsRights) await dropPermissions();
   await logPermissions(log);
   return { rtc, iceServers: config.get("ice_servers")?.value ?? [] };

@@ -1,6 +1,7 @@
 /** Detects a transfer that has stopped making progress. */
 
 import { SECOND_MS } from "../../base/time.ts";
+import { stayAwake } from "../../os/wake_lock.ts";
 
 /** The interval between checks. */
 const CHECK_INTERVAL_MS = 5 * SECOND_MS;
@@ -11,9 +12,10 @@ const CHECK_INTERVAL_MS = 5 * SECOND_MS;
  */
 const IDLE_CHECKS_MAX = 3;
 
-/** Watches one transfer until it is disposed of. */
+/** Watches one transfer, and keeps the computer awake for it, until it stalls or is disposed of. */
 export class StallWatch implements Disposable {
   readonly #timer: ReturnType<typeof setInterval>;
+  readonly #awake = stayAwake();
   #idleChecks = 0;
   #isSuspended = false;
 
@@ -30,7 +32,7 @@ export class StallWatch implements Disposable {
       onCheck();
       if (!this.#isSuspended) this.#idleChecks++;
       if (this.#idleChecks < IDLE_CHECKS_MAX) return;
-      clearInterval(this.#timer);
+      this[Symbol.dispose]();
       onStall(
         `The transfer made no progress for ${IDLE_CHECKS_MAX * checkIntervalMs / SECOND_MS} s`,
       );
@@ -51,5 +53,6 @@ export class StallWatch implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
+    this.#awake?.[Symbol.dispose]();
   }
 }

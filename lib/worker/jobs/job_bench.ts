@@ -12,6 +12,7 @@ import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
+import { stayAwake } from "../../os/wake_lock.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { type JobEnding, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -196,6 +197,7 @@ export class JobBench {
       if (hasSiblings) await pause(READER_KEPT_MS, this.#stopped.signal);
     });
     this.#tasks.begin("Cannot report a job's final status", jobId, async () => {
+      using _awake = stayAwake();
       const verdict = await run.verdict;
       for (const slot of warm) {
         if (verdict === undefined) slot.leave();
