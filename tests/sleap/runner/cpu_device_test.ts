@@ -6,7 +6,13 @@ import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
 import { EXECUTABLES, PATHS, SLEAP_NN } from "./runner_scene.ts";
 
-const TRACK = { kind: "track", runner: "sleap-nn", package: "fly.mp4", models: ["model"] } as const;
+const TRACK = {
+  kind: "track",
+  run_name: "flies",
+  runner: "sleap-nn",
+  package: "fly.mp4",
+  models: ["model"],
+} as const;
 const PROGRAM = { path: "/env/bin/sleap-nn", python: "/env/bin/python", version: "0.3.5" };
 
 /** The device that each stage of a job names. */
