@@ -1,7 +1,7 @@
 /** Entry point of the `sleap-rtc` command. */
 
 import process from "node:process";
-import { enter, standInName } from "./lib/cli/entrance.ts";
+import { enter, standInName } from "./lib/cli/dispatch.ts";
 import { systemIo } from "./lib/cli/terminal/io.ts";
 
 /** The shell's exit status for SIGPIPE, used when the reader of our output has closed it. */

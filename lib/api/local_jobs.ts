@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { JobRecord } from "../client/job/job_records.ts";
-import type { HomeResults } from "../client/job/result_folder.ts";
+import type { SavedResults } from "../client/job/result_folder.ts";
 import { LocalStore } from "./connection/local_store.ts";
 import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
@@ -58,7 +58,7 @@ export class LocalJobs {
   async results(
     id: JobId,
     output: string | undefined,
-  ): Promise<{ folder: string; files?: HomeResults }> {
+  ): Promise<{ folder: string; files?: SavedResults }> {
     const target = await this.#store.target(id, output);
     const files = await this.#store.results(id, target);
     return { folder: target.outputFolder, ...(files && { files }) };

@@ -33,7 +33,7 @@ import { signalCommand } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { upParser } from "./up.ts";
-import { leavingOf, workerParser } from "./worker.ts";
+import { shutdownPolicyOf, workerParser } from "./worker.ts";
 
 const parser = object({
   action: argument(wordValue(["install", "uninstall"], { metavar: "ACTION" }), {
@@ -184,7 +184,7 @@ function parseOptions(
   }
   const room = kind === "worker" ? parse(workerParser) : undefined;
   const worker = room ?? parse(upParser);
-  leavingOf(worker);
+  shutdownPolicyOf(worker);
   return room === undefined
     ? { args, usage: upParser.usage, worker }
     : { args, usage: workerParser.usage, worker, room };

@@ -5,7 +5,7 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
 import { jobsFolderIn } from "../api/local_jobs.ts";
-import { isActive, type JobView, standingOf } from "../api/view/task_view.ts";
+import { isActive, type JobView, stateLabel } from "../api/view/task_view.ts";
 import { count, formatMemory } from "../base/text/amount.ts";
 import { roleOf } from "../protocol/member/invite_role.ts";
 import { personOf } from "../protocol/member/person.ts";
@@ -85,7 +85,7 @@ export const statusCommand = defineCommand({
     const all = await client.list({
       unread: (reason) => io.err(`Skipped a job record: ${cleanText(reason)}`),
     });
-    const queued = all.filter((job) => standingOf(job) === "waiting").length;
+    const queued = all.filter((job) => stateLabel(job) === "waiting").length;
     const jobs = ownJobs(all);
     const now = Date.now();
     if (given.json) {

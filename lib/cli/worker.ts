@@ -172,7 +172,7 @@ export async function serveRoom(
   const place = slotPlace(given.gpus, config);
   const { name } = place;
   const peerId = identity.peerIdOf(name);
-  const leaving = leavingOf(given);
+  const leaving = shutdownPolicyOf(given);
   await offerTrainer(given, config, io);
   const setup = await runnerSetup(given.runners, config, io.env);
   const { holdManagedTrainers } = await import("../worker/install/trainer_store.ts");
@@ -253,7 +253,7 @@ export async function serveRoom(
  *
  * @throws {UsageError} If both `--leave-jobs` and `--drain-timeout` are given.
  */
-export function leavingOf({ leaveJobs, drainTimeout }: {
+export function shutdownPolicyOf({ leaveJobs, drainTimeout }: {
   readonly leaveJobs: boolean;
   readonly drainTimeout: number | undefined;
 }): ShutdownPolicy {

@@ -3,8 +3,8 @@
 import {
   isActive,
   type JobView,
-  standingOf,
   type StateLabel,
+  stateLabel,
   type TaskCounts,
 } from "../api/view/task_view.ts";
 import type { PeerId } from "../base/id.ts";
@@ -69,7 +69,7 @@ export function pageJobsOf(
     const isCutOff = state === "running" && worker && views.get(worker)?.alive === false;
     return {
       worker: worker === undefined ? "" : nameOf(worker),
-      state: isCutOff ? "no contact" : STATES[standingOf(task)],
+      state: isCutOff ? "no contact" : STATES[stateLabel(task)],
     };
   };
   return jobs.slice(0, limit).map((shown): PageJob => {

@@ -2,10 +2,10 @@
 
 import { isJobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { groupedSentences } from "../client/job/message_groups.ts";
 import { type QueueStatus, queueStatusOf } from "../client/job/queue_status.ts";
-import { sentencesOf } from "../client/job/said_alike.ts";
 import { weekStarts } from "../client/record/week.ts";
-import { freeText } from "../client/room/free_text.ts";
+import { freeTimeText } from "../client/room/free_time_text.ts";
 import type { ProbedWorker, SurveyedRoom } from "../client/survey/room_survey.ts";
 import { usageByPerson } from "../mesh/ledger/usage.ts";
 import { personOf } from "../protocol/member/person.ts";
@@ -88,9 +88,9 @@ export function obstacleSentences(
   );
   const reasons = fitFirst.map(({ worker, reason, freeAtMs }) => ({
     worker,
-    text: `${withRunNames(reason, workers.get(worker))}${freeText(freeAtMs, nowMs)}`,
+    text: `${withRunNames(reason, workers.get(worker))}${freeTimeText(freeAtMs, nowMs)}`,
   }));
-  const all = sentencesOf(reasons, list.workers.map(({ peer_id }) => peer_id));
+  const all = groupedSentences(reasons, list.workers.map(({ peer_id }) => peer_id));
   const rest = all.length > REASONS_MAX ? [`and ${all.length - REASONS_MAX} more`] : [];
   return [...all.slice(0, REASONS_MAX).map(cleanText), ...rest];
 }

@@ -1,7 +1,7 @@
 /** Converts workers, their GPUs and their links for the page. */
 
 import type { PeerId } from "../base/id.ts";
-import type { LinkPace } from "../client/room/link_pace.ts";
+import type { LinkRates } from "../client/room/link_rates.ts";
 import type { ProbedWorker, SurveyedRoom } from "../client/survey/room_survey.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
@@ -15,7 +15,7 @@ import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
 import { isTransferring } from "./page/mesh_layout.ts";
 import type { PageGpu, PageGpuState, PageLink, PagePath, PageWorker } from "./page/model.ts";
 
-const PATHS: Readonly<Record<LinkPace["path"], PagePath>> = {
+const PATHS: Readonly<Record<LinkRates["path"], PagePath>> = {
   host: "local",
   srflx: "internet",
   relay: "relay",

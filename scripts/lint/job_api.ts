@@ -25,7 +25,7 @@ const PASSIVE = [
   "lib/client/job/refusal.ts",
   "lib/client/job/request_facts.ts",
   "lib/client/job/result_layout.ts",
-  "lib/client/job/said_alike.ts",
+  "lib/client/job/message_groups.ts",
 ];
 
 function isTypeOnly(node: Deno.lint.Node): boolean {

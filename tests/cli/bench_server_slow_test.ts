@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { LoadTally } from "../../lib/cli/load/load_tally.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { fakeIo } from "./fake_io.ts";

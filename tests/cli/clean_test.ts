@@ -4,7 +4,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DAY_MS } from "../../lib/base/time.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";

@@ -4,7 +4,7 @@ import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { fetchWorkers } from "../../lib/client/room/room_api.ts";
 import { decodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";

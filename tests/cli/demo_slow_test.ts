@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { EXIT } from "../../lib/cli/terminal/exit_code.ts";
 import { inspectPackage } from "../../lib/sleap/labels/training_package.ts";
 import { needsRoot } from "../requirements.ts";

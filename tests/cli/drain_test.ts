@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { fakeIo } from "./fake_io.ts";
 

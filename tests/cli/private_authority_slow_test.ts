@@ -3,7 +3,7 @@
 import { equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import {
   AUTHORITY,

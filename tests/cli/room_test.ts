@@ -1,7 +1,7 @@
 /** Tests `room forget`, and the hint for a room that is waiting for offline workers. */
 
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { forgottenLines } from "../../lib/cli/room/forget.ts";
 import { missingHint } from "../../lib/cli/view/missing_worker.ts";
 import { goneWorker } from "../../lib/client/room/gone_workers.ts";

@@ -4,7 +4,7 @@ import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { withFolder } from "../support/condition.ts";
 import { fakeIo } from "./fake_io.ts";

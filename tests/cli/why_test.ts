@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { whyAnswer } from "../../lib/api/tasks/job_explanation.ts";
-import { type JobView, standingOf } from "../../lib/api/view/task_view.ts";
+import { type JobView, stateLabel } from "../../lib/api/view/task_view.ts";
 import { jobLines } from "../../lib/cli/view/job_table.ts";
 import { waitingText } from "../../lib/cli/view/queue_text.ts";
 import { whyLines } from "../../lib/cli/view/why_text.ts";
@@ -96,7 +96,7 @@ Deno.test("the job list includes queued jobs with their positions", () => {
   ]);
   const jobs = untaskedViews(waits, self);
   assert.deepEqual(
-    jobs.map((job) => [job.jobId, standingOf(job), job.position, job.isOurs]),
+    jobs.map((job) => [job.jobId, stateLabel(job), job.position, job.isOurs]),
     [
       [jobOf("a"), "reserved", undefined, false],
       [jobOf("b"), "waiting", 2, true],

@@ -9,7 +9,7 @@ import project from "../../deno.json" with { type: "json" };
 import { readClickLine } from "../../lib/api/requests/click_line.ts";
 import { readPredictLine } from "../../lib/api/requests/predict_line.ts";
 import { COMMANDS } from "../../lib/cli/command_list.ts";
-import { standInName } from "../../lib/cli/entrance.ts";
+import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
 import { GRAMMAR as TRAIN } from "../../lib/cli/sleap_call/train_call.ts";
 import { type Page, parsePage, shellCommands } from "./markdown.ts";

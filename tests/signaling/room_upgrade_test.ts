@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { authorizationOf, roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 import { TOKEN_PROOF_HEADER, tokenProof } from "../../lib/protocol/member/token_proof.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";

@@ -6,7 +6,7 @@
 import { taskAsJob, type TaskView } from "../../lib/api/view/task_view.ts";
 import type { PeerId } from "../../lib/base/id.ts";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
-import type { LinkPace } from "../../lib/client/room/link_pace.ts";
+import type { LinkRates } from "../../lib/client/room/link_rates.ts";
 import { BLANK_LIST } from "../../lib/client/room/room_change.ts";
 import type { ProgressSummary } from "../../lib/protocol/link/progress_message.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
@@ -105,7 +105,7 @@ function workerAt(index: number): WorkerView {
   };
 }
 
-function linkBetween(from: number, to: number, epoch: number): LinkPace {
+function linkBetween(from: number, to: number, epoch: number): LinkRates {
   const path = from % 30 === 2 || to % 30 === 2 ? "relay" : "host";
   const figures = { rttMs: 1 + from + to, sentPerS: 100 + epoch, receivedPerS: 100 };
   return { from: workerId(from), to: workerId(to), role: "worker", rtc: "tls", path, ...figures };

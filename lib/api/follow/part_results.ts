@@ -5,9 +5,9 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { saveToFree } from "../../client/job/free_place.ts";
+import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
 import type { JobResult } from "../../client/job/following.ts";
-import type { HomeResults } from "../../client/job/result_folder.ts";
+import type { SavedResults } from "../../client/job/result_folder.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
 import type { SweepRow } from "../../client/job/sweep_row.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
@@ -40,7 +40,7 @@ export function partTarget(
 export function joinResults(
   id: JobId,
   parts: readonly JobResult[],
-  ...more: readonly HomeResults[]
+  ...more: readonly SavedResults[]
 ): JobResult {
   const last = parts.findLast(({ epochs }) => epochs > 0) ?? parts.at(-1);
   if (last === undefined) throw new Error(`${id} has no results`);
@@ -66,13 +66,13 @@ export async function saveSweep(
   runs: readonly SweepRun[],
   { outputFolder, layout = [] }: ResultTarget,
   log: Log,
-): Promise<{ rows: SweepRow[]; table: HomeResults }> {
+): Promise<{ rows: SweepRow[]; table: SavedResults }> {
   const { rankSweep, SWEEP_TABLE, sweepCsv } = await import("../requests/sweep_table.ts");
   const rows = await rankSweep(runs, (reason) => log.write("warning", reason));
   const text = sweepCsv(rows);
   const wanted = resolve(outputFolder, placeOfResult(SWEEP_TABLE, layout));
   try {
-    const path = await saveToFree(wanted, id, text);
+    const path = await saveWithoutOverwriting(wanted, id, text);
     const bytes = new TextEncoder().encode(text);
     const file = { path: basename(path), bytes: bytes.length, sha256: sha256OfBytes(bytes) };
     return { rows, table: { folder: dirname(path), files: [file] } };

@@ -4,9 +4,9 @@ import { basename, dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
-import { hasFilesAt, moveToFree } from "../../client/job/free_place.ts";
 import { PROVENANCE_NAME } from "../../client/job/provenance.ts";
-import { type HomeResults, ResultFolder } from "../../client/job/result_folder.ts";
+import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
+import { hasFilesAt, moveIfAbsent } from "../../client/job/safe_move.ts";
 import { removeTemporary } from "../../os/file_removal.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { removePath } from "../../os/platform/removing.ts";
@@ -34,7 +34,7 @@ export class VideoFolder extends ResultFolder {
     return await super.tryLock(log);
   }
 
-  override async find(results: Manifest): Promise<HomeResults | undefined> {
+  override async find(results: Manifest): Promise<SavedResults | undefined> {
     const placed = await this.#placeFiles(results, undefined);
     if (placed !== undefined || !await hasFilesAt(this.path, results.files)) return placed;
     // The task was downloaded by itself, into a folder of its own.
@@ -44,7 +44,7 @@ export class VideoFolder extends ResultFolder {
     return moved;
   }
 
-  override async complete(results: Manifest, log: Log = SILENT_LOG): Promise<HomeResults> {
+  override async complete(results: Manifest, log: Log = SILENT_LOG): Promise<SavedResults> {
     const placed = await this.#placeFiles(results, this.files);
     if (placed === undefined) {
       throw new Failure(
@@ -60,7 +60,7 @@ export class VideoFolder extends ResultFolder {
   async #placeFiles(
     { files }: Manifest,
     from: string | undefined,
-  ): Promise<HomeResults | undefined> {
+  ): Promise<SavedResults | undefined> {
     const isLast = ({ path }: FileEntry) => Number(path === PREDICTIONS_NAME);
     const placed = new Map<FileEntry, string>();
     for (const file of files.toSorted((one, other) => isLast(one) - isLast(other))) {
@@ -68,7 +68,7 @@ export class VideoFolder extends ResultFolder {
       for (const path of [wanted, wanted.replace(/(\.\w+)?$/, `.${this.#runId}$1`)]) {
         if (placed.has(file)) break;
         const isThere = await hasFilesAt(path, [{ ...file, path: "" }]) ||
-          (from !== undefined && await moveToFree(join(from, file.path), path));
+          (from !== undefined && await moveIfAbsent(join(from, file.path), path));
         if (isThere) placed.set(file, basename(path));
       }
       if (!placed.has(file)) return undefined;

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
-import type { HomeResults } from "../../client/job/result_folder.ts";
+import type { SavedResults } from "../../client/job/result_folder.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
@@ -56,7 +56,7 @@ export class VideoPlace {
   }
 
   /** @throws {Error} If downloaded predictions had to be saved under another name. */
-  requirePredictions({ folder, files }: HomeResults): void {
+  requirePredictions({ folder, files }: SavedResults): void {
     const paths = files.map(({ path }) => join(folder, path));
     if (paths.includes(this.predictions)) return;
     const saved = paths.find((path) => path.endsWith(".slp"));

@@ -17,10 +17,10 @@ import {
   type PlacedRequest,
   withExpectedInputs,
 } from "../../client/job/job_request.ts";
+import { groupRemarks } from "../../client/job/message_groups.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { refusalOfAll } from "../../client/job/refusal.ts";
 import type { Rejection } from "../../client/job/rejection.ts";
-import { saidAlike } from "../../client/job/said_alike.ts";
 import { namesInNeeds, trainerObjections } from "../../client/job/trainer_objection.ts";
 import { preferredFirst } from "../../client/job/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../client/job/worker_choice.ts";
@@ -105,7 +105,7 @@ export async function workersWithFitTrainer(
   const remarks = [...objections].map(([worker, text]) => ({ worker, text }))
     .filter(({ worker }) => unfit.some((one) => one.peer_id === worker && isAskedFor(one, needs)));
   throw refusalOfAll(
-    saidAlike(remarks).map(({ names, text }) => new Failure("job_refused", `${names}: ${text}`)),
+    groupRemarks(remarks).map(({ names, text }) => new Failure("job_refused", `${names}: ${text}`)),
   );
 }
 

@@ -16,8 +16,8 @@ import type { JobContext } from "../connection/job_context.ts";
 import {
   isActive,
   type JobView,
-  standingOf,
   type StateLabel,
+  stateLabel,
   type TaskView,
 } from "../view/task_view.ts";
 import { attendedJobs, viewWithId } from "./job_listing.ts";
@@ -94,7 +94,7 @@ export async function explainJob(context: JobContext, id: JobId): Promise<Explan
  */
 export function whyAnswer(list: WorkerList, jobId: JobId, job: TaskView): WhyAnswer {
   const { worker, queueStatus } = job;
-  const standing = standingOf(job);
+  const standing = stateLabel(job);
   if (!isActive(job)) return { type: "remembered", worker, standing };
   const request = waitingJob(list, jobId);
   if (request !== undefined) {

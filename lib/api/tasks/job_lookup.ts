@@ -8,7 +8,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { LocalStore } from "../connection/local_store.ts";
-import { type JobView, standingOf, type StateLabel, type TaskView } from "../view/task_view.ts";
+import { type JobView, type StateLabel, stateLabel, type TaskView } from "../view/task_view.ts";
 
 /** Candidates that an error lists. */
 const LISTED_MAX = 5;
@@ -49,7 +49,7 @@ export async function localJobs(
 
 /** Converts a listed job to a candidate. */
 export function namedJob(view: TaskView): NamedJob {
-  return { ...view, standing: standingOf(view) };
+  return { ...view, standing: stateLabel(view) };
 }
 
 /**

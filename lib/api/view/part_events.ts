@@ -5,7 +5,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { HomeResults } from "../../client/job/result_folder.ts";
+import type { SavedResults } from "../../client/job/result_folder.ts";
 
 /** A part whose events are reported. */
 export interface ReportedPart {
@@ -80,7 +80,7 @@ export class PartEvents {
   }
 
   /** Reports the end of the job, with the results of all parts. */
-  finish({ folder, files }: HomeResults): void {
+  finish({ folder, files }: SavedResults): void {
     const durationMs = this.#durationMs;
     if (durationMs !== undefined) this.#emit({ type: "trained", durationMs });
     this.#emit({ type: "saved", folder, files });

@@ -109,7 +109,7 @@ const STATE_LABELS = {
 export type StateLabel = typeof STATE_LABELS[ViewState] | NonNullable<TaskView["detail"]>;
 
 /** Returns the word for a task's state. */
-export function standingOf({ state, detail }: Pick<TaskView, "state" | "detail">): StateLabel {
+export function stateLabel({ state, detail }: Pick<TaskView, "state" | "detail">): StateLabel {
   return detail ?? STATE_LABELS[state];
 }
 

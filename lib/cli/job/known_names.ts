@@ -2,7 +2,7 @@
 
 import { jobsFolderIn, LocalJobs } from "../../api/local_jobs.ts";
 import type { NamedJob } from "../../api/tasks/job_lookup.ts";
-import { standingOf } from "../../api/view/task_view.ts";
+import { stateLabel } from "../../api/view/task_view.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { discoverWorkers } from "../../client/room/discovery.ts";
@@ -82,6 +82,6 @@ function askJobs(flags: RoomFlags, io: Io): Promise<NamedJob[]> {
   const interruption = () => AbortSignal.timeout(TIMEOUT_MS);
   return withRoom(given, { ...io, interruption }, async (room) => {
     const jobs = await room.list({ waitMs: TIMEOUT_MS });
-    return jobs.map((job) => ({ ...job, standing: standingOf(job) }));
+    return jobs.map((job) => ({ ...job, standing: stateLabel(job) }));
   });
 }

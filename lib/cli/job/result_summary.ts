@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 import { missingText } from "../../api/view/job_models.ts";
 import type { JobResult } from "../../client/job/following.ts";
-import type { HomeResults } from "../../client/job/result_folder.ts";
+import type { SavedResults } from "../../client/job/result_folder.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
@@ -14,7 +14,7 @@ import { metricsLines } from "../view/metrics_text.ts";
 import { viewingHints } from "./sleap_label.ts";
 
 /** Downloaded results. */
-export interface LocalResults extends HomeResults, Pick<Measured, "missing"> {
+export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
   /** Set if the training diverged. */
   readonly isDiverged?: true;
 }

@@ -1,6 +1,6 @@
 /** Opens predictions in SLEAP, or prints the command that does. */
 
-import type { HomeResults } from "../../client/job/result_folder.ts";
+import type { SavedResults } from "../../client/job/result_folder.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
 import { findProgram } from "../../worker/trainer/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
@@ -14,7 +14,7 @@ const SLEAP = {
 };
 
 /** Returns one line per predictions file, with the command that opens it. */
-export function viewingHints(results: HomeResults): string[] {
+export function viewingHints(results: SavedResults): string[] {
   return predictionsIn(results).map((file) => `To view them in SLEAP: ${labelCommand(file)}`);
 }
 

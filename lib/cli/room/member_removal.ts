@@ -20,7 +20,7 @@ export async function kick(given: RoomActionFlags, io: Io): Promise<number> {
     );
   }
   const room = await ownedRoomAccess(given, io);
-  const { removals, peers, failure } = await (await roomOwner(room, io)).putOut(given.names);
+  const { removals, peers, failure } = await (await roomOwner(room, io)).revokeMembers(given.names);
   const notified = await notifyWorkersOfRemovals(removals, room, given, io);
   const names = given.names.map(cleanText).join(", ");
   if (failure !== undefined) throw partialRemovalError(names, failure, notified);

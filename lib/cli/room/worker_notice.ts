@@ -25,9 +25,9 @@ export async function notifyWorkersOfRemovals(
   given: RoomActionFlags,
   io: Io,
 ): Promise<NotifiedWorker> {
-  const { tellWorkers } = await import("../../client/room/removal_notice.ts");
+  const { sendRemovals } = await import("../../client/room/removal_notice.ts");
   try {
-    return await withRoomLinks(room, given, io, (options) => tellWorkers(removals, options));
+    return await withRoomLinks(room, given, io, (options) => sendRemovals(removals, options));
   } catch (error) {
     if (error instanceof Failure) return error;
     throw error;

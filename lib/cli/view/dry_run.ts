@@ -1,8 +1,8 @@
 /** Formats a dry run: each worker's response, and the worker that would be chosen. */
 
 import type { DryRun } from "../../client/job/dry_run.ts";
+import { groupRemarks, joinWorkerNames } from "../../client/job/message_groups.ts";
 import type { QueueStatus } from "../../client/job/queue_status.ts";
-import { namesTogether, saidAlike } from "../../client/job/said_alike.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";
@@ -44,7 +44,7 @@ export function dryRunReport(
     worker,
     text,
   }));
-  const lines = saidAlike(responses).map(({ names, text }) => cleanText(`${names}: ${text}`));
+  const lines = groupRemarks(responses).map(({ names, text }) => cleanText(`${names}: ${text}`));
   const verdict = `${verdictOf({ answers, chosen, queueStatus })}; nothing was uploaded`;
   return { lines: [...lines, verdict], notes: missingLines(missing, io) };
 }
@@ -55,7 +55,7 @@ function verdictOf(
   },
 ): string {
   if (chosen !== undefined) {
-    return `${namesTogether([chosen], answers.map(({ worker }) => worker))} would be chosen`;
+    return `${joinWorkerNames([chosen], answers.map(({ worker }) => worker))} would be chosen`;
   }
   if (queueStatus !== undefined) {
     return `The job would wait for a worker, ${placeText(queueStatus)}`;

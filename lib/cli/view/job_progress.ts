@@ -74,7 +74,7 @@ export interface JobProgress {
  * Returns the stage that the trainer is finishing after its last epoch or frame, and since when.
  * Returns `undefined` before that, and once the trainer has exited.
  */
-export function finishingOf(
+export function finishingStatus(
   { trainedMs, training, tracking, models }: JobProgress,
 ): { readonly what: "training" | "tracking"; readonly since: Instant } | undefined {
   if (trainedMs !== undefined) return undefined;

@@ -10,8 +10,8 @@ import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";
 import { jsonEvent } from "./event_json.ts";
 import { liveLines, permanentLines, plainLines, type PlainStyle } from "./job_display.ts";
-import { advance, EMPTY_JOB_PROGRESS, finishingOf, type JobProgress } from "./job_progress.ts";
-import { stillLines } from "./progress_text.ts";
+import { advance, EMPTY_JOB_PROGRESS, finishingStatus, type JobProgress } from "./job_progress.ts";
+import { stillWorkingLines } from "./progress_text.ts";
 
 /** Lines of output shown for a failed trainer: enough for the end of a traceback. */
 const LAST_LINES_MAX = 20;
@@ -95,11 +95,11 @@ export class JobScreen {
   #scheduleIdleUpdate(): void {
     this.#cancelIdleUpdate?.();
     this.#cancelIdleUpdate = undefined;
-    if (this.#isJson || finishingOf(this.#view) === undefined) return;
+    if (this.#isJson || finishingStatus(this.#view) === undefined) return;
     const everyMs = this.#area === undefined ? STILL_EVERY_MS : SECOND_MS;
     this.#cancelIdleUpdate = this.#timers.set(everyMs, () => {
       if (this.#area !== undefined) this.#area.update();
-      else for (const line of stillLines(this.#view, this.#clock.now())) this.#io.out(line);
+      else for (const line of stillWorkingLines(this.#view, this.#clock.now())) this.#io.out(line);
       this.#scheduleIdleUpdate();
     });
   }

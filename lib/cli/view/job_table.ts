@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import { missingText } from "../../api/view/job_models.ts";
-import { type JobView, standingOf, type TaskCounts } from "../../api/view/task_view.ts";
+import { type JobView, stateLabel, type TaskCounts } from "../../api/view/task_view.ts";
 import { count } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
@@ -17,7 +17,7 @@ export function jobFacts(job: JobView, now: number): Readonly<Record<string, unk
   const { jobId, worker, position, isOurs, owner, runName, epochs, queueStatus } = job;
   return {
     job_id: jobId,
-    standing: standingOf(job),
+    standing: stateLabel(job),
     worker: worker ?? null,
     position: position ?? null,
     ours: isOurs,
@@ -132,7 +132,7 @@ export function jobLines(
 function reasonLines(job: JobView, now: number, noun: "job" | "task"): string[] {
   const { jobId, queueStatus, waitsFor, missing, trouble } = job;
   if (missing !== undefined) return [cleanText(`${jobId}: ${missingText(missing)}`)];
-  if (standingOf(job) !== "waiting" || queueStatus === undefined) return [];
+  if (stateLabel(job) !== "waiting" || queueStatus === undefined) return [];
   if (queueStatus.position === undefined && noun === "task") return [];
   // A worker that has just refused the job, as for a full disk, still shows as free in the room.
   const obstacles = queueStatus.obstacles.filter(({ kind }) =>
@@ -149,7 +149,7 @@ function reasonLines(job: JobView, now: number, noun: "job" | "task"): string[] 
 }
 
 function standingText(job: JobView): string {
-  const [standing, { position, missing }] = [standingOf(job), job];
+  const [standing, { position, missing }] = [stateLabel(job), job];
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
   return position === undefined ? standing : `${standing} (${position})`;
 }

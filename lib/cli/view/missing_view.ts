@@ -1,7 +1,7 @@
 /** Formats the videos that workers could not find. */
 
+import { joinWorkerNames } from "../../client/job/message_groups.ts";
 import type { WorkerMissing } from "../../client/job/refusal.ts";
-import { namesTogether } from "../../client/job/said_alike.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { tableLines } from "./table.ts";
@@ -28,7 +28,7 @@ export function missingLines(lists: readonly WorkerMissing[], io: Io): string[] 
       isColored: io.isColored && io.isErrTerminal,
     });
     const workers = group.map(({ worker }) => worker);
-    const names = cleanText(namesTogether(workers, room));
+    const names = cleanText(joinWorkerNames(workers, room));
     return [`Videos not found on ${names}:`, ...table];
   });
 }

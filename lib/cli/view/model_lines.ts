@@ -1,6 +1,6 @@
 /** Shows each model of a pair or sweep with its own worker, total and curve. */
 
-import { standingOf } from "../../api/view/task_view.ts";
+import { stateLabel } from "../../api/view/task_view.ts";
 import { bar, count, formatLoss } from "../../base/text/amount.ts";
 import type { ModelProgress } from "../../client/job/event.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
@@ -93,7 +93,7 @@ function placeText({ state, worker, epochs, epochsMax }: ModelProgress): string 
   const on = worker === undefined ? "" : ` on ${cleanText(workerName(worker))}`;
   if (state === "running") return `${epochs === epochsMax ? "evaluating" : "training"}${on}`;
   if (state === "cancelled" && worker === undefined) return "not trained";
-  return `${standingOf({ state })}${on}`;
+  return `${stateLabel({ state })}${on}`;
 }
 
 function sparkline(losses: readonly number[]): string {

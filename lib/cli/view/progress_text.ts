@@ -9,7 +9,7 @@ import {
   share,
 } from "../../base/text/amount.ts";
 import { formatDuration, type Instant, SECOND_MS } from "../../base/time.ts";
-import { finishingOf, type JobProgress, type Progress } from "./job_progress.ts";
+import { finishingStatus, type JobProgress, type Progress } from "./job_progress.ts";
 
 /** Plain output reports a transfer in this many steps. */
 const PLAIN_STEPS = 4;
@@ -66,7 +66,7 @@ export function trainingText(
   return joined([
     `${bar(done, max, barColumns)} ${percent(progress)}`,
     `${done} of ${max} epochs`,
-    ...(finishingOf(view)?.what === "training"
+    ...(finishingStatus(view)?.what === "training"
       ? [finishingText(view, drawnAt)]
       : [pace, formatEta(trained, max - from, elapsedMs)]),
   ]);
@@ -90,7 +90,7 @@ export function framesText(
   return joined([
     `${bar(done, max, barColumns)} ${percent(progress)}`,
     `${done} of ${max} frames`,
-    ...(finishingOf(view)?.what === "tracking"
+    ...(finishingStatus(view)?.what === "tracking"
       ? [finishingText(view, drawnAt)]
       : [rate, formatEta(done - from, max - from, elapsedMs)]),
   ]);
@@ -123,12 +123,12 @@ export function stepLines(
 }
 
 /** Returns a plain line that shows that a silent job is still working. */
-export function stillLines(view: JobProgress, now: Instant): string[] {
-  return finishingOf(view) === undefined ? [] : [`Still ${finishingText(view, now)}`];
+export function stillWorkingLines(view: JobProgress, now: Instant): string[] {
+  return finishingStatus(view) === undefined ? [] : [`Still ${finishingText(view, now)}`];
 }
 
 function finishingText(view: JobProgress, now: Instant): string {
-  const finishing = finishingOf(view);
+  const finishing = finishingStatus(view);
   if (finishing === undefined) return "";
   return `${FINISHING[finishing.what]}, for ${formatDuration(Math.max(0, now - finishing.since))}`;
 }

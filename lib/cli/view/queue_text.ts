@@ -1,9 +1,9 @@
 /** Formats a job's queue status as text and JSON. */
 
 import { ordinal } from "../../base/text/amount.ts";
+import { groupedSentences } from "../../client/job/message_groups.ts";
 import type { Obstacle, QueueStatus } from "../../client/job/queue_status.ts";
-import { sentencesOf } from "../../client/job/said_alike.ts";
-import { freeText } from "../../client/room/free_text.ts";
+import { freeTimeText } from "../../client/room/free_time_text.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 
@@ -13,10 +13,10 @@ export function waitingText(queueStatus: QueueStatus, nowMs = Date.now()): strin
   if (trouble !== undefined) return `rejoining the queue: ${cleanText(trouble)}`;
   const reasons = obstacles.map(({ worker, reason, freeAtMs }) => ({
     worker,
-    text: `${reason}${freeText(freeAtMs, nowMs)}`,
+    text: `${reason}${freeTimeText(freeAtMs, nowMs)}`,
   }));
   if (turnAt !== undefined) return `about to start on ${cleanText(workerName(turnAt))}`;
-  return [placeText(queueStatus), ...sentencesOf(reasons).map(cleanText)].join("; ");
+  return [placeText(queueStatus), ...groupedSentences(reasons).map(cleanText)].join("; ");
 }
 
 /** Returns the same information for `--json`, with the protocol's field names. */
@@ -45,7 +45,7 @@ export function obstacleText(
   { name, reason, freeAtMs }: Obstacle,
   nowMs = Date.now(),
 ): string {
-  return `${cleanText(name)} ${cleanText(reason)}${freeText(freeAtMs, nowMs)}`;
+  return `${cleanText(name)} ${cleanText(reason)}${freeTimeText(freeAtMs, nowMs)}`;
 }
 
 /** Describes the job's place in the queue. */

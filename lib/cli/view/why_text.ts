@@ -2,7 +2,7 @@
 
 import type { Explanation, TaskFailure, WhyAnswer } from "../../api/tasks/job_explanation.ts";
 import { missingText } from "../../api/view/job_models.ts";
-import { isActive, type JobView, standingOf, type TaskView } from "../../api/view/task_view.ts";
+import { isActive, type JobView, stateLabel, type TaskView } from "../../api/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -58,7 +58,7 @@ function taskReason(task: TaskView, { tasks }: JobView): string {
   const { state, detail, worker, waitsFor, trouble, queueStatus } = task;
   const on = worker === undefined ? "" : ` on ${workerName(worker)}`;
   if (detail === "reserved") return `uploading its inputs${on.replace("on", "to")}`;
-  if (state !== "queued") return `${standingOf(task)}${on}`;
+  if (state !== "queued") return `${stateLabel(task)}${on}`;
   if (waitsFor !== undefined) {
     const isOwn = (id: JobId) => parentJobId(id) === parentJobId(task.jobId);
     const names = waitsFor.map((id) =>

@@ -6,7 +6,7 @@
 import { stripVTControlCharacters } from "node:util";
 import type { Room } from "../../api/room.ts";
 import type { JobQuery } from "../../api/tasks/job_listing.ts";
-import { type JobView, standingOf } from "../../api/view/task_view.ts";
+import { type JobView, stateLabel } from "../../api/view/task_view.ts";
 import { systemClock } from "../../os/clock.ts";
 import { cleanText, wrapText } from "../../protocol/name/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -46,7 +46,7 @@ export async function watchJobs(display: JobsWatchOptions, room: Room, io: Io): 
           job,
         ) => [
           job.jobId,
-          standingOf(job),
+          stateLabel(job),
           job.worker,
           job.position,
           job.epochs,

@@ -5,7 +5,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
-import type { LinkPace } from "../../client/room/link_pace.ts";
+import type { LinkRates } from "../../client/room/link_rates.ts";
 import { clientName, namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
 import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
@@ -205,7 +205,7 @@ function needsText({ needs }: Waiting, nameOf: NameOf): string {
   ].join(", ");
 }
 
-function linkColumns(nameOf: NameOf): readonly Column<LinkPace>[] {
+function linkColumns(nameOf: NameOf): readonly Column<LinkRates>[] {
   return [
     { head: "LINK TO", droppedAt: 0, cell: ({ to }) => nameOf(to) },
     { head: "PATH", droppedAt: 0, cell: ({ path }) => linkPathText(path) },

@@ -1,7 +1,7 @@
 /** Defines the snapshot of a room that `top` shows, and its JSON form. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import type { LinkPace } from "../../client/room/link_pace.ts";
+import type { LinkRates } from "../../client/room/link_rates.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 
 /** A job's progress, from this installation's record of it. */
@@ -20,7 +20,7 @@ export interface TopView {
   readonly watched: PeerId | undefined;
   /** Why no worker is being watched at the moment, if so. */
   readonly trouble: string | undefined;
-  readonly links: readonly LinkPace[];
+  readonly links: readonly LinkRates[];
   /** The server's version. Old servers do not report it. */
   readonly serverVersion: string | undefined;
   /** The progress of jobs submitted from this computer. */

@@ -6,7 +6,7 @@ import { LocalJobs } from "../../api/local_jobs.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { type LinkMeasure, linkPaces } from "../../client/room/link_pace.ts";
+import { linkRates, type LinkSample } from "../../client/room/link_rates.ts";
 import { LinkedSession } from "../../client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../client/room/room_watch.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -109,8 +109,8 @@ class TopRoom {
   readonly #watched = Promise.withResolvers<Failure | undefined>();
   readonly #measured = Promise.withResolvers<void>();
   #trouble: string | undefined;
-  #before: LinkMeasure | undefined;
-  #now: LinkMeasure | undefined;
+  #before: LinkSample | undefined;
+  #now: LinkSample | undefined;
   #progress: ReadonlyMap<JobId, TopProgress> = new Map();
 
   constructor(linked: LinkedSession, options: RoomOptions, signal: AbortSignal) {
@@ -132,7 +132,7 @@ class TopRoom {
 
   /** Returns the current snapshot. */
   view(): TopView {
-    const links = this.#now === undefined ? [] : linkPaces(this.#before, this.#now);
+    const links = this.#now === undefined ? [] : linkRates(this.#before, this.#now);
     return {
       roomName: this.#session.roomName,
       serverVersion: this.#session.serverVersion,
@@ -182,7 +182,7 @@ class TopRoom {
     this.changed();
   }
 
-  #measure(measure: LinkMeasure): void {
+  #measure(measure: LinkSample): void {
     this.#before = this.#now;
     this.#now = measure;
     this.#measured.resolve();

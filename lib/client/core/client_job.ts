@@ -24,13 +24,7 @@ import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "./client_e
 import type { ClientJobInput } from "./client_input.ts";
 import type { ClientActivity, JobStage } from "./client_state.ts";
 import { ANSWER_MS, ATTEMPT_EVERY_MS, OFFER_MS, START_ANSWER_MS } from "./client_timing.ts";
-import {
-  followRefusalFailure,
-  replyTimeoutFailure,
-  toProgressEvent,
-  unsupportedRequestFailure,
-} from "./client_words.ts";
-import type { JobOperation } from "./job_aim.ts";
+import type { JobOperation } from "./job_operation.ts";
 import {
   type Answer,
   type JobRefusedAnswer,
@@ -39,6 +33,12 @@ import {
   type WorkerJobMessage,
 } from "./job_question.ts";
 import type { JobState } from "./job_state.ts";
+import {
+  followRefusalFailure,
+  replyTimeoutFailure,
+  toProgressEvent,
+  unsupportedRequestFailure,
+} from "./message_translation.ts";
 import { nextQuestion } from "./next_question.ts";
 
 export interface ClientJobOptions {

@@ -1,7 +1,7 @@
 /** Chooses the first request to send on a new link. */
 
 import type { JobStage } from "./client_state.ts";
-import type { JobOperation } from "./job_aim.ts";
+import type { JobOperation } from "./job_operation.ts";
 import type { Question, WithoutIds } from "./job_question.ts";
 
 /**

@@ -7,8 +7,8 @@ import { LinkedSession } from "../room/linked_session.ts";
 import { namedWorker } from "../room/named_worker.ts";
 import type { Finding } from "./finding.ts";
 import { checkPaths } from "./path_check.ts";
+import type { ProbeLinkOptions } from "./probe_link.ts";
 import { checkServer } from "./server_check.ts";
-import type { TriedLinkOptions } from "./tried_link.ts";
 import { checkUdp } from "./udp_check.ts";
 import { healthOf } from "./worker_check.ts";
 
@@ -19,7 +19,7 @@ import { healthOf } from "./worker_check.ts";
  * @throws The signal's reason, if it is aborted.
  */
 export async function* diagnose(
-  options: TriedLinkOptions,
+  options: ProbeLinkOptions,
   wanted: string | undefined,
 ): AsyncGenerator<Finding> {
   for await (const finding of checkServer(options)) {

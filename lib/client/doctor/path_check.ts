@@ -9,20 +9,20 @@ import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { LinkedSession } from "../room/linked_session.ts";
 import type { Finding, Part } from "./finding.ts";
-import { TriedLink, type TriedLinkOptions } from "./tried_link.ts";
+import { ProbeLink, type ProbeLinkOptions } from "./probe_link.ts";
 import { disksOf } from "./worker_check.ts";
 
 /** Tests the relay first, because the worker announces its direct port over that link. */
 export async function* checkPaths(
   worker: PeerId,
   linked: LinkedSession,
-  options: TriedLinkOptions,
+  options: ProbeLinkOptions,
 ): AsyncGenerator<Finding> {
   const name = workerName(worker);
   let disks: DiskReport | undefined;
   let relayFault: Finding | undefined;
   try {
-    await using tried = await TriedLink.open("relay", worker, linked, options);
+    await using tried = await ProbeLink.open("relay", worker, linked, options);
     yield await measurePath("relay", `Connected to ${name} through the server`, tried);
     yield await checkPort(name, tried);
     disks = await tried.disks();
@@ -33,7 +33,7 @@ export async function* checkPaths(
     relayFault = { part: "relay", is: "warning", says, next };
   }
   try {
-    await using tried = await TriedLink.open("webrtc", worker, linked, options);
+    await using tried = await ProbeLink.open("webrtc", worker, linked, options);
     // Blame the relay only now that the worker is known to respond.
     if (relayFault !== undefined) yield relayFault;
     yield await measurePath("webrtc", `Connected to ${name} directly over WebRTC`, tried);
@@ -59,7 +59,7 @@ function workerUnreachable(name: string, { message, kind }: Failure): Finding {
 }
 
 /** Tries to migrate the link to the TCP port that the worker announced, if any. */
-async function checkPort(name: string, tried: TriedLink): Promise<Finding> {
+async function checkPort(name: string, tried: ProbeLink): Promise<Finding> {
   const { port } = tried;
   const next = "transfers still work, but they are faster on the lab's network or VPN";
   const warning = (says: string): Finding => ({ part: "direct", is: "warning", says, next });
@@ -73,7 +73,7 @@ async function checkPort(name: string, tried: TriedLink): Promise<Finding> {
     : warning(`Port ${port.port} on ${name} is open, but the connection failed`);
 }
 
-async function measurePath(part: Part, says: string, tried: TriedLink): Promise<Finding> {
+async function measurePath(part: Part, says: string, tried: ProbeLink): Promise<Finding> {
   const { rttMs, bytesPerSecond } = await tried.pace();
   const pace = `round trip ${formatDuration(rttMs)}, ${diskAmount(bytesPerSecond)}/s`;
   const figures = { rtt_ms: rounded(rttMs), mb_per_s: rounded(bytesPerSecond / 1e6) };

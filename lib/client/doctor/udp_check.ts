@@ -4,7 +4,7 @@ import type { IceServer } from "../../net/link/lifecycle/link.ts";
 import { isLocalAddress } from "../../net/link/webrtc/host_address.ts";
 import { parseIceServer } from "../../net/link/webrtc/ice_endpoint.ts";
 import type { Finding } from "./finding.ts";
-import { askStun, type UdpEndpoint } from "./stun_question.ts";
+import { askStun, type UdpEndpoint } from "./stun_query.ts";
 
 /** Maximum number of servers to query. Two classify the NAT, and the rest are spares. */
 const ASKED_MAX = 8;

@@ -13,10 +13,10 @@ import type { JobRecord, JobRecords } from "./job_records.ts";
 import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";
-import type { HomeResults } from "./result_folder.ts";
+import type { SavedResults } from "./result_folder.ts";
 
 /** A successful job and its results. */
-export interface JobResult extends HomeResults, JobOutcome {
+export interface JobResult extends SavedResults, JobOutcome {
   readonly jobId: JobRecord["job_id"];
   readonly worker: PeerId;
 }

@@ -14,10 +14,10 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "../core/client_effect.ts";
 import type { ClientJobInput } from "../core/client_input.ts";
 import { ClientJob } from "../core/client_job.ts";
-import type { JobOperation } from "../core/job_aim.ts";
+import type { JobOperation } from "../core/job_operation.ts";
 import type { JobState } from "../core/job_state.ts";
 import { rejectionBy } from "./rejection.ts";
-import type { HomeResults, ResultFolder } from "./result_folder.ts";
+import type { ResultFolder, SavedResults } from "./result_folder.ts";
 import { type SentInputs, WorkerSession, type WorkerSessionParts } from "./worker_session.ts";
 
 /** An operation on one job, and the resources that it needs. */
@@ -45,7 +45,7 @@ export interface DrivenJob extends WorkerSessionParts {
 /** The worker's manifest of the results, and their local paths. */
 export interface DownloadedResults {
   readonly results: Manifest;
-  readonly home: HomeResults;
+  readonly home: SavedResults;
 }
 
 /** The outcome of an operation that did not throw. */

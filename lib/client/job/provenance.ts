@@ -12,8 +12,8 @@ import type { Properties } from "../../protocol/worker/worker.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import { isExportedTable, marksModelFolder } from "../../sleap/runner/result_files.ts";
-import { saveToFree } from "./free_place.ts";
-import type { HomeResults } from "./result_folder.ts";
+import type { SavedResults } from "./result_folder.ts";
+import { saveWithoutOverwriting } from "./safe_move.ts";
 
 /** The record in a folder that belongs to one job. */
 export const PROVENANCE_NAME = "provenance.json";
@@ -89,7 +89,7 @@ export function workerFactsOf(id: PeerId, properties: Properties): WorkerFacts {
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, trainerVersion, folder, files }: HomeResults & {
+  { jobId, worker, trainerVersion, folder, files }: SavedResults & {
     readonly jobId: JobId;
     readonly worker: PeerId;
     readonly trainerVersion?: string | undefined;
@@ -174,11 +174,15 @@ export async function moveProvenance(
 async function write(path: string, record: Provenance): Promise<void> {
   const text = `${JSON.stringify(record, null, 2)}\n`;
   const earlier = await readProvenance(path);
-  if (earlier === undefined) return void await saveToFree(path, record.job_id, text);
+  if (earlier === undefined) return void await saveWithoutOverwriting(path, record.job_id, text);
   // The other job's results were moved away. Its record must not pass for that of the new ones.
   if (earlier.job_id !== record.job_id) {
     const tag = isJobId(earlier.job_id) ? earlier.job_id : "earlier";
-    await saveToFree(path.replace(/json$/, `${tag}.json`), "copy", await Deno.readTextFile(path));
+    await saveWithoutOverwriting(
+      path.replace(/json$/, `${tag}.json`),
+      "copy",
+      await Deno.readTextFile(path),
+    );
   }
   await makeWhole(path, (aside) => Deno.writeTextFile(aside, text));
 }

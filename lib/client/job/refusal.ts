@@ -8,7 +8,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { MissingFile } from "../../protocol/job/mount.ts";
 import type { JobRefusal } from "../../protocol/link/job_message.ts";
 import type { JobRefusedAnswer } from "../core/job_question.ts";
-import { saidAlike, type WorkerRemark } from "./said_alike.ts";
+import { groupRemarks, type WorkerRemark } from "./message_groups.ts";
 
 const LASTING_CODES: readonly JobRefusal[] = ["no_runner", "unsuitable", "too_large"];
 /** Temporary refusals of releases that did not mark them. */
@@ -89,5 +89,5 @@ function isLastingRefusal({ code, reason, is_temporary }: JobRefusedAnswer): boo
 }
 
 function textOf(reasons: readonly WorkerRemark[]): string {
-  return saidAlike(reasons).map(({ names, text }) => `${names}: ${text}`).join("; ");
+  return groupRemarks(reasons).map(({ names, text }) => `${names}: ${text}`).join("; ");
 }

@@ -18,11 +18,11 @@ import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
-import { hasFilesAt, moveToFree, requireEmpty } from "./free_place.ts";
 import { placeOfResult, type ResultLayout } from "./result_layout.ts";
+import { hasFilesAt, moveIfAbsent, requireEmpty } from "./safe_move.ts";
 
 /** Downloaded results. */
-export interface HomeResults {
+export interface SavedResults {
   /** The deepest folder that contains all of them. */
   readonly folder: string;
   /** Paths are relative to `folder`. */
@@ -152,7 +152,7 @@ export class ResultFolder {
   }
 
   /** Returns the results if all of them are already in place, such as from another client. */
-  async find(results: Manifest): Promise<HomeResults | undefined> {
+  async find(results: Manifest): Promise<SavedResults | undefined> {
     const places = new Map<Part, string>();
     for (const part of this.#partsOf(results)) {
       const place = await this.#findPart(part);
@@ -168,7 +168,7 @@ export class ResultFolder {
    *
    * @throws {Failure} If a part cannot be moved. It then stays in the staging folder.
    */
-  async complete(results: Manifest, log: Log = SILENT_LOG): Promise<HomeResults> {
+  async complete(results: Manifest, log: Log = SILENT_LOG): Promise<SavedResults> {
     const places = new Map<Part, string>();
     try {
       for (const part of this.#partsOf(results)) {
@@ -208,7 +208,7 @@ export class ResultFolder {
     const from = join(this.files, part.name);
     for (const place of this.#placesFor(part)) {
       await Deno.mkdir(dirname(place), { recursive: true });
-      if (await moveToFree(from, place)) return place;
+      if (await moveIfAbsent(from, place)) return place;
     }
     throw new Error("another file or folder is already there");
   }
@@ -223,7 +223,7 @@ export class ResultFolder {
 }
 
 /** Returns the common folder of all parts, and their files relative to it. */
-function savedResultsOf(places: ReadonlyMap<Part, string>, root: string): HomeResults {
+function savedResultsOf(places: ReadonlyMap<Part, string>, root: string): SavedResults {
   const folders = [...places].map(([{ files }, place]) =>
     files.some(({ path }) => path === "") ? dirname(place) : place
   );

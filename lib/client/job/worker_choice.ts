@@ -11,8 +11,8 @@ import { awaitedSlotOf, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts"
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { Priority } from "../../protocol/worker/shares.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
-import { freeText } from "../room/free_text.ts";
-import { sentencesOf, type WorkerRemark } from "./said_alike.ts";
+import { freeTimeText } from "../room/free_time_text.ts";
+import { groupedSentences, type WorkerRemark } from "./message_groups.ts";
 
 /** A job's constraints on its worker. */
 export interface WorkerConstraints {
@@ -55,7 +55,7 @@ export function chooseWorkers(
     if (objection === undefined) candidates.push(awaitedSlotOf(worker, needsOf(constraints)));
     else mismatches.push({ worker: worker.peer_id, text: objection });
   }
-  const objections = [...sentencesOf(mismatches, workers.map(({ peer_id }) => peer_id))];
+  const objections = [...groupedSentences(mismatches, workers.map(({ peer_id }) => peer_id))];
   if (workers.length === 0) objections.push("the room has no workers");
   else if (
     constraints.worker !== undefined &&
@@ -98,7 +98,7 @@ export function mismatchOf(
   const slot = awaitedSlotOf(worker, needs);
   if (slot.status === "available" || unfit !== undefined) return unfit;
   if (slot.status === "maintenance") return maintenanceReason(slot, nowMs);
-  return `is ${slot.status}${freeText(freeAtMsOf(slot), nowMs)}`;
+  return `is ${slot.status}${freeTimeText(freeAtMsOf(slot), nowMs)}`;
 }
 
 /**

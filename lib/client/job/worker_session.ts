@@ -16,14 +16,14 @@ import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import { isClientMessage } from "../../protocol/link/link_message.ts";
 import { ForeignResults } from "../../sleap/labels/foreign_results.ts";
 import type { WorkerJobMessage } from "../core/job_question.ts";
-import { redactMandate } from "../core/shown_mandate.ts";
+import { redactMandate } from "../core/mandate_redaction.ts";
 import { delay } from "../room/delay.ts";
 import type { Session } from "../room/session.ts";
 import { WorkerClient, type WorkerReach } from "../room/worker_client.ts";
 import type { WorkerLinkOptions } from "../room/worker_link.ts";
 import type { LinkedEvent, SubmissionEvent } from "./event.ts";
 import { grantNearbyFiles } from "./nearby_files.ts";
-import type { HomeResults, ResultFolder } from "./result_folder.ts";
+import type { ResultFolder, SavedResults } from "./result_folder.ts";
 
 /** Delay before a slow connection attempt is reported. */
 const SLOW_LINK_MS = 3 * SECOND_MS;
@@ -174,7 +174,7 @@ export class WorkerSession {
    * @throws {Failure} If the worker is lost, or the results are corrupt, unsafe to open, or cannot
    *   be saved (`no_place`).
    */
-  async receive(results: Manifest, folder: ResultFolder): Promise<HomeResults> {
+  async receive(results: Manifest, folder: ResultFolder): Promise<SavedResults> {
     const home = await folder.find(results) ?? await this.#download(results, folder);
     this.#options.watch({ type: "saved", ...home });
     return home;
@@ -197,7 +197,7 @@ export class WorkerSession {
     await this.#folderLock?.[Symbol.asyncDispose]();
   }
 
-  async #download(results: Manifest, folder: ResultFolder): Promise<HomeResults> {
+  async #download(results: Manifest, folder: ResultFolder): Promise<SavedResults> {
     const { watch } = this.#options;
     const manifest = folder.arranged(results);
     await using foreign = new ForeignResults(manifest);

@@ -12,7 +12,7 @@ import { withAnyWorker } from "./worker_question.ts";
  * @throws {Failure} If the server refuses, or no worker is reachable.
  * @throws The signal's reason, if it is aborted.
  */
-export async function tellWorkers(
+export async function sendRemovals(
   removals: readonly Removal[],
   options: LinkedOptions,
 ): Promise<PeerId | undefined> {

@@ -147,7 +147,7 @@ export class RoomOwner {
    *
    * @throws {Failure} If a name is unknown, or the server does not return the members.
    */
-  async putOut(names: readonly string[]): Promise<RemovalOutcome> {
+  async revokeMembers(names: readonly string[]): Promise<RemovalOutcome> {
     const members = await this.members().catch((cause) => {
       if (!(cause instanceof Failure)) throw cause;
       throw new Failure(cause.kind, `Nobody was removed. ${cause.message}`, { cause });

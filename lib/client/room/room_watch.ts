@@ -14,7 +14,7 @@ import { loadAutomerge } from "../../net/room/automerge_module.ts";
 import { systemRandom } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
-import type { LinkMeasure } from "./link_pace.ts";
+import type { LinkSample } from "./link_rates.ts";
 import { BLANK_LIST } from "./room_change.ts";
 import type { Session } from "./session.ts";
 import type { WorkerLinkOptions } from "./worker_link.ts";
@@ -49,7 +49,7 @@ export interface RoomWatchOptions extends WorkerLinkOptions {
   /**
    * Receives the watched worker's link statistics every two seconds. Absent: none are requested.
    */
-  readonly measured?: ((measure: LinkMeasure) => void) | undefined;
+  readonly measured?: ((measure: LinkSample) => void) | undefined;
 }
 
 /** Watches a room until it is closed or its signal is aborted. */

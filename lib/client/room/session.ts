@@ -25,7 +25,7 @@ import type { PortAddress } from "../../protocol/worker/port.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
-import { AdminQuestions } from "./admin_questions.ts";
+import { AdminQueries } from "./admin_queries.ts";
 import { type DirectAnswer, queryDirectly } from "./direct_query.ts";
 import { fetchWorkers } from "./room_api.ts";
 import { warnIfSlow } from "./slow_server.ts";
@@ -84,7 +84,7 @@ export class Session {
   readonly #closed = new AbortController();
   /** Why the server is unavailable. `undefined` while registered, and before the first outcome. */
   #outage: Failure | undefined;
-  readonly #questions = new AdminQuestions((message) => this.#signaling.send(message));
+  readonly #questions = new AdminQueries((message) => this.#signaling.send(message));
   readonly #links = new Map<LinkId, LinkListener>();
   readonly #relay: ServerRelay;
   readonly #mark: string;

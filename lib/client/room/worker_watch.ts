@@ -13,7 +13,7 @@ import { systemClock } from "../../os/clock.ts";
 import { isSubscriberMessage } from "../../protocol/link/link_message.ts";
 import type { SubscriberMessage } from "../../protocol/link/watch_message.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
-import type { LinkMeasure } from "./link_pace.ts";
+import type { LinkSample } from "./link_rates.ts";
 import { Replica } from "./replica.ts";
 import type { Session } from "./session.ts";
 import { WorkerClient } from "./worker_client.ts";
@@ -41,7 +41,7 @@ export interface WorkerWatchOptions extends WorkerLinkOptions {
   /** The replica may have changed. */
   changed(): void;
   /** Receives link statistics every `LINKS_EVERY_MS`. Absent: none are requested. */
-  measured?: ((measure: LinkMeasure) => void) | undefined;
+  measured?: ((measure: LinkSample) => void) | undefined;
 }
 
 export class WorkerWatch {

@@ -15,11 +15,11 @@ import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import { type WorkerList, WORKERS_LISTED_MAX } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import { LedgerCopy } from "../record/ledger_copy.ts";
-import type { LinkPace } from "../room/link_pace.ts";
+import type { LinkRates } from "../room/link_rates.ts";
 import type { LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { BLANK_LIST } from "../room/room_change.ts";
 import { WorkerClient } from "../room/worker_client.ts";
-import { DialTurns } from "./dial_turns.ts";
+import { DialLimiter } from "./dial_limiter.ts";
 import { betterList, isListWanted, type SourcedList } from "./list_source.ts";
 import { SURVEY_POLL_MS, WorkerProbe } from "./worker_probe.ts";
 
@@ -36,7 +36,7 @@ export interface WantedRun {
 
 /** The data polled from one worker. */
 export interface ProbedWorker {
-  readonly links: readonly LinkPace[];
+  readonly links: readonly LinkRates[];
   readonly progress: ReadonlyMap<JobId, ProgressSummary>;
   readonly isUnreachable: boolean;
 }
@@ -57,7 +57,7 @@ export class RoomSurvey {
   readonly #options: LinkedOptions;
   readonly #wantedRuns: () => readonly WantedRun[];
   readonly #ledger: LedgerCopy;
-  readonly #turns = new DialTurns();
+  readonly #turns = new DialLimiter();
   readonly #probes = new Map<PeerId, WorkerProbe>();
   readonly #timelines = new Map<PeerId, readonly TimelineEntry[]>();
   readonly #tasks = new Set<Promise<void>>();

@@ -14,7 +14,7 @@ import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import type { Capability } from "../../protocol/worker/capability.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { fetchTimeline } from "../record/timeline_fetch.ts";
-import { type LinkMeasure, type LinkPace, linkPaces } from "../room/link_pace.ts";
+import { type LinkRates, linkRates, type LinkSample } from "../room/link_rates.ts";
 import type { Subscriber, WorkerClient } from "../room/worker_client.ts";
 
 /** Polling interval. Higher: the page lags. Lower: watching costs each worker more. */
@@ -37,7 +37,7 @@ export interface ProbeOwner {
 /** Polls one worker, and holds its latest answers. */
 export class WorkerProbe {
   /** The worker's links, except ours. Empty while it is unreachable. */
-  links: readonly LinkPace[] = [];
+  links: readonly LinkRates[] = [];
   /** The progress of the wanted jobs. It is kept when the link closes. */
   readonly progress = new Map<JobId, ProgressSummary>();
   /** Whether the last attempt to link failed. */
@@ -45,7 +45,7 @@ export class WorkerProbe {
   readonly #owner: ProbeOwner;
   readonly #stopping = new AbortController();
   #link: WorkerClient | undefined;
-  #measure: LinkMeasure | undefined;
+  #measure: LinkSample | undefined;
   #timelineAfter = 0;
 
   constructor(owner: ProbeOwner) {
@@ -133,7 +133,7 @@ export class WorkerProbe {
     if (this.#link === undefined) return;
     const [{ worker }, { self }] = [this.#link, this.#owner];
     const measure = { at: systemClock.now(), self, worker, own: [], reported };
-    this.links = linkPaces(this.#measure, measure);
+    this.links = linkRates(this.#measure, measure);
     this.#measure = measure;
   }
 

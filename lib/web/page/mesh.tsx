@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { linkFigures, PATH_NAMES } from "./link_words.ts";
+import { linkFigures, PATH_NAMES } from "./link_labels.ts";
 import { MeshPicture } from "./mesh_picture.tsx";
 import type { PageModel } from "./model.ts";
 import { Panel, Table, usePaging } from "./panel.tsx";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { filterJobs, type JobFilter } from "../../../lib/api/tasks/job_listing.ts";
 import { jobViews, type ViewSources } from "../../../lib/api/view/job_view.ts";
-import { type JobView, standingOf } from "../../../lib/api/view/task_view.ts";
+import { type JobView, stateLabel } from "../../../lib/api/view/task_view.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
@@ -57,7 +57,7 @@ const STANDINGS: readonly [string, Partial<TaskRecord>, WorkerView, string][] = 
 for (const [name, record, worker, expected] of STANDINGS) {
   Deno.test(`job view: a task that is ${name}`, () => {
     const found = rows([task(record)], { list: list([worker], []) });
-    assert.deepEqual(found.map((job) => `${standingOf(job)} ${job.state}`), [expected]);
+    assert.deepEqual(found.map((job) => `${stateLabel(job)} ${job.state}`), [expected]);
   });
 }
 
@@ -80,7 +80,7 @@ for (const [name, tasks, expected] of BATCHES) {
   Deno.test(`job view: a batch ${name}`, () => {
     assert.deepEqual(
       rows(tasks).map((job) =>
-        `${job.jobId} ${standingOf(job)} ${job.counts?.succeeded}/${job.counts?.total}`
+        `${job.jobId} ${stateLabel(job)} ${job.counts?.succeeded}/${job.counts?.total}`
       ),
       [`${INFO.id} ${expected}`],
     );

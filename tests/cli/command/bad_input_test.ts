@@ -3,7 +3,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { defineCommand } from "../../../lib/cli/command/command.ts";
-import { enter } from "../../../lib/cli/entrance.ts";
+import { enter } from "../../../lib/cli/dispatch.ts";
 import { trackCommand } from "../../../lib/cli/track.ts";
 import { readYaml } from "../../../lib/sleap/config/yaml_text.ts";
 import { withFolder } from "../../support/condition.ts";

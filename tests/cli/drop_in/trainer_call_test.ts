@@ -4,7 +4,7 @@ import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { enter, standInName } from "../../../lib/cli/entrance.ts";
+import { enter, standInName } from "../../../lib/cli/dispatch.ts";
 import { predictCall } from "../../../lib/cli/sleap_call/predict_call.ts";
 import { PreviewFolder } from "../../../lib/cli/sleap_call/preview_folder.ts";
 import { trainCall } from "../../../lib/cli/sleap_call/train_call.ts";

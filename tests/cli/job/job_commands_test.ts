@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { JobView } from "../../../lib/api/view/task_view.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import { isJobId, isPeerId } from "../../../lib/base/id.ts";
-import { enter } from "../../../lib/cli/entrance.ts";
+import { enter } from "../../../lib/cli/dispatch.ts";
 import { Detachment } from "../../../lib/cli/job/detachment.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
 import { jobLines } from "../../../lib/cli/view/job_table.ts";

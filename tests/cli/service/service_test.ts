@@ -3,7 +3,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { enter } from "../../../lib/cli/entrance.ts";
+import { enter } from "../../../lib/cli/dispatch.ts";
 import { renderService } from "../../../lib/cli/service/service_file.ts";
 import {
   type Host,

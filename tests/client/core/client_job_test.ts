@@ -1,8 +1,8 @@
 /** Tests the state machine that a client runs for one job on one worker. */
 
 import { equal, match } from "node:assert/strict";
-import { unsupportedRequestFailure } from "../../../lib/client/core/client_words.ts";
-import type { JobOperation } from "../../../lib/client/core/job_aim.ts";
+import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
+import { unsupportedRequestFailure } from "../../../lib/client/core/message_translation.ts";
 import { peer } from "../../mesh/peers.ts";
 import { INPUTS, SPEC } from "../../worker/core/slot/slot_scene.ts";
 import { ClientScene, type Happening, RUN } from "./client_scene.ts";

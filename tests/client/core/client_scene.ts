@@ -5,7 +5,7 @@ import { isRequestId, type RequestId } from "../../../lib/base/id.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import { ClientJob } from "../../../lib/client/core/client_job.ts";
-import type { JobOperation } from "../../../lib/client/core/job_aim.ts";
+import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import type { WorkerJobMessage } from "../../../lib/client/core/job_question.ts";
 import { JobState } from "../../../lib/client/core/job_state.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";

@@ -3,7 +3,7 @@
 import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { followedRuns, placesToAsk } from "../../../lib/api/compat/old_jobs.ts";
-import { standingOf } from "../../../lib/api/view/task_view.ts";
+import { stateLabel } from "../../../lib/api/view/task_view.ts";
 import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
 import type { LogLevel } from "../../../lib/base/log.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
@@ -199,7 +199,7 @@ Deno.test("job list: active jobs come first, then our finished ones, and each sh
   ];
   const self = { client_id: ADA, pass: { name: "ada" } };
   const jobs = untaskedViews(seen, self, followedRuns(records, ROOM, seen));
-  deepEqual(jobs.map((job) => [job.jobId, standingOf(job), job.isOurs, job.epochs]), [
+  deepEqual(jobs.map((job) => [job.jobId, stateLabel(job), job.isOurs, job.epochs]), [
     [ONE, "running", true, 2],
     [other, "reserved", false, undefined],
     [TWO, "failed", true, 2],

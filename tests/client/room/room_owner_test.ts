@@ -85,7 +85,7 @@ test("a removed member loses every link at once, and cannot reconnect", async (s
   const identity = temporaryIdentity();
   const [gpu, ann] = [begin("gpu", room), begin("ann", access, identity)];
   await until("their link", () => linked(gpu, 1) && linked(ann, 1));
-  const { peers } = await owner.putOut(["ann"]);
+  const { peers } = await owner.revokeMembers(["ann"]);
   deepEqual(peers, [identity.peerIdOf("ann")]);
   await until("the end of the link", () => linked(gpu, 0));
   await until("word of it", () => ann.failures.length > 0);
@@ -96,7 +96,7 @@ test("a removed member loses every link at once, and cannot reconnect", async (s
   await rejects(fetchMembers(access, SIGNAL), /ROOM_REFUSED/);
   await owner.invite({ ...ANN, name: "cy" });
   for (const name of ["bob", "ann"]) {
-    await rejects(owner.putOut([name]), /No member is named .* There are invites for: cy$/);
+    await rejects(owner.revokeMembers([name]), /No member is named .* There are invites for: cy$/);
   }
 });
 
@@ -107,7 +107,7 @@ test("removing a machine also closes its invite to new machines", async (scene) 
   const [one, two] = [begin("one", access, stays), begin("two", access, goes)];
   await until("their link", () => linked(one, 1) && linked(two, 1));
   equal((await fetchMembers(access, SIGNAL)).present.length, 2);
-  await owner.putOut(["two"]);
+  await owner.revokeMembers(["two"]);
   await until("the end of the link", () => linked(one, 0) && two.failures.length > 0);
   const disguised = begin("three", access);
   await until("a refusal", () => disguised.failures.length > 0);

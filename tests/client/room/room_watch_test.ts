@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { PeerId } from "../../../lib/base/id.ts";
-import type { LinkMeasure } from "../../../lib/client/room/link_pace.ts";
+import type { LinkSample } from "../../../lib/client/room/link_rates.ts";
 import type { LinkedOptions } from "../../../lib/client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../../lib/client/room/room_watch.ts";
 import type { Session } from "../../../lib/client/room/session.ts";
@@ -169,7 +169,7 @@ Deno.test("a watch can receive measurements of the worker's links", () =>
   MemoryRoom.with(WORKERS, (room) =>
     room.withClient(async (session, options) => {
       const [w0, w1, w2] = room.workers.map(({ view }) => view.self);
-      const measures: LinkMeasure[] = [];
+      const measures: LinkSample[] = [];
       const asking = new RoomWatch(session, room.backend, {
         ...options,
         hear: () => {},

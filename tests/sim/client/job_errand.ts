@@ -9,7 +9,7 @@ import type { Instant } from "../../../lib/base/time.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import type { ClientJob, ClientJobOptions } from "../../../lib/client/core/client_job.ts";
-import type { JobOperation } from "../../../lib/client/core/job_aim.ts";
+import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import type { JobState } from "../../../lib/client/core/job_state.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import {

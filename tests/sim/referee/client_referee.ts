@@ -17,7 +17,7 @@ import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import type { Instant } from "../../../lib/base/time.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
-import type { JobOperation } from "../../../lib/client/core/job_aim.ts";
+import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import type { JobState } from "../../../lib/client/core/job_state.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import { Violation } from "./violation.ts";

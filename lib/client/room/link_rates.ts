@@ -7,7 +7,7 @@ import { type Instant, SECOND_MS } from "../../base/time.ts";
 import type { LinkRow } from "../../protocol/link/watch_message.ts";
 
 /** One sample of the links of a client and of the worker that it watches. */
-export interface LinkMeasure {
+export interface LinkSample {
   readonly at: Instant;
   /** The client. */
   readonly self: PeerId;
@@ -20,7 +20,7 @@ export interface LinkMeasure {
 }
 
 /** The statistics of one link. */
-export interface LinkPace {
+export interface LinkRates {
   readonly from: PeerId;
   readonly to: PeerId;
   /** The role of the remote peer. */
@@ -36,14 +36,14 @@ export interface LinkPace {
 /**
  * Returns the links in `after` with their rates since `before`: ours, then workers, then clients.
  */
-export function linkPaces(
-  before: LinkMeasure | undefined,
-  after: LinkMeasure,
-): readonly LinkPace[] {
+export function linkRates(
+  before: LinkSample | undefined,
+  after: LinkSample,
+): readonly LinkRates[] {
   const { self, worker, own, reported, at } = after;
   const comparable = before?.worker === worker ? before : undefined;
   const elapsedMs = comparable === undefined ? 0 : at - comparable.at;
-  const ratesOf = (from: PeerId, row: LinkRow, former: readonly LinkRow[]): LinkPace => {
+  const ratesOf = (from: PeerId, row: LinkRow, former: readonly LinkRow[]): LinkRates => {
     const earlier = former.find(({ peer_id }) => peer_id === row.peer_id);
     return {
       from,
@@ -70,6 +70,6 @@ function rate(before: number | undefined, after: number, elapsedMs: number): num
   return (after - before) / elapsedMs * SECOND_MS;
 }
 
-function rank({ role }: LinkPace): number {
+function rank({ role }: LinkRates): number {
   return role === "worker" ? 0 : 1;
 }

@@ -4,7 +4,7 @@
 const DIALS_MAX = 3;
 
 /** A first-in, first-out semaphore for one client's dials. */
-export class DialTurns {
+export class DialLimiter {
   readonly #waiting: (() => void)[] = [];
   #dials = 0;
 

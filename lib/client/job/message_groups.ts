@@ -24,13 +24,13 @@ export interface RemarkGroup {
  *
  * @param room The workers among which names must be unique. Defaults to those with a message.
  */
-export function saidAlike(
+export function groupRemarks(
   remarks: readonly WorkerRemark[],
   room: Iterable<PeerId> = remarks.map(({ worker }) => worker),
 ): readonly RemarkGroup[] {
   const everybody = [...room];
   return [...Map.groupBy(remarks, ({ text }) => text)].map(([text, alike]) => ({
-    names: namesTogether(alike.map(({ worker }) => worker), everybody),
+    names: joinWorkerNames(alike.map(({ worker }) => worker), everybody),
     isOne: alike.length === 1,
     text,
   }));
@@ -41,17 +41,17 @@ export function saidAlike(
  *
  * @param room The workers among which names must be unique.
  */
-export function sentencesOf(
+export function groupedSentences(
   remarks: readonly WorkerRemark[],
   room?: Iterable<PeerId>,
 ): readonly string[] {
-  return saidAlike(remarks, room).map(({ names, text, isOne }) =>
+  return groupRemarks(remarks, room).map(({ names, text, isOne }) =>
     isOne ? `${names} ${text}` : `${names}: each ${text}`
   );
 }
 
 /** Joins the display names of `workers` for a sentence. Each name is unique within `room`. */
-export function namesTogether(
+export function joinWorkerNames(
   workers: readonly PeerId[],
   room: Iterable<PeerId> = workers,
 ): string {

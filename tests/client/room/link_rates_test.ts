@@ -1,7 +1,7 @@
 /** Tests how link rates are computed from two measurements. */
 
 import { deepEqual } from "node:assert/strict";
-import { type LinkMeasure, linkPaces } from "../../../lib/client/room/link_pace.ts";
+import { linkRates, type LinkSample } from "../../../lib/client/room/link_rates.ts";
 import type { LinkRow } from "../../../lib/protocol/link/watch_message.ts";
 import { peer } from "../../mesh/peers.ts";
 
@@ -18,18 +18,18 @@ function row(name: string, bytes_sent: number, rest: Partial<LinkRow> = {}): Lin
   };
 }
 
-function measure(at: number, rest: Partial<LinkMeasure> = {}): LinkMeasure {
+function measure(at: number, rest: Partial<LinkSample> = {}): LinkSample {
   return { at, self: peer("laptop"), worker: peer("w1"), own: [], reported: [], ...rest };
 }
 
-function rates(before: LinkMeasure | undefined, after: LinkMeasure): unknown {
-  return linkPaces(before, after).map(({ from, to, sentPerS }) => [from, to, sentPerS]);
+function rates(before: LinkSample | undefined, after: LinkSample): unknown {
+  return linkRates(before, after).map(({ from, to, sentPerS }) => [from, to, sentPerS]);
 }
 
 Deno.test("a rate needs two measurements of one link", () => {
   const before = measure(1_000, { reported: [row("w2", 100)] });
   const after = measure(3_000, { reported: [row("w2", 700)] });
-  const table: [name: string, before: LinkMeasure | undefined, rate: number | undefined][] = [
+  const table: [name: string, before: LinkSample | undefined, rate: number | undefined][] = [
     ["two", before, 300],
     ["one", undefined, undefined],
     ["at the same instant", { ...before, at: 3_000 }, undefined],

@@ -11,7 +11,7 @@ import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 const ADMIN_ANSWER_MS = 2 * SECOND_MS;
 
 /** One client's pending queries. */
-export class AdminQuestions {
+export class AdminQueries {
   readonly #send: (message: ToServer) => boolean;
   readonly #waiting = new Map<RequestId, (answer: WorkerList | Failure) => void>();
 

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { COMMON_OPTIONS } from "../../lib/cli/command/help_page.ts";
 import { chooseCommand, COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
-import { enter } from "../../lib/cli/entrance.ts";
+import { enter } from "../../lib/cli/dispatch.ts";
 import { fakeIo } from "./fake_io.ts";
 
 Deno.test("options may come before the command", () => {

@@ -8,14 +8,14 @@ import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import type { LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { WorkerClient } from "../room/worker_client.ts";
-import { measureSpeed, type PathSpeed } from "./path_pace.ts";
+import { measureSpeed, type PathSpeed } from "./path_speed.ts";
 
 /** Timeout for opening a path. */
 const OPEN_MS = 5 * SECOND_MS;
 /** Timeout for the disk report. Longer than the worker's own timeout for a hung disk. */
 const DISKS_MS = 5 * SECOND_MS;
 
-export interface TriedLinkOptions extends LinkedOptions {
+export interface ProbeLinkOptions extends LinkedOptions {
   /** Overrides {@linkcode OPEN_MS}. */
   readonly openMs?: number;
   /** Duration of each throughput test. */
@@ -23,14 +23,14 @@ export interface TriedLinkOptions extends LinkedOptions {
 }
 
 /** A link over only the relay or only WebRTC. It changes paths only through `moveTo`. */
-export class TriedLink implements AsyncDisposable {
+export class ProbeLink implements AsyncDisposable {
   readonly #worker: WorkerClient;
-  readonly #options: TriedLinkOptions;
+  readonly #options: ProbeLinkOptions;
   readonly #invitation: { port?: DirectPortMessage };
 
   private constructor(
     worker: WorkerClient,
-    options: TriedLinkOptions,
+    options: ProbeLinkOptions,
     invitation: { port?: DirectPortMessage },
   ) {
     this.#worker = worker;
@@ -43,8 +43,8 @@ export class TriedLink implements AsyncDisposable {
     by: "relay" | "webrtc",
     worker: PeerId,
     linked: LinkedSession,
-    options: TriedLinkOptions,
-  ): Promise<TriedLink> {
+    options: ProbeLinkOptions,
+  ): Promise<ProbeLink> {
     const { openMs = OPEN_MS } = options;
     const backend = by === "relay" ? withoutAnswers(linked.backend) : linked.backend;
     const invitation: { port?: DirectPortMessage } = {};
@@ -57,7 +57,7 @@ export class TriedLink implements AsyncDisposable {
       outlivesSignal: true,
       invited: (port) => invitation.port = port,
     });
-    return new TriedLink(link, options, invitation);
+    return new ProbeLink(link, options, invitation);
   }
 
   /** The worker's direct port, if any. The worker announces it before its first reply. */

@@ -1,8 +1,8 @@
 /** Tests that identical messages from several workers are merged into one line. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { groupedSentences, groupRemarks } from "../../../lib/client/job/message_groups.ts";
 import { refusalFailure, refusalOfAll } from "../../../lib/client/job/refusal.ts";
-import { saidAlike, sentencesOf } from "../../../lib/client/job/said_alike.ts";
 import { jobIdSchema, peerIdSchema, requestIdSchema } from "../../../lib/protocol/name/name.ts";
 
 const peerOf = (name: string) => peerIdSchema.parse(name);
@@ -20,13 +20,13 @@ const cases: [string, [string, string][], string[]][] = [
 ];
 for (const [what, pairs, sentences] of cases) {
   Deno.test(`messages are merged for ${what}`, () => {
-    deepEqual(sentencesOf(said(...pairs)), sentences);
+    deepEqual(groupedSentences(said(...pairs)), sentences);
   });
 }
 
 Deno.test("a long list of workers with the same message is truncated", () => {
   const crowd = Array.from({ length: 30 }, (_, index): [string, string] => [`w${index + 1}`, "no"]);
-  const [line] = saidAlike(said(...crowd));
+  const [line] = groupRemarks(said(...crowd));
   equal(line?.names, "w1, w2, w3, w4, w5, w6, w7, w8, w9, w10, w11, w12 and 18 more");
 });
 

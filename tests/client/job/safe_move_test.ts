@@ -2,12 +2,12 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { basename, join } from "node:path";
-import { saveToFree } from "../../../lib/client/job/free_place.ts";
 import {
   readProvenance,
   requestFactsSchema,
   saveProvenance,
 } from "../../../lib/client/job/provenance.ts";
+import { saveWithoutOverwriting } from "../../../lib/client/job/safe_move.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -16,7 +16,7 @@ Deno.test("a text is saved once, under the first name that is free or has the sa
   withFolder(async (folder) => {
     const names = [];
     for (const text of ["a", "a", "b", "c", "b"]) {
-      names.push(basename(await saveToFree(join(folder, "sweep.csv"), "job", text)));
+      names.push(basename(await saveWithoutOverwriting(join(folder, "sweep.csv"), "job", text)));
     }
     deepEqual(names, [
       "sweep.csv",

@@ -11,7 +11,7 @@ import { renamePath } from "../../os/platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 
 /** Moves a folder or file to `to`. Returns false if that path is taken. */
-export async function moveToFree(from: string, to: string): Promise<boolean> {
+export async function moveIfAbsent(from: string, to: string): Promise<boolean> {
   return (await Deno.stat(from)).isDirectory
     ? await moveFolder(from, to)
     : await moveFile(from, to);
@@ -21,7 +21,11 @@ export async function moveToFree(from: string, to: string): Promise<boolean> {
  * Saves `text` at `path`, or else with `tag` and then a number before the extension. Never
  * overwrites a file, and reuses one that has the same text. Returns the path used.
  */
-export async function saveToFree(path: string, tag: string, text: string): Promise<string> {
+export async function saveWithoutOverwriting(
+  path: string,
+  tag: string,
+  text: string,
+): Promise<string> {
   const bytes = new TextEncoder().encode(text);
   const whole = [{ path: "", bytes: bytes.length, sha256: sha256OfBytes(bytes) }];
   const aside = join(dirname(path), `.${randomUUID()}.incomplete`);
