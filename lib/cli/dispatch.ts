@@ -28,7 +28,7 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
     // Hidden commands run in jobs, which do not inherit SLEAP_RTC_HOME.
     if (!entry.isHidden && !await prepareUserFiles(io)) return EXIT.usage;
     const command = await entry.load();
-    if (!entry.keepsRights) await (await import("../os/rights.ts")).dropPermissions();
+    if (!entry.keepsRights) await (await import("../os/permissions.ts")).dropPermissions();
     return await command.execute(rest, io);
   }
   // Only if the line has no command, so that `--name queue jobs` still means `jobs`.

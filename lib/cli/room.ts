@@ -86,7 +86,7 @@ export const roomCommand = defineCommand({
       const actions = await import("./room/member_removal.ts");
       return await actions[given.action](given, io);
     }
-    await (await import("../os/rights.ts")).dropPermissions();
+    await (await import("../os/permissions.ts")).dropPermissions();
     const actions = await import("./room/saved_room.ts");
     return await actions[given.action === "delete" ? "remove" : given.action](given, io);
   },

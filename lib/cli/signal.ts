@@ -105,7 +105,7 @@ export const signalCommand = defineCommand({
     if (given.metricsTokenFile !== undefined) {
       await warnIfShared(given.metricsTokenFile, "the metrics token", io.err);
     }
-    const { dropPermissions, logPermissions } = await import("../os/rights.ts");
+    const { dropPermissions, logPermissions } = await import("../os/permissions.ts");
     const dataFolder = data ?? join(installationFolder(io.env), "signal");
     const interruption = io.interruption();
     const { log, stop } = await openLog(given, io, "info");

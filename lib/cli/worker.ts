@@ -178,7 +178,7 @@ export async function serveRoom(
   const { holdManagedTrainers } = await import("../worker/install/trainer_store.ts");
   using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
-  const { logPermissions } = await import("../os/rights.ts");
+  const { logPermissions } = await import("../os/permissions.ts");
   const { selfPlaces } = await import("../os/self_command.ts");
   const { gpuSetup } = await import("./option/gpu_setup.ts");
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");

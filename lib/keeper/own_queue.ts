@@ -3,7 +3,7 @@
 import type { JobId, LinkId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { holderOf } from "../client/job/queue_status.ts";
-import { newLinkId } from "../os/chance.ts";
+import { newLinkId } from "../os/random_ids.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import type { QueueEntry, QueueTicket } from "./run_start.ts";

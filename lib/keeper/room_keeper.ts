@@ -10,8 +10,8 @@ import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { FileCache } from "../files/transfer/file_cache.ts";
 import type { MeshView } from "../mesh/view/view.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
-import { MACHINE } from "../net/room/machine_mark.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
+import { MACHINE } from "../net/room/machine_hash.ts";
 import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { Claims } from "../os/claims.ts";
@@ -245,11 +245,11 @@ export class RoomKeeper implements KeptTasks {
     }
     if (request.type === "task_note") {
       const note = (await this.#store.copy(id))?.facts.spec.run.note ?? null;
-      return void tellPeer(link, { type: "task_noted", job_id: id, note });
+      return void sendToPeer(link, { type: "task_noted", job_id: id, note });
     }
     // Results that are out of reach are made again in any case, so `restart` needs nothing.
     if (request.wish === "cancel") this.#cancel([task]);
-    tellPeer(link, { type: "copy_done", job_id: id });
+    sendToPeer(link, { type: "copy_done", job_id: id });
   }
 
   /** Starts to keep the task of a run that its owner has started here directly. */
@@ -364,7 +364,7 @@ export class RoomKeeper implements KeptTasks {
   ): Promise<void> {
     const { job_id: id, spec: { run, ...rest }, inputs, has_inputs } = offer;
     const refuse = (reason: string) =>
-      void tellPeer(link, { type: "task_refused", job_id: id, reason });
+      void sendToPeer(link, { type: "task_refused", job_id: id, reason });
     const spec = run && { ...rest, run: { ...run, number: 1 } };
     if (!spec || !this.#mesh || !isMandated(id, { spec, inputs }, this.#mesh.membership)) {
       return refuse("The job is not signed by a member of the room");
@@ -383,7 +383,7 @@ export class RoomKeeper implements KeptTasks {
     this.#store.flush();
     const fields = { event: "job_kept", job_id: id };
     this.#options.log.write(header.info.count > 1 ? "debug" : "info", "Keeping a job", fields);
-    tellPeer(link, {
+    sendToPeer(link, {
       type: "task_held",
       job_id: id,
       record: this.#task(id)?.record ?? offer.record,

@@ -3,7 +3,7 @@
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId, PeerId, RoomId } from "../base/id.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import { isMandateProof, mandateProof } from "../protocol/job/mandate.ts";
 import type { TaskInfo } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
@@ -68,7 +68,7 @@ export class TaskExchange {
   /** Sends a message to a worker, if a link to it is open. */
   send(worker: PeerId, message: TaskMessage): void {
     const link = this.#workers.get(worker);
-    if (link !== undefined) tellPeer(link, message);
+    if (link !== undefined) sendToPeer(link, message);
   }
 
   /** Sends records to a worker. */
@@ -146,10 +146,10 @@ export class TaskExchange {
   #confirm(link: PeerLink, query: number): void {
     try {
       this.#parts.store.flush();
-      tellPeer(link, { type: "task_synced", query });
+      sendToPeer(link, { type: "task_synced", query });
     } catch (error) {
       if (link.hello?.role === "client") link.close(`Cannot save tasks: ${errorMessage(error)}`);
-      else tellPeer(link, { type: "task_synced", query });
+      else sendToPeer(link, { type: "task_synced", query });
     }
   }
 
@@ -192,7 +192,7 @@ export class TaskExchange {
         const run_suffixes = this.#parts.store.header(info.id)?.run_suffixes ?? "";
         return { id: info.id, record, info, run_suffixes };
       });
-    for (const message of taskNewsMessages(news)) tellPeer(link, message);
+    for (const message of taskNewsMessages(news)) sendToPeer(link, message);
   }
 
   /** Returns as much of a record as its sender may tell. */

@@ -11,7 +11,7 @@ import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { FileCache } from "../files/transfer/file_cache.ts";
 import { FileReceiver } from "../files/transfer/file_receiver.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import { Claims } from "../os/claims.ts";
 import { within } from "../os/deadline.ts";
 import { SPARE_BYTES } from "../os/disk_room.ts";
@@ -199,7 +199,7 @@ export class TaskIntake {
     this.#transfers.set(link, transfer);
     try {
       const paths = manifest.files.map(({ path }) => path);
-      if (!tellPeer(link, { type: "task_wanted", job_id, paths })) this.leave(link);
+      if (!sendToPeer(link, { type: "task_wanted", job_id, paths })) this.leave(link);
       await within(transfer.offered.promise, ANSWER_MS, "The client did not start the upload");
       const receiver = transfer.receiver = new FileReceiver(link, {
         jobId: job_id,
@@ -213,7 +213,7 @@ export class TaskIntake {
         admit: (bytes) =>
           space.admit(bytes).catch((error: unknown) => {
             const refusal = new Failure("no_place", errorMessage(error), { cause: error });
-            tellPeer(link, { type: "task_refused", job_id, reason: refusal.message });
+            sendToPeer(link, { type: "task_refused", job_id, reason: refusal.message });
             throw refusal;
           }),
         ...(offer.is_fresh ? {} : {

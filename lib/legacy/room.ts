@@ -4,7 +4,7 @@ import { z } from "zod";
 import { Failure } from "../base/failure.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { signIn } from "../client/room/room_api.ts";
-import { post, read } from "../net/room/server_question.ts";
+import { post, read } from "../net/room/server_api_call.ts";
 import { bindingIn } from "../protocol/name/identity.ts";
 import { roomIdSchema } from "../protocol/name/name.ts";
 import { roomSecretSchema } from "../protocol/signal/invite.ts";

@@ -1,5 +1,5 @@
 /**
- * This worker's part in the room's queue, which has no central dispatcher. `QueueBook` replicates
+ * This worker's part in the room's queue, which has no central dispatcher. `OwnRequests` replicates
  * the requests made through this worker, `waiting_list.ts` merges and orders everyone's, and
  * `SlotHold` reserves this worker's free slots for the first that fit.
  */
@@ -15,7 +15,7 @@ import { isCapable } from "../protocol/worker/capability.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerEntry } from "../protocol/worker/worker.ts";
 import type { Membership } from "./membership/membership.ts";
-import { QueueBook, type Waiter } from "./queue/queue_book.ts";
+import { OwnRequests, type Waiter } from "./queue/own_requests.ts";
 import type { Sharing } from "./queue/sharing.ts";
 import { SlotHold } from "./queue/slot_hold.ts";
 import { type QueuedRequest, requestsIn } from "./queue/waiting_list.ts";
@@ -49,7 +49,7 @@ export interface QueueParts {
 
 export class Queue {
   readonly #parts: QueueParts;
-  readonly #book: QueueBook;
+  readonly #book: OwnRequests;
   readonly #slotHold = new SlotHold();
   /** The pseudo link IDs under which this worker's own keeper has queued requests. */
   readonly #keeperLinks = new Set<LinkId>();
@@ -59,7 +59,7 @@ export class Queue {
 
   constructor(parts: QueueParts) {
     this.#parts = parts;
-    this.#book = new QueueBook(parts.self);
+    this.#book = new OwnRequests(parts.self);
   }
 
   /** The jobs that free slots are reserved for, by slot. */

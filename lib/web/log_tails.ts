@@ -3,8 +3,8 @@
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { randomName } from "../os/chance.ts";
 import { systemClock } from "../os/clock.ts";
+import { randomName } from "../os/random_ids.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { LOG_LINES_MAX, type PageLog } from "./page/job_model.ts";
 

@@ -6,7 +6,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { getMimeType } from "hono/utils/mime";
 import { UsageError } from "../base/usage_error.ts";
-import { randomName } from "../os/chance.ts";
+import { randomName } from "../os/random_ids.ts";
 import type { PageModel } from "./page/model.ts";
 import type { PageFiles } from "./page_files.ts";
 import { PageStream, READERS_MAX } from "./page_stream.ts";

@@ -4,7 +4,7 @@ import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { RoomKeeper } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../os/background_tasks.ts";
 import type { Manifest } from "../protocol/job/manifest.ts";
 import type { CopyFromClient } from "../protocol/link/copy_message.ts";
@@ -72,7 +72,7 @@ export class CopyRequests {
           ? error.message.slice(0, 1_000)
           : "The request failed; see the worker's log";
         // An error after the client has disconnected is expected, so it is not logged.
-        if (tellPeer(link, { type: "copy_refused", job_id, reason }) && !isRefusal) throw error;
+        if (sendToPeer(link, { type: "copy_refused", job_id, reason }) && !isRefusal) throw error;
       } finally {
         pending.shift();
         if (pending.length === 0) this.#pending.delete(link);
@@ -90,7 +90,7 @@ export class CopyRequests {
     switch (request.type) {
       case "files_gather":
         await this.#gather(client, link, request);
-        return void tellPeer(link, { type: "copy_done", job_id: request.job_id });
+        return void sendToPeer(link, { type: "copy_done", job_id: request.job_id });
       case "task_offer":
       case "task_note":
       case "copy_wish":
@@ -113,7 +113,7 @@ export class CopyRequests {
     lease.gathered ??= this.#parts.gather({
       request,
       signal: lease.ended.signal,
-      tell: (progress) => tellPeer(lease.link ?? link, progress),
+      tell: (progress) => sendToPeer(lease.link ?? link, progress),
     });
     await lease.gathered;
   }

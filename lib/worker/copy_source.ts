@@ -12,7 +12,7 @@ import { GRANTED_BYTES_MIN, grantProof } from "../files/transfer/file_grant.ts";
 import { FileSender } from "../files/transfer/file_sender.ts";
 import type { TaskRequest } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import { withoutCheckpoints } from "../protocol/job/checkpoint.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import type { CopyFromClient, FileGrant } from "../protocol/link/copy_message.ts";
@@ -44,7 +44,7 @@ export class CopySource {
       const granted = await this.#granted(client, job_id, request.grants);
       if (request.type === "files_fetch") return await send(granted);
       const files = granted.map(({ entry }) => entry.sha256);
-      return void tellPeer(link, { type: "files_had", job_id, files });
+      return void sendToPeer(link, { type: "files_had", job_id, files });
     }
     const run = this.#runs.get(job_id);
     const isAllowed = run?.isOpenTo(client, request.proof) === true;
@@ -57,7 +57,7 @@ export class CopySource {
     }
     const inputs = withoutCheckpoints(manifest);
     if (request.type === "copy_watch") {
-      tellPeer(link, { type: "copy_order", job_id, spec: run.spec, inputs });
+      sendToPeer(link, { type: "copy_order", job_id, spec: run.spec, inputs });
       return run.watch(link);
     }
     if (request.files === "inputs") {

@@ -10,7 +10,7 @@ import {
   seenWorkers,
 } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import type { TaskListener } from "../net/room/mesh_peer_handlers.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
@@ -166,7 +166,7 @@ export class FailoverService implements TaskListener {
     if (message.type !== "job_reserve" || message.spec.run === undefined) return true;
     if (this.#room && isMandated(message.job_id, message, this.#room.membership)) return true;
     const reason = "The job is not signed by a member of the room";
-    tellPeer(link, refusalMessage(message, { code: "unsuitable", reason }));
+    sendToPeer(link, refusalMessage(message, { code: "unsuitable", reason }));
     return false;
   }
 

@@ -8,7 +8,7 @@ import type { PeerId } from "../base/id.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { readJsonFile } from "../os/json_file.ts";
 import { isMandateProof } from "../protocol/job/mandate.ts";
@@ -162,7 +162,7 @@ export class GuardedRun {
     const text = JSON.stringify(progress);
     for (const [link, sent] of this.#watchers) {
       if (link.hello === undefined) this.#watchers.delete(link);
-      else if (sent !== text && tellPeer(link, progress)) this.#watchers.set(link, text);
+      else if (sent !== text && sendToPeer(link, progress)) this.#watchers.set(link, text);
     }
   }
 }

@@ -11,7 +11,7 @@ import { selectBackend } from "../net/link/webrtc/backend.ts";
 import { guardAgainstStrayFailures } from "../net/link/webrtc/guard.ts";
 import { DirectPort } from "../net/paths/direct_port.ts";
 import { loadAutomerge } from "../net/room/automerge_module.ts";
-import { tellPeer } from "../net/room/link_speech.ts";
+import { sendToPeer } from "../net/room/link_sending.ts";
 import { MeshPeer } from "../net/room/mesh_peer.ts";
 import { systemClock } from "../os/clock.ts";
 import { UPGRADE_NOTICE, watchInstallation } from "../os/installation.ts";
@@ -256,9 +256,9 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         }
       },
       clientLeft: (client, link) => jobService.leave(client, link),
-      progress: (link, query) => progress.answer(query).then((report) => tellPeer(link, report)),
+      progress: (link, query) => progress.answer(query).then((report) => sendToPeer(link, report)),
       disksAsked: (link) => {
-        disks.report().then((report) => tellPeer(link, report), (error: unknown) => {
+        disks.report().then((report) => sendToPeer(link, report), (error: unknown) => {
           log.write("warning", "Cannot check the disks", { error: String(error) });
         });
       },

@@ -3,7 +3,7 @@
 import { KEEP_DAYS_DEFAULT, KEEP_DAYS_PROPERTY } from "../files/core/retention.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { BackendName } from "../net/link/lifecycle/link.ts";
-import { MACHINE, machineMark } from "../net/room/machine_mark.ts";
+import { MACHINE, machineHash } from "../net/room/machine_hash.ts";
 import type { WorkerManager } from "../pool/slurm/worker_manager.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import { capabilityProperties } from "../protocol/worker/capability.ts";
@@ -68,7 +68,7 @@ export function describeWorker(
     properties: {
       worker_name: name,
       hostname: Deno.hostname(),
-      [MACHINE]: machineMark(facts.room.roomId),
+      [MACHINE]: machineHash(facts.room.roomId),
       ...summaryOf(gpus),
       ...trainer,
       ...tasks,

@@ -14,7 +14,7 @@ import { findSleapPython, writeGuiProgram } from "../../lib/cli/sleap_call/gui_l
 import { GRAMMAR } from "../../lib/cli/sleap_call/train_call.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../lib/cli/view/job_progress.ts";
 import type { SubmissionEvent } from "../../lib/client/job/event.ts";
-import { newJobId } from "../../lib/os/chance.ts";
+import { newJobId } from "../../lib/os/random_ids.ts";
 import { selfCommand } from "../../lib/os/self_command.ts";
 import { lacks } from "../requirements.ts";
 import { fakeIo } from "./fake_io.ts";

@@ -25,8 +25,8 @@ import {
 } from "../../client/job/trainer_preference.ts";
 import { findNamedWorker } from "../../client/room/named_worker.ts";
 import { keepersOf } from "../../keeper/core/task_record.ts";
-import { newJobId } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
+import { newJobId } from "../../os/random_ids.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";

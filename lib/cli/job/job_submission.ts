@@ -9,7 +9,7 @@ import type { JobPlan, PlanContext } from "../../api/requests/job_plan.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { dropPermissions, keepPermissionsFor } from "../../os/rights.ts";
+import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { failoverOptions } from "../option/failover_option.ts";

@@ -15,7 +15,7 @@ import { PACKAGE_VARIABLE, requireSelfContained } from "../../legacy/client_pack
 import { type OldWorkerJobOptions, runOnOldWorker } from "../../legacy/old_worker_job.ts";
 import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { pause } from "../../os/pause.ts";
-import { dropPermissions } from "../../os/rights.ts";
+import { dropPermissions } from "../../os/permissions.ts";
 import { enableWakeLock, stayAwake } from "../../os/wake_lock.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { loadConfig, type RoomAccess } from "../../settings/config.ts";

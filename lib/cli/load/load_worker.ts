@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { RoomTicket } from "../../net/room/server_question.ts";
+import type { RoomTicket } from "../../net/room/server_api_call.ts";
 import { SignalClient } from "../../net/room/signal_client.ts";
 import { decode } from "../../protocol/name/decode.ts";
 import type { FromServer } from "../../protocol/signal/signal_message.ts";

@@ -20,7 +20,7 @@ export async function linkSettings(
   { willLink = true, keepsRights = false } = {},
 ): Promise<Pick<LinkedOptions, "rtc" | "iceServers">> {
   const { loadNativeCode } = await import("../../net/link/webrtc/backend.ts");
-  const { dropPermissions, logPermissions } = await import("../../os/rights.ts");
+  const { dropPermissions, logPermissions } = await import("../../os/permissions.ts");
   const rtc = config.get("rtc")?.value ?? "auto";
   if (willLink) {
     await loadNativeCode(rtc);

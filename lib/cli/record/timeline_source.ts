@@ -6,7 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
 import { parseTimeline, readTimelines } from "../../files/record/timeline_file.ts";
 import { readText } from "../../os/disk/text_file.ts";
-import { dropPermissions } from "../../os/rights.ts";
+import { dropPermissions } from "../../os/permissions.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";

@@ -1,6 +1,6 @@
 /** Implements `top --web`: serves the room's dashboard until Ctrl-C. */
 
-import { dropPermissions, logPermissions } from "../../os/rights.ts";
+import { dropPermissions, logPermissions } from "../../os/permissions.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { JobRoutes } from "../../web/job_routes.ts";
 import { loadPageFiles } from "../../web/page_files.ts";

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
-import { newJobId } from "../../os/chance.ts";
+import { newJobId } from "../../os/random_ids.ts";
 import type { MissingFile } from "../../protocol/job/mount.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";

@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { freeAtMsOf } from "../../protocol/worker/free_time.ts";
 import { namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { maintenanceReason, unfitReason } from "../../protocol/worker/fitness.ts";
-import { awaitedSlotOf, saverFor } from "../../protocol/worker/gpu_fit.ts";
+import { awaitedSlotOf, reservingWorker } from "../../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../../protocol/worker/hold.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { type Needs, ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
@@ -138,7 +138,7 @@ function obstacleOf(
   switch (status) {
     case "available": {
       const first = ahead.find(({ needs }) =>
-        saverFor(eligibleWorkers(list, needs), needs) === worker
+        reservingWorker(eligibleWorkers(list, needs), needs) === worker
       );
       if (first === undefined) return is("free", "is free");
       return is(

@@ -3,7 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { RequestId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { newRequestId } from "../../os/chance.ts";
+import { newRequestId } from "../../os/random_ids.ts";
 import type { FromServer, ToServer } from "../../protocol/signal/signal_message.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 

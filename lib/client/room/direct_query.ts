@@ -9,9 +9,9 @@ import { systemTimers } from "../../net/link/system_timers.ts";
 import { callPort } from "../../net/paths/direct_dial.ts";
 import type { RememberedWorker } from "../../net/room/known_room.ts";
 import { allowanceAt } from "../../net/room/link_pacing.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { RoomMemory } from "../../net/room/room_memory.ts";
-import { newLinkId, newRequestId } from "../../os/chance.ts";
+import { newLinkId, newRequestId } from "../../os/random_ids.ts";
 import { readFromWorker } from "../../protocol/link/link_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
@@ -97,8 +97,8 @@ async function ask(
       opened: () => {
         // The worker may have been off when a member was removed.
         const removals = [...membership.removals];
-        if (removals.length > 0) tellPeer(link, { type: "members_removed", removals });
-        tellPeer(link, { type: "query_workers", request_id: newRequestId(), filters });
+        if (removals.length > 0) sendToPeer(link, { type: "members_removed", removals });
+        sendToPeer(link, { type: "query_workers", request_id: newRequestId(), filters });
       },
       message: (text) => {
         const decoded = readFromWorker(text);

@@ -5,7 +5,7 @@
 import { SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { hostAddresses } from "../../net/link/webrtc/host_address.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { INVITE_REVOKED } from "../../protocol/member/removal.ts";
 import type { Session } from "./session.ts";
 
@@ -76,6 +76,6 @@ export class Keepalive implements Disposable {
     if (this.#silentTicks > (this.#isSuspect ? SUSPECT_SILENT_TICKS_MAX : SILENT_TICKS_MAX)) {
       return link.close(`The worker did not respond for ${this.#silentTicks * TICK_MS} ms`);
     }
-    tellPeer(link, { type: "job_alive" });
+    sendToPeer(link, { type: "job_alive" });
   }
 }

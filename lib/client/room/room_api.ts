@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { RoomId } from "../../base/id.ts";
-import { post, read, type RoomTicket } from "../../net/room/server_question.ts";
+import { post, read, type RoomTicket } from "../../net/room/server_api_call.ts";
 import { restorationBytes, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { roomIdSchema } from "../../protocol/name/name.ts";
 import { type Filters, type WorkerList, workerListSchema } from "../../protocol/worker/query.ts";

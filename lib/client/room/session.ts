@@ -12,13 +12,13 @@ import type { HelloSelf } from "../../net/link/hello.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { iceServersOf } from "../../net/paths/ice_servers.ts";
 import { ServerRelay } from "../../net/paths/server_relay.ts";
-import { isOnMachine, machineMark } from "../../net/room/machine_mark.ts";
+import { isOnMachine, machineHash } from "../../net/room/machine_hash.ts";
 import { outageFailure, registrationFailure } from "../../net/room/registration.ts";
 import type { RoomMembership } from "../../net/room/room_membership.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { SignalClient } from "../../net/room/signal_client.ts";
-import { randomName } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
+import { randomName } from "../../os/random_ids.ts";
 import { type LinkSignal, signalOf } from "../../protocol/signal/link_signal.ts";
 import type { FromServer, Presence } from "../../protocol/signal/signal_message.ts";
 import type { PortAddress } from "../../protocol/worker/port.ts";
@@ -109,7 +109,7 @@ export class Session {
     this.membership = this.#memory.membership;
     this.#roomName = this.#memory.settings.name;
     this.#relay = new ServerRelay(room, (message) => this.#signaling.send(message));
-    this.#mark = machineMark(room.roomId);
+    this.#mark = machineHash(room.roomId);
     // Each session has its own peer ID, so that two commands of one user do not replace each other.
     this.peerId = newPeerId(identity);
     this.incarnation = systemClock.wallMs();

@@ -9,9 +9,9 @@ import { FileReceiver, type ReceiveOptions } from "../../files/transfer/file_rec
 import { FileSender, type SendOptions } from "../../files/transfer/file_sender.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
-import { newRequestId } from "../../os/chance.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { SPARE_BYTES } from "../../os/disk_room.ts";
+import { newRequestId } from "../../os/random_ids.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";
 import type { CopyFromClient, CopyFromWorker } from "../../protocol/link/copy_message.ts";
@@ -176,7 +176,7 @@ export class WorkerClient implements AsyncDisposable {
 
   /** Sends a message that has no answer. If that fails, the connection is lost. */
   say(message: FromClient): void {
-    tellPeer(this.link, message);
+    sendToPeer(this.link, message);
   }
 
   /** Passes every message to `subscriber`, until the result is disposed of. */

@@ -10,9 +10,9 @@ import { DialBack } from "../../net/paths/dial_back.ts";
 import { callPort, dialPort } from "../../net/paths/direct_dial.ts";
 import { RelaySwitch } from "../../net/paths/relay_switch.ts";
 import { allowanceAt } from "../../net/room/link_pacing.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
-import { newLinkId } from "../../os/chance.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { systemClock } from "../../os/clock.ts";
+import { newLinkId } from "../../os/random_ids.ts";
 import { type FromWorker, readFromWorker } from "../../protocol/link/link_message.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
@@ -80,7 +80,7 @@ export class WorkerLink {
     this.#dialBack = new DialBack(link, {
       timers: systemTimers,
       log: options.log,
-      say: (port) => tellPeer(this.link, port),
+      say: (port) => sendToPeer(this.link, port),
     });
     const mayRelay = (options.isRelayed ?? true) && !session.isNear(worker);
     this.#relaySwitch = new RelaySwitch(link, {
@@ -298,7 +298,7 @@ export class WorkerLink {
     if (message.type === "members_removed") {
       return void this.#session.membership.learn(message.removals);
     }
-    if (message.type === "link_ping") return void tellPeer(this.link, { type: "link_pong" });
+    if (message.type === "link_ping") return void sendToPeer(this.link, { type: "link_pong" });
     if (message.type === "link_pause") {
       const { hello } = this.link;
       return hello && allowanceAt(hello, this.#session.self)?.pause(message.duration_ms);

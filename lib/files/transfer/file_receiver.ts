@@ -8,7 +8,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { explainDiskError } from "../../os/disk_room.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { TransferMessage, TransferPurpose } from "../../protocol/link/transfer_message.ts";
@@ -172,7 +172,7 @@ export class FileReceiver {
     const indexes = this.#options.hasChunks === true ? [...await this.#reuse.begin()] : [];
     if (this.#isEnded) return;
     if (indexes.length === 0) return this.#startRequests();
-    tellPeer(this.#link, { type: "transfer_chunks_want", ...this.#transfer, indexes });
+    sendToPeer(this.#link, { type: "transfer_chunks_want", ...this.#transfer, indexes });
   }
 
   #onChunks({ index, chunks }: Extract<TransferMessage, { type: "transfer_chunks" }>): void {
@@ -239,7 +239,7 @@ export class FileReceiver {
 
   #requestNext(): void {
     const runs = [...this.#state.nextRequests()];
-    tellPeer(this.#link, { type: "transfer_want", ...this.#transfer, runs });
+    sendToPeer(this.#link, { type: "transfer_want", ...this.#transfer, runs });
   }
 
   #progress(): void {
@@ -260,12 +260,12 @@ export class FileReceiver {
       ? undefined
       : this.#account.credit(isDue, performance.now());
     if (received_bytes === undefined) return;
-    tellPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
+    sendToPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
   }
 
   #finishIfComplete(): void {
     if (this.#isEnded || !this.#state.isComplete) return;
-    tellPeer(this.#link, { type: "transfer_done", ...this.#transfer });
+    sendToPeer(this.#link, { type: "transfer_done", ...this.#transfer });
     this.#settle(() => this.#outcome.resolve());
   }
 
@@ -282,7 +282,7 @@ export class FileReceiver {
     if (this.#isEnded) return;
     const message = error instanceof Error ? error.message : String(error);
     const reason = message.slice(0, 1_000);
-    tellPeer(this.#link, { type: "transfer_failed", ...this.#transfer, reason });
+    sendToPeer(this.#link, { type: "transfer_failed", ...this.#transfer, reason });
     if (error instanceof Failure) return this.end(error);
     this.end(new Error(`Cannot receive the files: ${message}`, { cause: error }));
   }

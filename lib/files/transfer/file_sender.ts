@@ -5,7 +5,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { readParts } from "../../os/file_bytes.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type {
@@ -275,7 +275,7 @@ export class FileSender {
   }
 
   #sendMessage(message: TransferMessage): void {
-    tellPeer(this.#link, message);
+    sendToPeer(this.#link, message);
   }
 }
 

@@ -6,7 +6,7 @@
  * 1. Only a free slot is held, and for only one request.
  * 2. A free slot is held for the first request that this worker knows of, even in a minority
  *    partition. No quorum is needed, since a job involves only the slot's owner and the client.
- * 3. A hold expires after `HOLD_MS`, and a client that did not claim it is skipped for `PASS_MS`,
+ * 3. A hold expires after `HOLD_MS`, and a client that did not claim it is skipped for `SKIP_MS`,
  *    so that nobody starves behind it.
  * 4. If two workers hold slots for one request, the one that ranks higher as an admin candidate
  *    keeps its hold.
@@ -18,7 +18,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
-import { type GpuNeeds, rankGpus, saverFor } from "../../protocol/worker/gpu_fit.ts";
+import { type GpuNeeds, rankGpus, reservingWorker } from "../../protocol/worker/gpu_fit.ts";
 import { holdAgainst } from "../../protocol/worker/hold.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { type CurrentJob, gpuMemoryMb, type WorkerEntry } from "../../protocol/worker/worker.ts";
@@ -35,7 +35,7 @@ export const HOLD_MS = 15 * SECOND_MS;
  * How long a client that missed its turn is skipped. Higher: a brief outage costs it more; lower:
  * it idles the slot more often.
  */
-export const PASS_MS = 30 * SECOND_MS;
+export const SKIP_MS = 30 * SECOND_MS;
 
 export interface HoldFacts {
   /** This worker's entry, without its holds. */
@@ -61,7 +61,7 @@ interface Hold {
  * Returns the requests that this worker could take now, in queue order: still open, with a
  * connected client, fitting this worker, and not served by any worker.
  */
-export function lineFor({ self, others, requests }: HoldFacts): readonly QueuedRequest[] {
+export function eligibleRequests({ self, others, requests }: HoldFacts): readonly QueuedRequest[] {
   return requests.filter((request) =>
     !request.isOver && request.is_present && couldTake(self, request) &&
     ![self, ...others].some((entry) => serves(entry, request))
@@ -105,7 +105,7 @@ export class SlotHold {
     this.#passedOver = this.#passedOver.filter(({ job, until }) =>
       now < until && facts.requests.some((request) => isJobOfRequest(job, request))
     );
-    this.#line = lineFor(facts).filter((request) =>
+    this.#line = eligibleRequests(facts).filter((request) =>
       !this.#passedOver.some(({ job }) => isJobOfRequest(job, request))
     );
     this.#saved.clear();
@@ -141,7 +141,9 @@ export class SlotHold {
     if (slots.length === 0) return [];
     if (slots.length < gpus) {
       const able = [self, ...others].filter((entry) => couldTake(entry, request));
-      if (saverFor(able, needs) === self) slots.forEach((slot) => this.#saved.set(slot, request));
+      if (reservingWorker(able, needs) === self) {
+        slots.forEach((slot) => this.#saved.set(slot, request));
+      }
       return [];
     }
     const job = { job_id, client_id, ...(pass && { pass }) };
@@ -163,7 +165,7 @@ export class SlotHold {
   /** Skips a request that missed its turn, unless it has been withdrawn or started meanwhile. */
   #passOver(job: CurrentJob, { requests }: HoldFacts, now: Instant): readonly HoldChange[] {
     if (!requests.some((request) => isJobOfRequest(job, request) && !request.isOver)) return [];
-    this.#passedOver = [...this.#passedOver, { job, until: now + PASS_MS }];
+    this.#passedOver = [...this.#passedOver, { job, until: now + SKIP_MS }];
     return [{ type: "passed_over", jobId: job.job_id }];
   }
 }

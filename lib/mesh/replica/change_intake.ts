@@ -8,11 +8,11 @@ import type { Equivocation, SignedChange } from "../../protocol/link/mesh_messag
 import type { Author } from "./author.ts";
 import { ROOT_OBJECT } from "./automerge.ts";
 import type { ChangeFacts } from "./change_facts.ts";
-import { judgeChange } from "./change_validation.ts";
+import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
-import { misplacementOf } from "./change_structure.ts";
+import { structureError } from "./change_structure.ts";
 import type { ChangeWriter } from "./change_writer.ts";
-import { Equivocators, flawIn } from "./equivocation.ts";
+import { equivocationProofError, Equivocators } from "./equivocation.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import type { Touched } from "./worker_records.ts";
 
@@ -89,7 +89,7 @@ export class ChangeIntake {
 
   /** Verifies and records an equivocation proof. */
   addProof(proof: Equivocation): Acceptance {
-    const flaw = flawIn(proof, this.#reader);
+    const flaw = equivocationProofError(proof, this.#reader);
     if (flaw === undefined) this.#ban(proof);
     else this.#refused.push(`A proof of conflicting changes requires ${flaw}`);
     return this.#accept([]);
@@ -112,7 +112,7 @@ export class ChangeIntake {
   #tryApply(change: SignedChange): boolean {
     const { author } = change;
     if (this.hasEquivocated(author)) return false;
-    const judgement = judgeChange(change, this.#reader, this.#log, this.#documents.of(author));
+    const judgement = validateChange(change, this.#reader, this.#log, this.#documents.of(author));
     if (judgement.verdict === "lie") this.#ban([judgement.twin, change]);
     if (judgement.verdict === "refused") this.#refused.push(judgement.reason);
     if (judgement.verdict !== "fitting") return false;
@@ -122,7 +122,7 @@ export class ChangeIntake {
       return false;
     }
     const history = this.#beginsGeneration(author, facts) ? new ChangeLog() : this.#log;
-    const violation = misplacementOf(facts, author, history) ?? this.#adopt(change, facts);
+    const violation = structureError(facts, author, history) ?? this.#adopt(change, facts);
     if (violation === undefined) this.add(change, facts);
     else this.#refused.push(`Rejected a change from ${author}: the registry requires ${violation}`);
     return violation === undefined;

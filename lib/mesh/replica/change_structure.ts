@@ -16,7 +16,7 @@ const ACTIONS: ReadonlySet<string> = new Set(["set", "del", "makeMap", "makeList
  * all its ancestors. The result depends only on the change and its ancestors, so every replica
  * agrees.
  */
-export function misplacementOf(
+export function structureError(
   facts: ChangeFacts,
   author: string,
   log: ChangeLog,

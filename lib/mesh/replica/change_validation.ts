@@ -15,7 +15,7 @@ import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
 
 /** The outcome of the first stage. */
-export type Judgement =
+export type ChangeValidation =
   | { readonly verdict: "fitting"; readonly facts: ChangeFacts }
   /** Already stored, or compacted away. */
   | { readonly verdict: "known" }
@@ -27,13 +27,13 @@ export type Judgement =
  * Validates `change` against the history in `log` and its author's `document`. `author` is the
  * replica's owner.
  */
-export function judgeChange(
+export function validateChange(
   change: SignedChange,
   author: Author,
   log: ChangeLog,
   document: AuthorDocument,
-): Judgement {
-  const refuse = (requirement: string): Judgement => ({
+): ChangeValidation {
+  const refuse = (requirement: string): ChangeValidation => ({
     verdict: "refused",
     reason: `Rejected a change from ${change.author}: the registry requires ${requirement}`,
   });

@@ -19,7 +19,10 @@ export const EQUIVOCATORS_MAX = 64;
  * Returns the requirement that `proof` fails in the room of `reader`, or `undefined` if it is
  * valid.
  */
-export function flawIn([one, other]: Equivocation, reader: Author): string | undefined {
+export function equivocationProofError(
+  [one, other]: Equivocation,
+  reader: Author,
+): string | undefined {
   if (one.author !== other.author) return "two changes by the same author";
   const first = verifyChange(one, reader);
   if (typeof first === "string") return first;

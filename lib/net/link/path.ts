@@ -12,7 +12,7 @@ import { decodeBye, encodeBye, FrameError, isBye } from "./framing.ts";
 import { Handshake, type ProvenPeer } from "./handshake.ts";
 import { HelloError, type HelloSelf } from "./hello.ts";
 import type { BackendName, Link, LinkBackend, LinkFacts, LinkOptions } from "./lifecycle/link.ts";
-import { reasonOf } from "./lifecycle/link_life.ts";
+import { reasonOf } from "./lifecycle/link_lifecycle.ts";
 import type { Timers } from "./lifecycle/timers.ts";
 import { NoiseError } from "./noise.ts";
 import { isSealedFrame, SEALED_OVERHEAD_BYTES } from "./sealed_frames.ts";

@@ -10,7 +10,7 @@ import { systemClock } from "../../os/clock.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
-import { reasonOf } from "../link/lifecycle/link_life.ts";
+import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import type { Timers } from "../link/lifecycle/timers.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { DirectPort } from "./direct_port.ts";

@@ -9,7 +9,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { ToServer } from "../../protocol/signal/signal_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { Link, LinkBackend, LinkFacts, LinkOptions } from "../link/lifecycle/link.ts";
-import { LinkLife } from "../link/lifecycle/link_life.ts";
+import { LinkLifecycle } from "../link/lifecycle/link_lifecycle.ts";
 import { FrameBuffers } from "./frame_buffers.ts";
 import { openServerSocket, type ServerSocket, type SocketOptions } from "./server_socket.ts";
 
@@ -22,14 +22,14 @@ class RelayedLink implements Link {
   readonly backend = "websocket";
   readonly frameBytesMax = FRAME_BYTES_MAX;
   readonly id: LinkId;
-  readonly #life: LinkLife;
+  readonly #life: LinkLifecycle;
   readonly #socket: ServerSocket;
   readonly #buffers = new FrameBuffers(FRAME_BYTES_MAX);
 
   constructor({ id, handlers }: LinkOptions, socket: ServerSocket) {
     this.id = id;
     this.#socket = socket;
-    this.#life = new LinkLife(handlers, {
+    this.#life = new LinkLifecycle(handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.bufferedBytes,
       free: () => {

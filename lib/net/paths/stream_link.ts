@@ -15,7 +15,7 @@ import type {
   LinkOptions,
   LinkPath,
 } from "../link/lifecycle/link.ts";
-import { LinkLife, reasonOf } from "../link/lifecycle/link_life.ts";
+import { LinkLifecycle, reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import { isLocalAddress } from "../link/webrtc/host_address.ts";
 import { FrameBuffers } from "./frame_buffers.ts";
 import { readAhead } from "./read_ahead.ts";
@@ -74,7 +74,7 @@ class StreamLink implements Link {
   readonly frameBytesMax = FRAME_BYTES_MAX;
   readonly id: LinkId;
   readonly #stream: Stream;
-  readonly #life: LinkLife;
+  readonly #life: LinkLifecycle;
   #waiting: Uint8Array<ArrayBuffer>[] = [];
   readonly #buffers = new FrameBuffers(LENGTH_BYTES + FRAME_BYTES_MAX);
   readonly #readEnded = new AbortController();
@@ -85,7 +85,7 @@ class StreamLink implements Link {
   constructor({ id, handlers }: LinkOptions, stream: Stream) {
     this.id = id;
     this.#stream = stream;
-    this.#life = new LinkLife(handlers, {
+    this.#life = new LinkLifecycle(handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.#bufferedBytes,
       free: () => this.#shutDown(),

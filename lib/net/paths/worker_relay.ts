@@ -8,7 +8,7 @@ import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RelayMessage } from "../../protocol/link/path_message.ts";
 import type { Link, LinkBackend, LinkFacts, LinkOptions } from "../link/lifecycle/link.ts";
-import { LinkLife, reasonOf } from "../link/lifecycle/link_life.ts";
+import { LinkLifecycle, reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { type CarrierPorts, LinkCarrier } from "./link_carrier.ts";
 
@@ -35,7 +35,7 @@ class RelayedLink implements Link {
   readonly frameBytesMax = FRAME_BYTES_MAX;
   readonly id: LinkId;
   readonly #uplink: Uplink;
-  readonly #life: LinkLife;
+  readonly #life: LinkLifecycle;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #creditBytes: number;
@@ -45,7 +45,7 @@ class RelayedLink implements Link {
     this.id = id;
     this.#uplink = uplink;
     this.#creditBytes = uplink.creditBytes;
-    this.#life = new LinkLife(handlers, {
+    this.#life = new LinkLifecycle(handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.#waitingBytes,
       free: () => {

@@ -10,7 +10,7 @@ import { passSchema, publicKeySchema } from "../../protocol/member/pass.ts";
 import { peerIdSchema } from "../../protocol/name/name.ts";
 import { portAddressSchema } from "../../protocol/worker/port.ts";
 import { knownRoomPath, readRecord } from "../../settings/saved_rooms.ts";
-import { reasonOf } from "../link/lifecycle/link_life.ts";
+import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 
 const knownWorkerSchema = portAddressSchema.extend({
   peer_id: peerIdSchema,

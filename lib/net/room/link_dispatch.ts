@@ -15,7 +15,7 @@ import type { Removal } from "../../protocol/member/removal.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import type { LinkHub } from "./link_hub.ts";
 import type { LinkReader } from "./link_reader.ts";
-import { tellPeer } from "./link_speech.ts";
+import { sendToPeer } from "./link_sending.ts";
 import { LinkStats } from "./link_stats.ts";
 import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import type { MeshRunner } from "./mesh_runner.ts";
@@ -48,7 +48,7 @@ export class LinkDispatch {
     if (message.type === "members_removed") return learn(message.removals);
     if (isRecordMessage(message)) return handlers.records?.hear(link, hello, message);
     if (isTaskMessage(message)) return handlers.tasks?.hear(link, hello, message);
-    if (message.type === "link_ping") return void tellPeer(link, { type: "link_pong" });
+    if (message.type === "link_ping") return void sendToPeer(link, { type: "link_pong" });
     if (message.type === "link_pong") return this.#linkStats.ponged(link);
     if (isPathMessage(message)) return hub.onPathMessage(link, message);
     runner.push({ type: "peer_said", linkId: link.id, peerId: hello.peer_id, message });

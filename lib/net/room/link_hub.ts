@@ -7,8 +7,8 @@ import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import type { RelayRoute } from "../../mesh/links/signal_router.ts";
-import { newLinkId } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
+import { newLinkId } from "../../os/random_ids.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { PathMessage } from "../../protocol/link/path_message.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
@@ -28,7 +28,7 @@ import { PortInvitations } from "../paths/port_invitations.ts";
 import type { ServerRelay } from "../paths/server_relay.ts";
 import { WorkerRelay } from "../paths/worker_relay.ts";
 import { allowanceAt } from "./link_pacing.ts";
-import { tellPeer } from "./link_speech.ts";
+import { sendToPeer } from "./link_sending.ts";
 
 /**
  * How long a worker still counts as busy after a client's last data frame. Lower: pauses in an
@@ -113,7 +113,7 @@ export class LinkHub {
       clock: systemClock,
       timers: systemTimers,
       log: options.log,
-      say: tellPeer,
+      say: sendToPeer,
       isBusy: () => this.#isBusy(),
       linkTo: (peerId) => this.#workerLink(peerId),
       arrived: (linkId, path) => this.#addPath(linkId, path),
@@ -125,7 +125,7 @@ export class LinkHub {
       (linkId, path) => this.#answerCall(linkId, path),
     );
     this.#invitations = port &&
-      new PortInvitations(systemTimers, (link) => tellPeer(link, port.invitation(link.id)));
+      new PortInvitations(systemTimers, (link) => sendToPeer(link, port.invitation(link.id)));
     this.#iceServers = options.iceServers;
     this.#handlers = options.handlers;
   }

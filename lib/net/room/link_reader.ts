@@ -8,7 +8,7 @@ import type { Hello } from "../../protocol/link/hello.ts";
 import type { DecodedLinkMessage, LinkMessage } from "../../protocol/link/link_message.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { BLOCKED_MS, LinkBudget } from "./link_budget.ts";
-import { type SendingLink, tellPeer } from "./link_speech.ts";
+import { type SendingLink, sendToPeer } from "./link_sending.ts";
 
 const BLOCKED_REASON = "This computer sent too many requests to the worker and is blocked for " +
   `${formatDuration(BLOCKED_MS)}`;
@@ -54,14 +54,16 @@ export class LinkReader {
     else if (decoded.is === "message") {
       // Each process paces itself, but only the worker sees the sum of a machine's processes.
       const duration_ms = hello.role === "client" ? this.#budget.pauseMs(hello.public_key) : 0;
-      if (duration_ms > 0) tellPeer(link, { type: "link_pause", duration_ms });
+      if (duration_ms > 0) sendToPeer(link, { type: "link_pause", duration_ms });
       return decoded.message;
     } else if (decoded.is === "nonsense") {
       link.close(`Invalid message: ${decoded.reason}`);
     } else {
       this.#unknown();
       const { type: asked, requestId: request_id } = decoded;
-      if (request_id !== undefined) tellPeer(link, { type: "unknown_request", request_id, asked });
+      if (request_id !== undefined) {
+        sendToPeer(link, { type: "unknown_request", request_id, asked });
+      }
     }
     return undefined;
   }

@@ -7,7 +7,7 @@ import {
   LINKS_REPORTED_MAX,
 } from "../../protocol/link/watch_message.ts";
 import type { PeerLink } from "../link/peer_link.ts";
-import { tellPeer } from "./link_speech.ts";
+import { sendToPeer } from "./link_sending.ts";
 
 /**
  * The minimum of this many round trips is reported, since a single one mostly shows how busy the
@@ -46,7 +46,7 @@ export class LinkStats {
     const links = [...this.#links()].flatMap((link) =>
       rowOf(link).map((row) => ({ ...row, rtt_ms: this.#ping(link, now) ?? row.rtt_ms }))
     );
-    tellPeer(asker, { type: "link_report", links: links.slice(0, LINKS_REPORTED_MAX) });
+    sendToPeer(asker, { type: "link_report", links: links.slice(0, LINKS_REPORTED_MAX) });
   }
 
   /** Records the answer to a ping. */
@@ -62,7 +62,7 @@ export class LinkStats {
     const { sentAt = -Infinity, isAnswered = true, samplesMs = [] } = this.#pings.get(link) ?? {};
     if (isAnswered && now - sentAt >= LINK_QUERY_MS) {
       this.#pings.set(link, { sentAt: now, isAnswered: false, samplesMs });
-      tellPeer(link, { type: "link_ping" });
+      sendToPeer(link, { type: "link_ping" });
     }
     return samplesMs.length === 0 ? null : Math.min(...samplesMs);
   }

@@ -16,7 +16,7 @@ import {
 import type { Pass } from "../../protocol/member/pass.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { peerIdSchema } from "../../protocol/name/name.ts";
-import { post, read, type RoomTicket } from "./server_question.ts";
+import { post, read, type RoomTicket } from "./server_api_call.ts";
 
 /** The server accepts 64 KiB in a request. An invite with the most machines needs 38 KB. */
 const BATCH_BYTES_MAX = 48 * 1024;

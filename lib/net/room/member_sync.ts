@@ -7,7 +7,7 @@ import { missingMembers } from "../../protocol/member/member_list.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { fetchMembers, sendMembers } from "./member_api.ts";
 import type { RoomMemory } from "./room_memory.ts";
-import type { RoomTicket } from "./server_question.ts";
+import type { RoomTicket } from "./server_api_call.ts";
 
 /** Machines that cause no further request. Higher: more memory. */
 const SEEN_MAX = 1_000;

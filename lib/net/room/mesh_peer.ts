@@ -8,8 +8,8 @@ import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { MeshNode } from "../../mesh/node.ts";
 import type { MeshView } from "../../mesh/view/view.ts";
-import { systemRandom } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
+import { systemRandom } from "../../os/random_ids.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import { roleOf, USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
@@ -28,17 +28,17 @@ import { ServerRelay } from "../paths/server_relay.ts";
 import { LinkDispatch } from "./link_dispatch.ts";
 import { LinkHub } from "./link_hub.ts";
 import { LinkReader } from "./link_reader.ts";
-import { tellPeer } from "./link_speech.ts";
+import { sendToPeer } from "./link_sending.ts";
 import { MemberSync } from "./member_sync.ts";
 import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import { MeshRunner, type MeshTraffic } from "./mesh_runner.ts";
 import { nodeSigner } from "./node_signer.ts";
 import { outageFailure, registrationFailure } from "./registration.ts";
-import { spreadRemovals } from "./removal_spread.ts";
+import { propagateRemovals } from "./removal_propagation.ts";
 import type { RoomMembership } from "./room_membership.ts";
 import { RoomMemory } from "./room_memory.ts";
 import { SignalClient } from "./signal_client.ts";
-import { callWorkers } from "./worker_calls.ts";
+import { redialWorkers } from "./worker_redial.ts";
 
 /** Attempts to reach the server at startup, before the worker gives up or starts without it. */
 const FIRST_ATTEMPTS_MAX = 3;
@@ -332,7 +332,7 @@ export class MeshPeer {
     else this.#memory.addWorkers([hello]);
     const { removals } = this.#membership;
     // The server may have failed to deliver them, or withheld them.
-    if (removals.length > 0) tellPeer(link, { type: "members_removed", removals: [...removals] });
+    if (removals.length > 0) sendToPeer(link, { type: "members_removed", removals: [...removals] });
     const peer = { peerId, role, incarnation, metadata };
     this.#runner.push({ type: "link_opened", linkId: link.id, ...peer });
     if (link.hello === undefined) return;
@@ -346,7 +346,7 @@ export class MeshPeer {
   #learn(received: readonly Removal[]): void {
     const removals = this.#membership.learn(received);
     if (removals.length === 0) return;
-    const peerIds = spreadRemovals(this.#hub.all, this.#membership, removals);
+    const peerIds = propagateRemovals(this.#hub.all, this.#membership, removals);
     this.#runner.push({ type: "members_removed", peerIds, removals: this.#membership.removals });
     this.#options.handlers.removed?.((holder) => this.#membership.isPeerRevoked(holder));
   }
@@ -370,7 +370,10 @@ export class MeshPeer {
     const memory = this.#memory;
     if (this.#isMeshed && (this.#calls?.ended.signal.aborted ?? true)) {
       const ended = new AbortController();
-      this.#calls = { ended, over: callWorkers(peerId, { hub: this.#hub, memory }, ended.signal) };
+      this.#calls = {
+        ended,
+        over: redialWorkers(peerId, { hub: this.#hub, memory }, ended.signal),
+      };
     }
     if (this.#hasStarted || ++this.#failedAttempts < FIRST_ATTEMPTS_MAX) return;
     if (roleOf(this.#membership.pass) === "user") {

@@ -15,7 +15,7 @@ import { ADDRESSES_MAX, portOf } from "../../protocol/worker/port.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { type KnownRoom, KnownRoomFile, type RememberedWorker } from "./known_room.ts";
-import { isOnMachine, machineMark } from "./machine_mark.ts";
+import { isOnMachine, machineHash } from "./machine_hash.ts";
 import { RoomMembership } from "./room_membership.ts";
 
 /** Combinations of server address and invite that one computer uses for a room. */
@@ -42,7 +42,7 @@ export class RoomMemory {
     this.#roomId = room.roomId;
     this.#server = room.server;
     this.#memberKey = roomKeyOf(room.token).publicKey;
-    this.#mark = machineMark(room.roomId);
+    this.#mark = machineHash(room.roomId);
     this.#file = new KnownRoomFile(home, room.roomId, log);
     this.membership = new RoomMembership(
       room,

@@ -1,8 +1,8 @@
 /** A move to another server of a cluster: the frames buffered meanwhile, and the retry schedule. */
 
 import { fullJitterMs } from "../../base/backoff.ts";
-import { systemRandom } from "../../os/chance.ts";
 import { systemClock } from "../../os/clock.ts";
+import { systemRandom } from "../../os/random_ids.ts";
 import { MOVE_CODE, MOVE_MS } from "../../protocol/signal/move.ts";
 
 /** The backoff between attempts. A load balancer may still route to the stopping server. */

@@ -10,7 +10,7 @@
 import { fullJitterMs } from "../../base/backoff.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { systemRandom } from "../../os/chance.ts";
+import { systemRandom } from "../../os/random_ids.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import {

@@ -5,7 +5,7 @@
 import { formatDuration } from "../../base/time.ts";
 import { gpuShortage } from "./gpu_fit.ts";
 import type { Listed } from "./match.ts";
-import { announcementOf, isPool, poolOf, poolText, prospectOf } from "./pool.ts";
+import { announcementOf, isPool, poolOf, poolText, prospectiveWorker } from "./pool.ts";
 import type { Needs } from "./queue_message.ts";
 import { timeLeftMs } from "./time_left.ts";
 
@@ -14,7 +14,7 @@ import { timeLeftMs } from "./time_left.ts";
  * can.
  */
 export function unfitReason(member: Listed, needs: Needs): string | undefined {
-  const worker = prospectOf(member);
+  const worker = prospectiveWorker(member);
   if (!isAskedFor(worker, needs)) return "was not requested";
   if (needs.workers?.some((id) => answersTo(worker, id)) === false) return "cannot run this job";
   if (needs.suspects?.includes(worker.peer_id)) return "has already failed to run this job";

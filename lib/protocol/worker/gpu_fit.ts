@@ -118,7 +118,7 @@ export function gpuShortage(worker: Slotted, needs: GpuNeeds): string | undefine
  * job: the one with the most free. If none did, small jobs would starve that job. If all did, the
  * whole room would idle.
  */
-export function saverFor<Worker extends WorkerEntry>(
+export function reservingWorker<Worker extends WorkerEntry>(
   workers: readonly Worker[],
   needs: GpuNeeds,
 ): Worker | undefined {

@@ -63,7 +63,7 @@ export function seatsOf(member: Pick<Listed, "peer_id" | "metadata">): readonly 
 }
 
 /** Returns the worker that a pool would start. Any other member is returned unchanged. */
-export function prospectOf(member: Listed): Listed {
+export function prospectiveWorker(member: Listed): Listed {
   const pool = announcementOf(member);
   if (pool === undefined) return member;
   // The only way to learn of an unknown GPU is to start a worker.

@@ -12,7 +12,7 @@ import type { FileCache } from "../../files/transfer/file_cache.ts";
 import { FileReceiver } from "../../files/transfer/file_receiver.ts";
 import { FileSender } from "../../files/transfer/file_sender.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { Claims } from "../../os/claims.ts";
 import { within } from "../../os/deadline.ts";
@@ -111,7 +111,7 @@ export class ClientSessions {
   /** Sends a message if the link is open. Otherwise the client catches up when it reconnects. */
   tell(linkId: LinkId, message: JobMessage | TransferMessage): void {
     const link = this.link(linkId);
-    if (link !== undefined) tellPeer(link, message);
+    if (link !== undefined) sendToPeer(link, message);
   }
 
   /** Passes a client's message to its transfers in progress. */

@@ -11,7 +11,7 @@ import { sha256Of } from "../../files/transfer/file_digest.ts";
 import { FileReceiver } from "../../files/transfer/file_receiver.ts";
 import type { PartFile } from "../../files/transfer/part_file.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { freeBytes, SPARE_BYTES } from "../../os/disk_room.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
@@ -77,7 +77,7 @@ export class EarlyUploads {
       } finally {
         this.#uploads.delete(upload);
         const done = { type: "transfer_done", job_id: jobId, purpose } as const;
-        if (upload.sha256 !== undefined) tellPeer(link, done);
+        if (upload.sha256 !== undefined) sendToPeer(link, done);
       }
     });
     return receiver;

@@ -6,7 +6,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { LinkId } from "../../base/id.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 
@@ -77,7 +77,7 @@ async function replay(
     // Read synchronously, so that no event falls between the end of the log and the live events.
     const length = log.readSync(buffer);
     const events = length === null ? unwritten() : lines.push(buffer.subarray(0, length));
-    for (const event of events) if (event.sequence > afterSequence) tellPeer(link, event);
+    for (const event of events) if (event.sequence > afterSequence) sendToPeer(link, event);
     if (length === null) return caughtUp();
     await Promise.race([link.drainedTo(BUFFERED_BYTES), ended]);
     // Yield to the event loop. Skipping events that the client has never blocks on the link.

@@ -7,7 +7,7 @@ import type { LinkId, PeerId, RequestId } from "../../base/id.ts";
 import { SHARED_ENTRIES_MAX } from "../../base/limits.ts";
 import type { Log, LogFields, LogLevel } from "../../base/log.ts";
 import { type Clock, type Instant, MINUTE_MS } from "../../base/time.ts";
-import { newRequestId } from "../../os/chance.ts";
+import { newRequestId } from "../../os/random_ids.ts";
 import { redactedFields, withoutInvites } from "../../os/redaction.ts";
 import { PAGE_LENGTH_MAX, type RecordMessage } from "../../protocol/record/record_message.ts";
 import {

@@ -14,7 +14,7 @@ import { Accounting } from "../../mesh/ledger/accounting.ts";
 import type { AccountingEffect, AccountingInput } from "../../mesh/ledger/accounting_step.ts";
 import { Ledger } from "../../mesh/ledger/ledger.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
-import { tellPeer } from "../../net/room/link_speech.ts";
+import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { MeshPeer } from "../../net/room/mesh_peer.ts";
 import type { RecordListener } from "../../net/room/mesh_peer_handlers.ts";
 import { nodeSigner } from "../../net/room/node_signer.ts";
@@ -215,6 +215,6 @@ export class WorkerBooks implements RecordListener, AsyncDisposable {
 
   #send(linkId: LinkId, message: RecordMessage): void {
     const link = this.#links.get(linkId);
-    if (link !== undefined) tellPeer(link, message);
+    if (link !== undefined) sendToPeer(link, message);
   }
 }

@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { LossMessages, LossViewer } from "../../../lib/cli/sleap_call/loss_viewer.ts";
 import type { LiveEvent } from "../../../lib/client/job/live_event.ts";
-import { newJobId } from "../../../lib/os/chance.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
 
 function hello(type: string, more = ""): Buffer {
   const greeting = "\xff\0\0\0\0\0\0\0\x01\x7f\x03\x01NULL".padEnd(64, "\0");

@@ -11,7 +11,7 @@ import { trainCall } from "../../../lib/cli/sleap_call/train_call.ts";
 import { ResultFolder } from "../../../lib/client/job/result_folder.ts";
 import { placeOfResult } from "../../../lib/client/job/result_layout.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
-import { newJobId } from "../../../lib/os/chance.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
 import { findLocalVideos } from "../../../lib/sleap/labels/videos/local_videos.ts";
 import { predictionOptionArgs } from "../../../lib/sleap/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../../../lib/sleap/runner/sleap_nn_job.ts";

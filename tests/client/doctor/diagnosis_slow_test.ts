@@ -6,7 +6,7 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { diagnose } from "../../../lib/client/doctor/diagnosis.ts";
 import type { Finding, Part } from "../../../lib/client/doctor/finding.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
-import { tellPeer } from "../../../lib/net/room/link_speech.ts";
+import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
@@ -98,7 +98,7 @@ Deno.test("doctor: a worker reachable only by relay, and an unknown worker", () 
       deepEqual(parts(other).slice(3), ["error workers"]);
       match(other[3]?.says ?? "", /`tub` not found\. Workers in this room: gpu/);
     }, {
-      disksAsked: (link) => tellPeer(link, { type: "disk_report", free_bytes: 0, mounts: [] }),
+      disksAsked: (link) => sendToPeer(link, { type: "disk_report", free_bytes: 0, mounts: [] }),
     })
   ));
 

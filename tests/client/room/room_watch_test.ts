@@ -10,7 +10,7 @@ import type { LinkedOptions } from "../../../lib/client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../../lib/client/room/room_watch.ts";
 import type { Session } from "../../../lib/client/room/session.ts";
 import { WorkerClient } from "../../../lib/client/room/worker_client.ts";
-import { tellPeer } from "../../../lib/net/room/link_speech.ts";
+import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
 import type { LinkMessage } from "../../../lib/protocol/link/link_message.ts";
 import type { FromWorker } from "../../../lib/protocol/link/link_message.ts";
 import {
@@ -250,7 +250,7 @@ Deno.test("a client that sends worker messages loses its link and changes nothin
       ];
       for (const message of forbidden) {
         await withLink(room, before.self, session, options, async (link, lost) => {
-          tellPeer(link.link, message);
+          sendToPeer(link.link, message);
           assert.match(
             (await lost).message,
             new RegExp(`${message.type} is not a message that a client may send`),

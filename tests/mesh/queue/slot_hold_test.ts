@@ -1,7 +1,7 @@
 /** Tests which request a worker holds a slot for: queue order, fit and expiry. */
 
 import assert from "node:assert/strict";
-import { HOLD_MS, type HoldFacts, PASS_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
+import { HOLD_MS, type HoldFacts, SKIP_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
 import { requestsIn } from "../../../lib/mesh/queue/waiting_list.ts";
 import type { SlotEntry, WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { metadataOf, peer } from "../peers.ts";
@@ -85,11 +85,11 @@ Deno.test("a hold expires, and the client that did not come is skipped for a whi
   const changes = hold.reconcile(facts([A, B]), HOLD_MS);
   assert.deepEqual(changes.map(({ type }) => type), ["passed_over", "held"]);
   assert.equal(heldFor(hold), jobOf("b"));
-  // The request keeps its position, so it is next again once the other has left and `PASS_MS` has
+  // The request keeps its position, so it is next again once the other has left and `SKIP_MS` has
   // elapsed.
   hold.reconcile(facts([A]), HOLD_MS + 1);
   assert.equal(heldFor(hold), undefined);
-  hold.reconcile(facts([A]), HOLD_MS + PASS_MS);
+  hold.reconcile(facts([A]), HOLD_MS + SKIP_MS);
   assert.equal(heldFor(hold), jobOf("a"));
 });
 

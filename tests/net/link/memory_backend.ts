@@ -13,7 +13,7 @@ import type {
   LinkFacts,
   LinkOptions,
 } from "../../../lib/net/link/lifecycle/link.ts";
-import { LinkLife } from "../../../lib/net/link/lifecycle/link_life.ts";
+import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
 
 const DIGEST = sha256OfBytes(new Uint8Array(0));
 
@@ -22,7 +22,7 @@ class MemoryLink implements Link {
   readonly frameBytesMax: number;
   readonly bufferedBytes = 0;
   readonly id: LinkId;
-  readonly life: LinkLife;
+  readonly life: LinkLifecycle;
   readonly #backend: MemoryBackend;
   other: MemoryLink | undefined;
 
@@ -31,7 +31,7 @@ class MemoryLink implements Link {
     this.backend = backend.name;
     this.frameBytesMax = backend.frameBytesMax;
     this.id = id;
-    this.life = new LinkLife(handlers, {
+    this.life = new LinkLifecycle(handlers, {
       frameBytesMax: this.frameBytesMax,
       bufferedBytes: () => 0,
       free: () => queueMicrotask(() => this.other?.life.end("The peer closed the connection")),

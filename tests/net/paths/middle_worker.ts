@@ -9,7 +9,7 @@ import type { Timers } from "../../../lib/net/link/lifecycle/timers.ts";
 import { PeerLink } from "../../../lib/net/link/peer_link.ts";
 import { systemTimers } from "../../../lib/net/link/system_timers.ts";
 import { WorkerRelay } from "../../../lib/net/paths/worker_relay.ts";
-import { tellPeer } from "../../../lib/net/room/link_speech.ts";
+import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
 import {
   isPathMessage,
   type LinkMessage,
@@ -44,7 +44,7 @@ export class RelayingWorker {
       isBusy: () => false,
       log: SILENT_LOG,
       ...ground,
-      say: tellPeer,
+      say: sendToPeer,
       linkTo: (peerId) => this.links.get(peerId),
       arrived: (_linkId, path) => this.onPath(path),
     });

@@ -15,7 +15,7 @@ import type {
   LinkFacts,
   LinkOptions,
 } from "../../../lib/net/link/lifecycle/link.ts";
-import { LinkLife } from "../../../lib/net/link/lifecycle/link_life.ts";
+import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
 import { NO_CERTIFICATE } from "../../../lib/net/paths/port_certificate.ts";
 import type { LinkSignal } from "../../../lib/protocol/signal/link_signal.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -127,7 +127,7 @@ class SimLink implements Link {
   readonly backend: BackendName;
   readonly frameBytesMax: number;
   readonly id: LinkId;
-  readonly life: LinkLife;
+  readonly life: LinkLifecycle;
   readonly #connectionOf: (signal: LinkSignal) => Connection;
   #connection: Connection | undefined;
   #wire: Wire | undefined;
@@ -141,7 +141,7 @@ class SimLink implements Link {
     this.backend = name;
     this.frameBytesMax = frameBytesMax;
     this.#connectionOf = connectionOf;
-    this.life = new LinkLife(handlers, {
+    this.life = new LinkLifecycle(handlers, {
       frameBytesMax,
       bufferedBytes: () => this.#wire?.bufferedBytes ?? 0,
       free: () => this.#wire?.send(undefined),

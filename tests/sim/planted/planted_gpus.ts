@@ -66,7 +66,7 @@ export const PLANTED_IN_GPU_ROOMS: readonly PlantedFault[] = [
     name: "small jobs overtake one that waits for two GPUs",
     replacements: [{
       file: "queue/slot_hold.ts",
-      sound: "saverFor(able, needs) === self",
+      sound: "reservingWorker(able, needs) === self",
       faulty: "able.length < 0",
     }],
     report: /takes job-\S+ before/,

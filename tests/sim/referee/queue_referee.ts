@@ -14,11 +14,11 @@
 
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import type { Instant } from "../../../lib/base/time.ts";
-import { HOLD_MS, PASS_MS } from "../../../lib/mesh/queue/slot_hold.ts";
+import { HOLD_MS, SKIP_MS } from "../../../lib/mesh/queue/slot_hold.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import { haveOneKey } from "../../../lib/protocol/name/identity.ts";
 import { unfitReason } from "../../../lib/protocol/worker/fitness.ts";
-import { rankGpus, saverFor } from "../../../lib/protocol/worker/gpu_fit.ts";
+import { rankGpus, reservingWorker } from "../../../lib/protocol/worker/gpu_fit.ts";
 import type { Waiting } from "../../../lib/protocol/worker/queue_message.ts";
 import { jobsOf } from "../../../lib/protocol/worker/slots.ts";
 import type { CurrentJob } from "../../../lib/protocol/worker/worker.ts";
@@ -158,13 +158,13 @@ export class QueueReferee {
       [...own, ...others.flatMap(jobsOf)].some((job) => isIt(request, job));
     return waiting.filter((request) =>
       request.is_present && unfitReason(self, request.needs) === undefined &&
-      life.now - (passed.get(request.job_id) ?? -Infinity) >= PASS_MS && !isServed(request)
+      life.now - (passed.get(request.job_id) ?? -Infinity) >= SKIP_MS && !isServed(request)
     ).toSorted((one, other) => one.ticket - other.ticket || (one.job_id < other.job_id ? -1 : 1))
       .map((request) => {
         const { needs } = request;
         const fitting = rankGpus(life.gpus, needs);
         const able = [self, ...others].filter((entry) => unfitReason(entry, needs) === undefined);
-        const hasClaim = (needs.gpus ?? 1) === 1 || saverFor(able, needs) === self;
+        const hasClaim = (needs.gpus ?? 1) === 1 || reservingWorker(able, needs) === self;
         return { request, fitting, claimed: hasClaim ? fitting : [] };
       });
   }

@@ -1,7 +1,7 @@
 /** Tests that the queue referee holds a worker to exactly what that worker can know. */
 
 import assert from "node:assert/strict";
-import { PASS_MS } from "../../../lib/mesh/queue/slot_hold.ts";
+import { SKIP_MS } from "../../../lib/mesh/queue/slot_hold.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import { automergeReady } from "../base/automerge.ts";
 import { World } from "../world/world.ts";
@@ -34,12 +34,12 @@ Deno.test("a skipped request is first again after 30 s on the worker's own clock
     referee.stepped(life, [passedOver]);
     takesSecond();
     life.process.pause();
-    pass(2 * PASS_MS);
-    life.process.wake(2 * PASS_MS);
+    pass(2 * SKIP_MS);
+    life.process.wake(2 * SKIP_MS);
     // Give the clients that watched through this worker time to reconnect elsewhere.
-    pass(PASS_MS / 2);
+    pass(SKIP_MS / 2);
     takesSecond();
-    pass(PASS_MS);
+    pass(SKIP_MS);
     assert.throws(takesSecond, /takes job-\S+ before/);
   } finally {
     world.dispose();

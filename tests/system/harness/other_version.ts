@@ -15,7 +15,7 @@ const SOURCES = ["deno.json", "deno.lock", "main.ts", "lib", "signaling"];
 /** A line of a source file, and its replacement in the other version. */
 type Edit = readonly [file: string, line: string, other: string];
 
-const LINK_SPEECH = "lib/net/room/link_speech.ts";
+const LINK_SPEECH = "lib/net/room/link_sending.ts";
 const SAID_ON_LINKS = "const text = JSON.stringify(message);";
 
 /** Simulates a later version, which adds unknown messages and fields to every protocol. */

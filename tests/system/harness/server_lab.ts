@@ -3,7 +3,7 @@
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
 import { createRoom } from "../../../lib/client/room/room_api.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
-import type { RoomTicket } from "../../../lib/net/room/server_question.ts";
+import type { RoomTicket } from "../../../lib/net/room/server_api_call.ts";
 
 const START_MS_MAX = 120_000;
 

@@ -10,8 +10,8 @@ import { RoomOwner } from "../../../lib/client/room/room_owner.ts";
 import { Session } from "../../../lib/client/room/session.ts";
 import { WorkerLink } from "../../../lib/client/room/worker_link.ts";
 import { selectBackend } from "../../../lib/net/link/webrtc/backend.ts";
-import { tellPeer } from "../../../lib/net/room/link_speech.ts";
-import { newJobId, newRequestId } from "../../../lib/os/chance.ts";
+import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
+import { newJobId, newRequestId } from "../../../lib/os/random_ids.ts";
 import type { LinkMessage } from "../../../lib/protocol/link/link_message.ts";
 import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
@@ -60,7 +60,7 @@ class Computer extends AsyncDisposableStack {
   }
 
   release(job_id: JobId): void {
-    if (this.#link !== undefined) tellPeer(this.#link.link, { type: "job_release", job_id });
+    if (this.#link !== undefined) sendToPeer(this.#link.link, { type: "job_release", job_id });
   }
 
   /** Queues a job, and returns its first status. */
@@ -79,7 +79,7 @@ class Computer extends AsyncDisposableStack {
 
   async #ask(request: LinkMessage & { readonly request_id: string }): Promise<string> {
     const { link } = this.#link ??= await this.#connect();
-    tellPeer(link, request);
+    sendToPeer(link, request);
     return await eventually("an answer", () => this.#answers.get(request.request_id), SOON_MS);
   }
 

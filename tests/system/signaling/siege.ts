@@ -3,7 +3,7 @@
  */
 
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import type { RoomTicket } from "../../../lib/net/room/server_question.ts";
+import type { RoomTicket } from "../../../lib/net/room/server_api_call.ts";
 import { SignalClient } from "../../../lib/net/room/signal_client.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { type Role } from "../../../lib/protocol/name/name.ts";

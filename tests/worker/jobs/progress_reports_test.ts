@@ -3,7 +3,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
-import { newJobId, newRequestId } from "../../../lib/os/chance.ts";
+import { newJobId, newRequestId } from "../../../lib/os/random_ids.ts";
 import { jobEventSchema } from "../../../lib/protocol/link/job_message.ts";
 import { progressReportSchema } from "../../../lib/protocol/link/progress_message.ts";
 import { ProgressReports } from "../../../lib/worker/jobs/progress_reports.ts";

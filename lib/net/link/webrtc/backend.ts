@@ -2,7 +2,7 @@
 
 import type { Log } from "../../../base/log.ts";
 import type { LinkBackend, WebRtcName } from "../lifecycle/link.ts";
-import { reasonOf } from "../lifecycle/link_life.ts";
+import { reasonOf } from "../lifecycle/link_lifecycle.ts";
 import { loadNative } from "./native.ts";
 import { loadLibrary } from "./native_library.ts";
 import { loadWerift } from "./werift.ts";

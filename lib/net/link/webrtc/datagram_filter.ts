@@ -5,7 +5,7 @@
  */
 
 import type { Buffer } from "node:buffer";
-import { holdsTooMuch } from "./reassembly_queue.ts";
+import { exceedsReassemblyLimit } from "./reassembly_queue.ts";
 import { hasPassword, isStunRequest } from "./stun_request.ts";
 
 const HEADER = { bytes: 13, epochAt: 3, lengthAt: 11 } as const;
@@ -63,7 +63,7 @@ export function takeDataOnly(peer: Connection, overrun: () => void): void {
     if (dtls === undefined) continue;
     filter(dtls.transport.socket, (datagram) => {
       const sctp = peer.sctpTransport?.sctp;
-      const isOverrun = sctp !== undefined && holdsTooMuch(sctp);
+      const isOverrun = sctp !== undefined && exceedsReassemblyLimit(sctp);
       if (isOverrun) overrun();
       return !isOverrun && carriesData(datagram);
     });

@@ -3,12 +3,12 @@
 import { isSha256, type LinkId } from "../../../base/id.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import { type Certificates, type Link, type LinkFacts, pathBetween } from "../lifecycle/link.ts";
-import { LinkLife, reasonOf } from "../lifecycle/link_life.ts";
+import { LinkLifecycle, reasonOf } from "../lifecycle/link_lifecycle.ts";
 import { candidateType, hostAddresses, isLocalAddress, isOffline } from "./host_address.ts";
 import type { BackendLinkOptions, IceEndpoint } from "./ice_endpoint.ts";
 import type { NativeLibrary } from "./native_library.ts";
-import { saysNear, withNear } from "./near.ts";
 import { type CandidateSignal, RemoteSignals } from "./remote_signals.ts";
+import { hasSameHostAttribute, withSameHostAttribute } from "./same_host.ts";
 
 type PeerConnection = InstanceType<NativeLibrary["PeerConnection"]>;
 type NativeIceServer = ConstructorParameters<
@@ -67,7 +67,7 @@ export class NativeLink implements Link {
   readonly #library: NativeLibrary;
   readonly #options: BackendLinkOptions;
   readonly #ended: () => void;
-  readonly #life: LinkLife;
+  readonly #life: LinkLifecycle;
   readonly #remote: RemoteSignals;
   /**
    * The offerer's candidates, withheld until the answer is applied. libdatachannel passes the
@@ -97,7 +97,7 @@ export class NativeLink implements Link {
     this.#ended = ended;
     this.#isNear = options.isNear === true;
     this.#remote = new RemoteSignals(options.role);
-    this.#life = new LinkLife(options.handlers, {
+    this.#life = new LinkLifecycle(options.handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.bufferedBytes,
       free: () => this.#free(),
@@ -169,7 +169,7 @@ export class NativeLink implements Link {
     this.#peer = peer;
     peer.onLocalDescription((sdp, type) => {
       if (type === "offer") {
-        this.#life.signal({ kind: type, sdp: this.#isNear ? withNear(sdp) : sdp });
+        this.#life.signal({ kind: type, sdp: this.#isNear ? withSameHostAttribute(sdp) : sdp });
       } else if (type === "answer") this.#life.signal({ kind: type, sdp });
     });
     peer.onLocalCandidate((candidate, sdpMid) => {
@@ -242,7 +242,7 @@ export class NativeLink implements Link {
       this.#lead ??= setTimeout(() => this.#tryAddresses(), LEAD_MS);
       return;
     }
-    if (signal.kind === "offer") this.#isNear = saysNear(signal.sdp);
+    if (signal.kind === "offer") this.#isNear = hasSameHostAttribute(signal.sdp);
     const peer = this.#peer ?? this.#connect();
     peer.setRemoteDescription(signal.sdp, signal.kind);
     const unsent = this.#unsent ?? [];

@@ -7,7 +7,7 @@ import { isIP } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Log } from "../../../base/log.ts";
 import { MINUTE_MS, SECOND_MS } from "../../../base/time.ts";
-import { reasonOf } from "../lifecycle/link_life.ts";
+import { reasonOf } from "../lifecycle/link_lifecycle.ts";
 import type { NativeLibrary } from "./native_library.ts";
 
 /**

@@ -21,7 +21,7 @@ interface Fields {
 }
 
 /** Whether the peer has exceeded what an honest one would send. */
-export function holdsTooMuch(sctp: object): boolean {
+export function exceedsReassemblyLimit(sctp: object): boolean {
   const windowBytes: Fields["advertisedRwnd"] = Reflect.get(sctp, "advertisedRwnd");
   if (windowBytes < -EXCESS_BYTES_MAX) return true;
   const inbound: Fields["inboundStreams"] = Reflect.get(sctp, "inboundStreams");

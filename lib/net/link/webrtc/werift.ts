@@ -15,7 +15,7 @@ import {
   type LinkOptions,
   pathBetween,
 } from "../lifecycle/link.ts";
-import { LinkLife, reasonOf } from "../lifecycle/link_life.ts";
+import { LinkLifecycle, reasonOf } from "../lifecycle/link_lifecycle.ts";
 import { takeDataOnly } from "./datagram_filter.ts";
 import { hostAddresses } from "./host_address.ts";
 import { type BackendLinkOptions, type IceEndpoint, IceServerFilter } from "./ice_endpoint.ts";
@@ -45,7 +45,7 @@ class WeriftLink implements Link {
   readonly backend = "werift";
   readonly frameBytesMax = FRAME_BYTES_MAX;
   readonly id: LinkId;
-  readonly #life: LinkLife;
+  readonly #life: LinkLifecycle;
   readonly #remote: RemoteSignals;
   readonly #peer: PeerConnection;
   readonly #ended: (freed: Promise<void>) => void;
@@ -63,7 +63,7 @@ class WeriftLink implements Link {
     this.#ended = ended;
     this.#hasStun = options.iceServers.some(({ kind }) => kind === "stun");
     this.#remote = new RemoteSignals(options.role);
-    this.#life = new LinkLife(options.handlers, {
+    this.#life = new LinkLifecycle(options.handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.bufferedBytes,
       free: () => this.#free(),

@@ -35,7 +35,7 @@ export interface RoomTicket {
 }
 
 /** A request and its credentials. */
-export interface ServerQuestion {
+export interface ApiRequest {
   readonly server: string;
   readonly authority: string | undefined;
   readonly path: string;
@@ -50,7 +50,7 @@ export interface ServerQuestion {
 }
 
 /** The server's response. */
-export interface ServerAnswer {
+export interface ApiResponse {
   readonly status: number;
   /** The server's time from its `Date` header, or else the request's, in seconds since 1970. */
   readonly atSeconds: number;
@@ -61,7 +61,7 @@ export interface ServerAnswer {
  * Sends a request. If clock skew made the server reject its signature, retries once with the
  * server's time.
  */
-export async function post(request: ServerQuestion): Promise<ServerAnswer> {
+export async function post(request: ApiRequest): Promise<ApiResponse> {
   const atSeconds = Math.floor(systemClock.wallMs() / SECOND_MS);
   const answer = await send(request, atSeconds);
   const isSkewed = Math.abs(answer.atSeconds - atSeconds) > CLOCK_SECONDS_MAX;
@@ -71,9 +71,9 @@ export async function post(request: ServerQuestion): Promise<ServerAnswer> {
 }
 
 async function send(
-  { server, authority, path, body, bearer, token, machine, signal }: ServerQuestion,
+  { server, authority, path, body, bearer, token, machine, signal }: ApiRequest,
   atSeconds: number,
-): Promise<ServerAnswer> {
+): Promise<ApiResponse> {
   const text = JSON.stringify(body);
   const authorization = token === undefined
     ? bearer && `Bearer ${bearer}`
@@ -126,7 +126,7 @@ async function send(
  *
  * @throws {Failure} If it is a refusal or malformed.
  */
-export function read<T>({ status, text }: ServerAnswer, schema: z.ZodType<T>, server: string): T {
+export function read<T>({ status, text }: ApiResponse, schema: z.ZodType<T>, server: string): T {
   if (status >= 200 && status < 300) {
     const decoded = decodeJson(text, schema);
     if (decoded.ok) return decoded.value;

@@ -3,11 +3,11 @@
 const LINE = "a=x-sleap-rtc-near";
 
 /** Inserts the attribute before the offer's first media section. */
-export function withNear(sdp: string): string {
+export function withSameHostAttribute(sdp: string): string {
   return sdp.replace(/^m=/m, `${LINE}\r\nm=`);
 }
 
 /** Whether an offer has the attribute. */
-export function saysNear(sdp: string): boolean {
+export function hasSameHostAttribute(sdp: string): boolean {
   return sdp.split(/\r?\n/).includes(LINE);
 }

@@ -52,7 +52,7 @@ export interface Dismissal {
   readonly jobId: JobId;
 }
 
-export interface BookFacts {
+export interface RequestContext {
   readonly requests: readonly QueuedRequest[];
   /** The jobs that this worker is running. */
   readonly runningJobIds: readonly JobId[];
@@ -65,7 +65,7 @@ export interface BookFacts {
 /** The rows to write, by job. `undefined` deletes a row. */
 export type RowChanges = ReadonlyMap<JobId, QueueRow | undefined>;
 
-export class QueueBook {
+export class OwnRequests {
   readonly #self: PeerId;
   readonly #waiters = new Map<LinkId, Waiter>();
   /** Withdrawals that have not been written yet. */
@@ -139,7 +139,7 @@ export class QueueBook {
   }
 
   /** Returns the row changes that are due. Once they are written, another call returns none. */
-  reconcile(facts: BookFacts, now: Instant): RowChanges {
+  reconcile(facts: RequestContext, now: Instant): RowChanges {
     const changes = new Map<JobId, QueueRow | undefined>();
     for (const linkId of this.#waiters.keys()) {
       if (!facts.watches(linkId)) this.#waiters.delete(linkId);
@@ -180,7 +180,7 @@ export class QueueBook {
   /** Updates this worker's row of one request. */
   #reconcileRow(
     request: QueuedRequest,
-    { runningJobIds, removals }: BookFacts,
+    { runningJobIds, removals }: RequestContext,
     changes: Map<JobId, QueueRow | undefined>,
     now: Instant,
   ): void {

@@ -14,7 +14,7 @@ export const MACHINE = "machine";
 const DIGITS = 16;
 
 /** Returns this machine's hash, which differs between rooms. */
-export function machineMark(roomId: RoomId, machine: string = machineName()): string {
+export function machineHash(roomId: RoomId, machine: string = machineName()): string {
   return createHash("sha256").update(`${roomId}\n${machine}`).digest("hex").slice(0, DIGITS);
 }
 

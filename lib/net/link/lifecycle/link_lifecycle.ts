@@ -6,8 +6,8 @@
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import type { LinkHandlers } from "./link.ts";
 
-/** What a {@linkcode LinkLife} needs from its backend. */
-export interface LinkBody {
+/** What a {@linkcode LinkLifecycle} needs from its backend. */
+export interface LifecycleBackend {
   readonly frameBytesMax: number;
   /** Bytes queued but not yet sent. */
   bufferedBytes(): number;
@@ -33,9 +33,9 @@ export function reasonOf(error: unknown): string {
  * 3. A handler that throws closes only its own link. The exception must not reach a WebRTC library,
  *    which would not survive it.
  */
-export class LinkLife {
+export class LinkLifecycle {
   readonly #handlers: LinkHandlers;
-  readonly #body: LinkBody;
+  readonly #body: LifecycleBackend;
   #phase: "opening" | "open" | "closed" = "opening";
   #events: (() => void)[] = [];
   #delivering = false;
@@ -43,7 +43,7 @@ export class LinkLife {
   #bytesSent = 0;
   #bytesReceived = 0;
 
-  constructor(handlers: LinkHandlers, body: LinkBody) {
+  constructor(handlers: LinkHandlers, body: LifecycleBackend) {
     this.#handlers = handlers;
     this.#body = body;
   }

@@ -1,11 +1,11 @@
 /** Tests the lifecycle code that all link backends share. */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { LinkLife } from "../../../lib/net/link/lifecycle/link_life.ts";
+import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
 
 Deno.test("a received frame has its own buffer, and is copied only if necessary", () => {
   const frames: Uint8Array[] = [];
-  const life = new LinkLife({
+  const life = new LinkLifecycle({
     signal: () => {},
     opened: () => {},
     received: (frame) => frames.push(frame),

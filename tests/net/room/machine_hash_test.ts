@@ -5,9 +5,9 @@ import type { NetworkInterfaceInfo } from "node:os";
 import {
   isOnMachine,
   MACHINE,
-  machineMark,
+  machineHash,
   machineName,
-} from "../../../lib/net/room/machine_mark.ts";
+} from "../../../lib/net/room/machine_hash.ts";
 import { roomOf } from "../link/hello_self.ts";
 
 const ROOM = roomOf("room12345");
@@ -43,18 +43,18 @@ for (
   ] as const
 ) {
   Deno.test(`machine mark: ${isSame ? "the same for" : "not that of"} ${what}`, () => {
-    const metadata = { properties: { [MACHINE]: machineMark(ROOM, name) } };
-    equal(isOnMachine(metadata, machineMark(ROOM, HERE)), isSame);
+    const metadata = { properties: { [MACHINE]: machineHash(ROOM, name) } };
+    equal(isOnMachine(metadata, machineHash(ROOM, HERE)), isSame);
   });
 }
 
 Deno.test("machine mark: it is an opaque hash that differs between rooms", () => {
-  const mark = machineMark(ROOM, HERE);
+  const mark = machineHash(ROOM, HERE);
   match(mark, /^[0-9a-f]{16}$/);
-  notEqual(mark, machineMark(roomOf("room12346"), HERE));
+  notEqual(mark, machineHash(roomOf("room12346"), HERE));
 });
 
 Deno.test("machine mark: a peer without a mark counts as another machine", () => {
-  equal(isOnMachine({ properties: {} }, machineMark(ROOM)), false);
-  equal(isOnMachine({ properties: { [MACHINE]: null } }, machineMark(ROOM)), false);
+  equal(isOnMachine({ properties: {} }, machineHash(ROOM)), false);
+  equal(isOnMachine({ properties: { [MACHINE]: null } }, machineHash(ROOM)), false);
 });

@@ -20,7 +20,7 @@ export type SendingLink = Pick<PeerLink, "hello" | "bufferedBytes" | "sendPaced"
  * Sends `message`, and returns whether the link accepted it. Never throws: a link that cannot take
  * it is closed, and its owner gets the usual `closed` event.
  */
-export function tellPeer(link: SendingLink, message: LinkMessage): boolean {
+export function sendToPeer(link: SendingLink, message: LinkMessage): boolean {
   if (link.hello === undefined) return false;
   if (link.bufferedBytes > BUFFERED_BYTES_MAX) {
     link.close("The peer is receiving data too slowly");

@@ -3,8 +3,8 @@
 import { fullJitterMs } from "../../base/backoff.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { systemRandom } from "../../os/chance.ts";
 import { pause } from "../../os/pause.ts";
+import { systemRandom } from "../../os/random_ids.ts";
 import type { LinkHub } from "./link_hub.ts";
 import type { RoomMemory } from "./room_memory.ts";
 
@@ -14,7 +14,7 @@ const ROUNDS = { baseMs: SECOND_MS, capMs: 10 * SECOND_MS, floorMs: 100 } as con
 const STAGGER_MS = 100;
 
 /** Calls every remembered worker that has no link, until `ended` is aborted. */
-export async function callWorkers(
+export async function redialWorkers(
   self: PeerId,
   { hub, memory }: { readonly hub: LinkHub; readonly memory: RoomMemory },
   ended: AbortSignal,

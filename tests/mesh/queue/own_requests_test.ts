@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import type { JobId, LinkId, PeerId } from "../../../lib/base/id.ts";
 import {
   AWAY_MAX_MS,
-  QueueBook,
+  OwnRequests,
   REQUESTS_PER_KEY_MAX,
-} from "../../../lib/mesh/queue/queue_book.ts";
+} from "../../../lib/mesh/queue/own_requests.ts";
 import { requestsIn } from "../../../lib/mesh/queue/waiting_list.ts";
 import type { ShownPass } from "../../../lib/protocol/member/pass.ts";
 import type { Removal } from "../../../lib/protocol/member/removal.ts";
@@ -19,7 +19,7 @@ import { ANY, entry, jobOf, serving } from "../queued.ts";
 /** Workers that share one set of rows, as in a room with no latency. */
 class Room {
   readonly #rows = new Map<PeerId, Map<JobId, QueueRow>>();
-  readonly #books = new Map<string, QueueBook>();
+  readonly #books = new Map<string, OwnRequests>();
   readonly #links = new Set<LinkId>();
   readonly entries = new Map<PeerId, WorkerEntry>();
   readonly dead = new Set<string>();
@@ -113,8 +113,8 @@ class Room {
     return requestsIn({ rows: this.#rows, entries: this.entries, isLiving });
   }
 
-  #book(name: string): QueueBook {
-    const book = this.#books.get(name) ?? new QueueBook(peer(name));
+  #book(name: string): OwnRequests {
+    const book = this.#books.get(name) ?? new OwnRequests(peer(name));
     this.#books.set(name, book);
     return book;
   }

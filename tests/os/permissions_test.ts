@@ -1,8 +1,8 @@
 /** Tests when a command must keep its permissions to reach the user's files. */
 
 import { equal } from "node:assert/strict";
+import { needsAllPermissions } from "../../lib/os/permissions.ts";
 import { PLATFORMS } from "../../lib/os/platform/platform.ts";
-import { needsAllPermissions } from "../../lib/os/rights.ts";
 
 const realPath = (path: string) => path.replace("/home/fast", "/dev/shm");
 

@@ -7,7 +7,7 @@ import {
   newRequestId,
   randomName,
   systemRandom,
-} from "../../lib/os/chance.ts";
+} from "../../lib/os/random_ids.ts";
 
 const makers: [string, () => string, RegExp][] = [
   ["job ids", newJobId, /^job-[a-z2-7]{12}$/],

@@ -2,35 +2,35 @@
 
 import { equal, match } from "node:assert/strict";
 import { LINK_MESSAGE_BYTES_MAX } from "../../../lib/base/limits.ts";
-import { tellPeer } from "../../../lib/net/room/link_speech.ts";
+import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
 import { linkedPeers } from "../../support/linked_peers.ts";
 import { jobOf } from "../../worker/jobs/job_service_lab.ts";
 import { settled } from "../link/memory_backend.ts";
 
-Deno.test("tellPeer: a message on an open link arrives", async () => {
+Deno.test("sendToPeer: a message on an open link arrives", async () => {
   const { client, worker } = await linkedPeers();
-  equal(tellPeer(client.link, { type: "job_alive" }), true);
+  equal(sendToPeer(client.link, { type: "job_alive" }), true);
   await settled();
   equal(worker.types.join(), "job_alive");
   client.link.close("The test is over");
 });
 
-Deno.test("tellPeer: sending on a closed link returns false without throwing", async () => {
+Deno.test("sendToPeer: sending on a closed link returns false without throwing", async () => {
   const { client, worker } = await linkedPeers();
   worker.link.close("Gone");
   // The goodbye is in flight: one end has closed, and the other does not know yet.
-  equal(tellPeer(worker.link, { type: "job_alive" }), false);
-  equal(tellPeer(client.link, { type: "job_alive" }), true);
+  equal(sendToPeer(worker.link, { type: "job_alive" }), false);
+  equal(sendToPeer(client.link, { type: "job_alive" }), true);
   await settled();
-  equal(tellPeer(client.link, { type: "job_alive" }), false);
+  equal(sendToPeer(client.link, { type: "job_alive" }), false);
 });
 
-Deno.test("tellPeer: a message that is too large closes its link, with the reason", async () => {
+Deno.test("sendToPeer: a message that is too large closes its link, with the reason", async () => {
   const { client } = await linkedPeers();
   const reason = "x".repeat(LINK_MESSAGE_BYTES_MAX);
   const job_id = jobOf("job-aaaaaaaa");
   equal(
-    tellPeer(client.link, { type: "transfer_failed", job_id, purpose: "inputs", reason }),
+    sendToPeer(client.link, { type: "transfer_failed", job_id, purpose: "inputs", reason }),
     false,
   );
   await settled();

@@ -3,14 +3,14 @@
 import type { PeerId } from "../../base/id.ts";
 import { INVITE_REVOKED, type Removal } from "../../protocol/member/removal.ts";
 import type { PeerLink } from "../link/peer_link.ts";
-import { tellPeer } from "./link_speech.ts";
+import { sendToPeer } from "./link_sending.ts";
 import type { RoomMembership } from "./room_membership.ts";
 
 /**
  * Closes the links of revoked peers, and forwards `removals` on the others. Returns the workers
  * that were disconnected.
  */
-export function spreadRemovals(
+export function propagateRemovals(
   links: Iterable<PeerLink>,
   membership: Pick<RoomMembership, "isRevoked">,
   removals: readonly Removal[],
@@ -22,7 +22,7 @@ export function spreadRemovals(
     if (membership.isRevoked(hello)) {
       if (hello.role === "worker") revoked.push(hello.peer_id);
       link.close(INVITE_REVOKED);
-    } else tellPeer(link, { type: "members_removed", removals: [...removals] });
+    } else sendToPeer(link, { type: "members_removed", removals: [...removals] });
   }
   return revoked;
 }
