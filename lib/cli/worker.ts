@@ -19,7 +19,7 @@ import { systemClock } from "../os/clock.ts";
 import { USER_CANNOT_WORK } from "../protocol/member/invite_role.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
-import type { ShutdownPolicy } from "../worker/jobs/leaving.ts";
+import type { ShutdownPolicy } from "../worker/jobs/shutdown_policy.ts";
 import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { secondsValue } from "./option/duration_value.ts";

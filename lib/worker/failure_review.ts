@@ -18,7 +18,7 @@ import { AT_SMALLEST_BATCH, isOutOfGpuMemory } from "../sleap/runner/out_of_memo
 import { runnerJobOf } from "../sleap/runner/registry.ts";
 import { failed } from "./core/jobs/verdict.ts";
 import type { Verdict } from "./core/slot/slot_input.ts";
-import type { EndedRun } from "./jobs/job_bench.ts";
+import type { EndedRun } from "./jobs/job_executor.ts";
 import type { TrainerWatch } from "./trainer/trainer_watch.ts";
 
 /** Maximum runs of a task that outages can cause. An always empty mount would otherwise use all. */

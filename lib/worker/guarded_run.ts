@@ -15,7 +15,7 @@ import { isMandateProof } from "../protocol/job/mandate.ts";
 import { type RunClaim, type RunState, runStateSchema, tagOf } from "../protocol/job/run_claim.ts";
 import { isOver, type JobEvent } from "../protocol/link/job_message.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
-import { CheckpointShelf } from "./checkpoint_shelf.ts";
+import { CheckpointStore } from "./checkpoint_store.ts";
 
 const STATE_NAME = "failover.json";
 const savedSchema = z.object({
@@ -28,7 +28,7 @@ type Saved = z.infer<typeof savedSchema>;
 export class GuardedRun {
   readonly folder: JobFolder;
   readonly spec: MandatedSpec;
-  readonly shelf: CheckpointShelf;
+  readonly shelf: CheckpointStore;
   readonly startedAtMs: number;
   readonly #self: PeerId;
   /** The progress last sent to each watcher, as JSON. */
@@ -44,7 +44,7 @@ export class GuardedRun {
   private constructor(self: PeerId, folder: JobFolder, spec: MandatedSpec, saved: Saved) {
     this.folder = folder;
     this.spec = spec;
-    this.shelf = new CheckpointShelf(folder);
+    this.shelf = new CheckpointStore(folder);
     this.startedAtMs = saved.started_at_ms;
     this.#self = self;
     this.#state = saved.memory.state;

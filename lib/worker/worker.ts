@@ -27,11 +27,11 @@ import { trainersOf, withTrainer } from "../sleap/runner/trainer_choice.ts";
 import { FailoverService } from "./failover_service.ts";
 import { reviewRun } from "./failure_review.ts";
 import { JobService } from "./jobs/job_service.ts";
-import { noticeOf, shutdownMessage, type ShutdownPolicy } from "./jobs/leaving.ts";
 import { ProgressReports } from "./jobs/progress_reports.ts";
+import { noticeOf, shutdownMessage, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
 import { MaintenanceNote } from "./maintenance_note.ts";
 import { Management } from "./management.ts";
-import { WorkerBooks } from "./record/worker_books.ts";
+import { WorkerAccounting } from "./record/worker_accounting.ts";
 import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
 import { describeWorker, type WorkerDynamicFacts, type WorkerFacts } from "./worker_description.ts";
@@ -90,7 +90,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const { room, identity, signal } = options;
   const upgradeNotice = await watchInstallation(selfFiles());
   using folder = await holdWorkerFolder(options.folder, systemClock.wallMs());
-  await using books = await WorkerBooks.open(options);
+  await using books = await WorkerAccounting.open(options);
   const { log } = books;
   if (folder.isLockLocal) {
     log.write(

@@ -7,7 +7,7 @@ import { formatDuration } from "../../base/time.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { type GroupLeader, signalGroup, startGroup } from "../../os/platform/process_group.ts";
 import EMBED_FRAMES from "../../sleap/python/embed_frames.py" with { type: "text" };
-import { Complaint } from "../../sleap/runner/complaint.ts";
+import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import { TrainerOutput } from "../../worker/trainer/trainer_output.ts";
 import { findPrograms } from "../../worker/trainer/trainer_search.ts";
 
@@ -90,7 +90,7 @@ async function run(
   }, limitMs);
   signal.addEventListener("abort", end, { once: true });
   if (signal.aborted) end();
-  const complaint = new Complaint();
+  const complaint = new FailureLine();
   const output = new TrainerOutput(child.stderr, ({ text }) => complaint.push(text));
   try {
     const input = new Blob([JSON.stringify(videos)]).stream();

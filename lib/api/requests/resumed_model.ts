@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { areRivals, modelTypeIn } from "../../sleap/config/model_pipeline.ts";
+import { areSameStage, modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { findCheckpoints } from "../../sleap/labels/model_folder.ts";
 import { TrainingLogParser } from "../../sleap/runner/training_log.ts";
 import { readConfig, type ResumedModel } from "./config_option.ts";
@@ -26,7 +26,7 @@ export async function resumedModels(paths: readonly string[]): Promise<ResumedMo
     const models = await Promise.all((await findCheckpoints(path)).map(withSavedConfig));
     const isPipeline = models.every(({ modelType }, at) =>
       modelType !== undefined &&
-      !models.slice(at + 1).some((other) => areRivals(modelType, other.modelType))
+      !models.slice(at + 1).some((other) => areSameStage(modelType, other.modelType))
     );
     if (models.length > 1 && !isPipeline) {
       const folders = models.map(({ checkpoint }) => dirname(checkpoint)).join(", ");

@@ -7,7 +7,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
-import { areRivals } from "../../sleap/config/model_pipeline.ts";
+import { areSameStage } from "../../sleap/config/model_pipeline.ts";
 import type { InputFile } from "../../sleap/labels/input_bundle.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
@@ -72,7 +72,9 @@ export function joinedModels(
 }
 
 function requirePipeline(jobId: JobId, types: readonly string[]): void {
-  if (!types.some((one, at) => types.slice(at + 1).some((other) => areRivals(one, other)))) return;
+  if (!types.some((one, at) => types.slice(at + 1).some((other) => areSameStage(one, other)))) {
+    return;
+  }
   throw new UsageError(
     `${jobId} trains models that cannot be used together (${types.join(", ")}). ` +
       "Download them, and choose with --model.",

@@ -14,7 +14,7 @@ import { fingerprintFile, totalBytes } from "../../sleap/labels/fingerprint.ts";
 import type { InputFile } from "../../sleap/labels/input_bundle.ts";
 import { UPLOAD_FOLDER, uploadName } from "../../sleap/labels/transfer_name.ts";
 import { evenSample } from "../../sleap/labels/videos/resolver.ts";
-import { movedTogether, nameOf, parentOf } from "../../sleap/runner/foreign_path.ts";
+import { nameOf, parentOf, relocatedPaths } from "../../sleap/runner/foreign_path.ts";
 import { embeddedJob } from "./embedded_job.ts";
 import type { EmbeddingOptions } from "./frame_embedding.ts";
 import { checkedSpec, type PreparedJob, type SentJob, VIDEO_FILES_MAX } from "./input_option.ts";
@@ -154,7 +154,7 @@ async function withUploads(
     const places = local?.map((file) => userPathOf(file, unpacked)) ?? files;
     const [place = ""] = places;
     const hasMoved = place !== files[0] &&
-      movedTogether(files, place).every((file, at) => file === places[at]);
+      relocatedPaths(files, place).every((file, at) => file === places[at]);
     sources.push({
       ...{ labels: labels.path, index, scope, from, folder },
       files: [...sample(files)],

@@ -37,7 +37,7 @@ export function modelTypeIn(config: string): string | undefined {
 }
 
 /** Whether two model types do the same step. sleap-nn would silently use only one of them. */
-export function areRivals(one: string | undefined, other: string | undefined): boolean {
+export function areSameStage(one: string | undefined, other: string | undefined): boolean {
   if (one === undefined || other === undefined) return false;
   return one === other || STEPS.some((step) => step.includes(one) && step.includes(other));
 }

@@ -3,7 +3,7 @@
 import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
-import { areRivals, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
+import { areSameStage, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import type { ModelFiles } from "../runner/runner.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
 
@@ -51,7 +51,7 @@ export async function selectModels(
     models.push({ ...model, type });
   }
   const rivals = models.filter((one) =>
-    models.some((other) => one !== other && areRivals(one.type, other.type))
+    models.some((other) => one !== other && areSameStage(one.type, other.type))
   );
   if (rivals.length === 0) return models;
   const listed = rivals.slice(-LISTED_MAX).map(({ folder, type }) => `${folder} (${type})`);

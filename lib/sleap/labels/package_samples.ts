@@ -1,7 +1,7 @@
 /** Reads a package's labelled frames for the demo trainer, using `@talmolab/sleap-io.js`. */
 
 import { type LabeledFrame, type Labels, loadSlp, type Video } from "@talmolab/sleap-io.js";
-import { framesElsewhere, inspectPackage } from "./training_package.ts";
+import { externalFramesError, inspectPackage } from "./training_package.ts";
 import { decodePicture, shrink } from "./training_package/picture.ts";
 import { PackageRefused } from "./training_package/refusal.ts";
 
@@ -38,7 +38,7 @@ export async function readSamples(path: string, { size }: { size: number }): Pro
   const facts = await inspectPackage(path);
   // Loading frames opens every video, even if it is an arbitrary file or a network address.
   const elsewhere = facts.videos.filter(({ files }) => files.length > 0);
-  if (elsewhere.length > 0) throw framesElsewhere(path, elsewhere);
+  if (elsewhere.length > 0) throw externalFramesError(path, elsewhere);
   const labels = await load(path, { withFrames: true });
   try {
     return await samplesOf(path, labels, size);

@@ -49,7 +49,7 @@ export async function inspectPackage(
   const { labelledFrames, instances, nodes, videos } = facts;
   if (labelledFrames === 0) throw withoutLabels(path, facts.frames);
   const elsewhere = videos.filter((video) => video.files.length > 0 && video.labelledFrames > 0);
-  if (frames === "inside" && elsewhere.length > 0) throw framesElsewhere(path, elsewhere);
+  if (frames === "inside" && elsewhere.length > 0) throw externalFramesError(path, elsewhere);
   return { path, bytes, labelledFrames, instances, nodes, videos };
 }
 
@@ -133,7 +133,7 @@ function withoutLabels(path: string, frames: number): PackageRefused {
 }
 
 /** Returns the error for labels whose frames are in the external `videos`. */
-export function framesElsewhere(path: string, videos: readonly ListedVideo[]): PackageRefused {
+export function externalFramesError(path: string, videos: readonly ListedVideo[]): PackageRefused {
   const listed = videos.slice(0, LISTED_MAX).map(({ files: [first] }) => JSON.stringify(first));
   const more = videos.length > LISTED_MAX ? ` and ${videos.length - LISTED_MAX} more` : "";
   const got = `it does not include the images from ${listed.join(", ")}${more}`;

@@ -75,13 +75,13 @@ function joined(folder: string, parts: readonly string[]): string {
  * @example
  * ```ts
  * import { deepEqual } from "node:assert/strict";
- * deepEqual(learntMap("/home/ann/fly/day1/clip.mp4", "/mnt/lab/fly/day1/clip.mp4"), {
+ * deepEqual(inferPathMap("/home/ann/fly/day1/clip.mp4", "/mnt/lab/fly/day1/clip.mp4"), {
  *   from: "/home/ann",
  *   to: "/mnt/lab",
  * });
  * ```
  */
-export function learntMap(path: string, found: string): PathMap | undefined {
+export function inferPathMap(path: string, found: string): PathMap | undefined {
   const [one, other] = [foreignPathOf(path), foreignPathOf(found)];
   const shared = sharedTail(one.parts, other.parts);
   const from = one.parts.slice(0, one.parts.length - shared);
@@ -93,7 +93,7 @@ export function learntMap(path: string, found: string): PathMap | undefined {
 /**
  * Returns the paths of a video's files, given that the first is at `place` and all moved together.
  */
-export function movedTogether(files: readonly string[], place: string): string[] {
+export function relocatedPaths(files: readonly string[], place: string): string[] {
   const { parts } = foreignPathOf(files[0] ?? "");
   const tail = sharedTail(parts, place.split("/"));
   const folder = place.split("/").slice(0, -tail);
@@ -137,7 +137,7 @@ export function nearest(path: string, candidates: readonly string[], max: number
 /**
  * Whether `name` could be the file at `path`: the same name, or the same stem after a conversion.
  */
-export function mayBeMeant(path: string, name: string): boolean {
+export function isPossibleMatch(path: string, name: string): boolean {
   const wanted = foreignPathOf(path).parts.at(-1)?.toLowerCase() ?? "";
   const stem = (text: string) => text.replace(/\.[^.]+$/, "");
   const has = name.toLowerCase();

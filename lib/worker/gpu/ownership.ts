@@ -1,14 +1,14 @@
 /** Determines whether the processes on a GPU belong to this worker. */
 
 /** A process's parent, group and session IDs. */
-export interface Relatives {
+export interface ProcessRelations {
   readonly parent: number;
   readonly group: number;
   readonly session: number;
 }
 
 /** Looks up a process. Returns `undefined` if it has exited or is hidden from us. */
-export type ProcessLookup = (pid: number) => Promise<Relatives | undefined>;
+export type ProcessLookup = (pid: number) => Promise<ProcessRelations | undefined>;
 
 export interface OwnershipOptions {
   /** PIDs of the worker and its jobs. Their descendants and process groups count as ours. */
@@ -61,7 +61,7 @@ async function ownerOf(
 }
 
 /** Reads `/proc/PID/stat` (proc(5)). On systems without it, every process is invisible. */
-export async function linuxProcessLookup(pid: number): Promise<Relatives | undefined> {
+export async function linuxProcessLookup(pid: number): Promise<ProcessRelations | undefined> {
   let text: string;
   try {
     text = await Deno.readTextFile(`/proc/${pid}/stat`);
@@ -76,7 +76,7 @@ export async function linuxProcessLookup(pid: number): Promise<Relatives | undef
 }
 
 /** Reads `PID (NAME) STATE PARENT GROUP SESSION …`. A name may hold spaces and parentheses. */
-export function parseStat(text: string): Relatives | undefined {
+export function parseStat(text: string): ProcessRelations | undefined {
   const [, parent, group, session] =
     /^ \S (\d+) (\d+) (\d+) /.exec(text.slice(text.lastIndexOf(")") + 1)) ?? [];
   if (parent === undefined || group === undefined || session === undefined) return undefined;

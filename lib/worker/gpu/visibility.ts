@@ -1,13 +1,13 @@
 /** Determines which GPUs this process may use from its environment variables. */
 
 /** The identifiers by which a variable can select a GPU. */
-export interface Countable {
+export interface GpuIdentifiers {
   readonly index: number;
   readonly uuid: string | undefined;
 }
 
 /** The usable GPUs, in the order in which the variable lists them. */
-export interface Visible<T extends Countable> {
+export interface Visible<T extends GpuIdentifiers> {
   readonly gpus: readonly T[];
   /** The variable that selected them, as `NAME=value`, if any. */
   readonly by: string | undefined;
@@ -25,7 +25,7 @@ const VARIABLES = [
 ] as const;
 
 /** Returns the GPUs that the environment allows. A variable that is set but empty allows none. */
-export function visibleGpus<T extends Countable>(
+export function visibleGpus<T extends GpuIdentifiers>(
   gpus: readonly T[],
   env: (name: string) => string | undefined,
 ): Visible<T> {
@@ -51,7 +51,7 @@ export function namesSlice(by: string | undefined): boolean {
  * Parses the list as CUDA does (CUDA C++ Programming Guide, "CUDA Environment Variables"): entries
  * are indexes or UUID prefixes, an invalid one ends the list, and a duplicate voids it.
  */
-function chosen<T extends Countable>(gpus: readonly T[], entries: readonly string[]): T[] {
+function chosen<T extends GpuIdentifiers>(gpus: readonly T[], entries: readonly string[]): T[] {
   const found: T[] = [];
   for (const entry of entries) {
     const matching = gpus.filter(({ index, uuid }) =>

@@ -18,7 +18,12 @@ import {
   tailRoutes,
   type VideoRoute,
 } from "../../sleap/labels/videos/resolver.ts";
-import { foreignPathOf, mayBeMeant, nameOf, nearest } from "../../sleap/runner/foreign_path.ts";
+import {
+  foreignPathOf,
+  isPossibleMatch,
+  nameOf,
+  nearest,
+} from "../../sleap/runner/foreign_path.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 
 /** Candidates listed for each missing video. */
@@ -118,10 +123,10 @@ export class WorkerVideos {
     const similar = unknown.length === 0
       ? []
       : await this.#mounts.search((name) =>
-        unknown.some(({ files: [path = ""] }) => mayBeMeant(path, name))
+        unknown.some(({ files: [path = ""] }) => isPossibleMatch(path, name))
       );
     const missing = listed.map(({ files: [path = ""], rejected }) => {
-      const near = similar.filter((file) => mayBeMeant(path, nameOf(file.replace(":", "/"))));
+      const near = similar.filter((file) => isPossibleMatch(path, nameOf(file.replace(":", "/"))));
       const names = rejected.map(({ name }) => name).slice(0, CANDIDATES_MAX);
       return { path, candidates: names.length > 0 ? names : nearest(path, near, CANDIDATES_MAX) };
     });

@@ -9,7 +9,7 @@ import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { bindTrainer, boundVersion } from "../../sleap/runner/trainer_choice.ts";
 import type { JobConditions, JobInquiry } from "../core/jobs/job_question.ts";
 import type { Refused } from "../core/slot/refusal.ts";
-import { bytesHad, type FilePlaces } from "./bytes_had.ts";
+import { bytesHad, type FilePlaces } from "./available_bytes.ts";
 import type { JobGpu } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 

@@ -24,7 +24,7 @@ import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { RESOLVED_NAME, writeResolved } from "../../sleap/labels/resolved_labels.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { describeSubstitution, type Resolution } from "../../sleap/labels/videos/resolver.ts";
-import { learntMap, movedTogether } from "../../sleap/runner/foreign_path.ts";
+import { inferPathMap, relocatedPaths } from "../../sleap/runner/foreign_path.ts";
 import { runnerCalled, runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
@@ -224,7 +224,7 @@ export class JobPreparation {
         shape,
         index,
         files: source?.place
-          ? movedTogether(files, source.place)
+          ? relocatedPaths(files, source.place)
           : files.map((file, at) => origin(match?.paths[at]) ?? file),
         paths: match?.paths,
       }));
@@ -238,7 +238,7 @@ export class JobPreparation {
       if (match === undefined || match.kind === "own") continue;
       notes.add(describeSubstitution(video, match).slice(0, NOTE_LENGTH_MAX));
       const [path = ""] = match.paths;
-      const mapping = learntMap(video.files[0] ?? "", path);
+      const mapping = inferPathMap(video.files[0] ?? "", path);
       if (mapping !== undefined && !isWithin(folder.inputs, path)) {
         learntMaps.set(mapping.from, mapping);
       }

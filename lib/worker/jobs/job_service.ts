@@ -31,11 +31,11 @@ import { WorkerJobs } from "../core/jobs/worker_jobs.ts";
 import type { SlotObstacle } from "../core/slot/slot_input.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { ClientSessions, type ClientSessionsOptions } from "./client_sessions.ts";
-import { JobBench, type JobBenchOptions, type ShutdownMode } from "./job_bench.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
+import { JobExecutor, type JobExecutorOptions, type ShutdownMode } from "./job_executor.ts";
 import { JobPreparation } from "./job_preparation.ts";
+import { findStoredJobs } from "./job_recovery.ts";
 import { JobStore, type JobStoreParts } from "./job_store.ts";
-import { findLeftJobs } from "./job_survivors.ts";
 import { LeftoverWatch } from "./leftover_watch.ts";
 import { StorageCleaner } from "./storage_cleaner.ts";
 
@@ -60,7 +60,7 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly inputsBytesMax?: number | undefined;
   /** Retention of unfetched results. */
   readonly keepDays?: number | undefined;
-  readonly review?: JobBenchOptions["review"];
+  readonly review?: JobExecutorOptions["review"];
   /** Overrides the polling interval of `leftover_watch.ts`. */
   readonly leftoverLookMs?: number | undefined;
   /** Overrides the time for clients to fetch results in `drain.ts`. */
@@ -92,7 +92,7 @@ export class JobService {
   readonly #cleaner: StorageCleaner;
   readonly #examination: JobExamination;
   readonly #tasks: BackgroundTasks;
-  readonly #bench: JobBench;
+  readonly #bench: JobExecutor;
   readonly #leftovers: LeftoverWatch;
   readonly #drained = Promise.withResolvers<void>();
   readonly #ended = new AbortController();
@@ -133,7 +133,7 @@ export class JobService {
     const leftovers = new LeftoverWatch(options, tasks, dispatch);
     this.#examination = new JobExamination(options, { preparation, places, tasks });
     this.#leftovers = leftovers;
-    this.#bench = new JobBench({ ...options, preparation, leftovers }, tasks, dispatch);
+    this.#bench = new JobExecutor({ ...options, preparation, leftovers }, tasks, dispatch);
     const makeRoom = (bytes: number) => cleaner.makeRoom(bytes);
     const sessions = new ClientSessions({
       storedInput: options.storedInput,
@@ -171,7 +171,7 @@ export class JobService {
     const { clock, gpus, log } = this.#options;
     await this.#cache.refresh();
     await this.#bench.takeUp();
-    const { left, unreadable } = await findLeftJobs(this.#archive, clock, log, gpus);
+    const { left, unreadable } = await findStoredJobs(this.#archive, clock, log, gpus);
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });

@@ -15,7 +15,7 @@ import { isPidReused } from "../../os/process_identity.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { settled } from "../trainer/job_process.ts";
 import { type JobGpu, slotsIn } from "./job_gpu.ts";
-import type { UnreadableJob } from "./job_survivors.ts";
+import type { UnreadableJob } from "./job_recovery.ts";
 
 /** Polling interval. Higher: a freed GPU is noticed later; lower: more driver queries. */
 const POLL_MS = 10 * SECOND_MS;

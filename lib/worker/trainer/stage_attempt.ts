@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
-import { Complaint } from "../../sleap/runner/complaint.ts";
+import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import {
   type BatchRetry,
   isOutOfGpuMemory,
@@ -32,7 +32,7 @@ export async function relayOutput(
   child: Deno.ChildProcess,
   output: StageOutput,
 ): Promise<string | undefined> {
-  const complaint = new Complaint();
+  const complaint = new FailureLine();
   let isTrained = false;
   const relay = (stream: ReadableStream<Uint8Array>, print: (line: string) => void) =>
     new TrainerOutput(stream, ({ text }) => {

@@ -16,7 +16,7 @@ import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { bindDescendants, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess } from "../../os/process_identity.ts";
-import { Complaint } from "../../sleap/runner/complaint.ts";
+import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
@@ -115,7 +115,7 @@ class SupervisedTrainer {
   readonly #journal: Deno.FsFile;
   readonly #outputs: readonly TrainerOutput[];
   readonly #limiters: Readonly<Record<PrintedLine["stream"], OutputRateLimiter>>;
-  readonly #complaint = new Complaint();
+  readonly #complaint = new FailureLine();
   #applied: StopRequest | undefined;
   #killTimer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;

@@ -12,7 +12,7 @@ import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { explainStartError } from "../../os/executable.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
-import { Complaint } from "../../sleap/runner/complaint.ts";
+import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import {
   errorQuote,
   type MachineFault,
@@ -198,7 +198,7 @@ async function runOnce(
   plan: RunPlan,
   { ended, limitMs = TRIAL_MS }: TrialOptions,
 ): Promise<Run> {
-  const complaint = new Complaint();
+  const complaint = new FailureLine();
   let device: string | undefined;
   let hasStarted = false;
   let process: PlannedProcess;

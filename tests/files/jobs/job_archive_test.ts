@@ -10,7 +10,7 @@ import { systemClock } from "../../../lib/os/clock.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import { sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { recover } from "../../../lib/worker/core/jobs/recovery.ts";
-import { findLeftJobs } from "../../../lib/worker/jobs/job_survivors.ts";
+import { findStoredJobs } from "../../../lib/worker/jobs/job_recovery.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const INPUTS: Manifest = { files: [] };
@@ -114,7 +114,7 @@ Deno.test("job archive: completed uploads of a job that never ran survive a work
     await Deno.mkdir(join(job.inputs, "a"));
     await Deno.writeTextFile(join(job.inputs, "a", "whole.mp4"), "12345");
     await Deno.writeTextFile(join(job.inputs, "a", "half.mp4"), "123");
-    const { left, unreadable } = await findLeftJobs(archive, systemClock, SILENT_LOG);
+    const { left, unreadable } = await findStoredJobs(archive, systemClock, SILENT_LOG);
     deepEqual([recover(left), unreadable], [{ survivors: [], dismissed: [job.jobId] }, []]);
     await archive.dismiss(job);
     deepEqual(await names(jobs), []);

@@ -11,7 +11,7 @@ import type { TransferMessage } from "../../../lib/protocol/link/transfer_messag
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import type { JobConditions } from "../../../lib/worker/core/jobs/job_question.ts";
-import { JobBench } from "./job_bench.ts";
+import { JobExecutor } from "./job_executor.ts";
 import { JobReplays } from "./job_replays.ts";
 import type { JobSurroundings, SimulatedJobs } from "./job_surroundings.ts";
 import type { Shown, WatchedJob, WatchedJobService } from "./job_watcher.ts";
@@ -34,7 +34,7 @@ type Effect<Type extends JobEffect["type"]> = Extract<JobEffect, { type: Type }>
 export class SimulatedJobService implements WatchedJobService {
   readonly #options: JobSurroundings;
   readonly #jobs: SimulatedJobs;
-  readonly #benches = new Map<JobId, JobBench>();
+  readonly #benches = new Map<JobId, JobExecutor>();
   readonly #inputs: JobInput[] = [];
   readonly #replays: JobReplays;
   readonly #uploads = new Map<JobId, Effect<"receive">>();
@@ -239,7 +239,11 @@ export class SimulatedJobService implements WatchedJobService {
       watcher.begins(this, jobId, disk.runningOn(slots));
       folder.slots = slots;
     };
-    const bench = new JobBench({ ...this.#options, begins, happened: (what) => this.#push(what) });
+    const bench = new JobExecutor({
+      ...this.#options,
+      begins,
+      happened: (what) => this.#push(what),
+    });
     this.#benches.set(jobId, bench);
     bench.begin(folder, told);
   }

@@ -3,9 +3,9 @@
 import { deepEqual, equal } from "node:assert/strict";
 import {
   foreignPathOf,
-  learntMap,
+  inferPathMap,
+  isPossibleMatch,
   mappedPaths,
-  mayBeMeant,
   nearest,
 } from "../../../lib/sleap/runner/foreign_path.ts";
 
@@ -55,7 +55,7 @@ const lessons: [string, string, { from: string; to: string } | undefined][] = [
 ];
 for (const [path, found, wanted] of lessons) {
   Deno.test(`what is learnt of ${path} being at ${found}`, () => {
-    deepEqual(learntMap(path, found), wanted);
+    deepEqual(inferPathMap(path, found), wanted);
   });
 }
 
@@ -82,6 +82,6 @@ const meant: [string, string, boolean][] = [
 ];
 for (const [path, name, wanted] of meant) {
   Deno.test(`${name} ${wanted ? "may" : "cannot"} be meant by ${path}`, () => {
-    equal(mayBeMeant(path, name), wanted);
+    equal(isPossibleMatch(path, name), wanted);
   });
 }

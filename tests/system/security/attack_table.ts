@@ -371,7 +371,7 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Confirm a guess of a small cached file",
     defense: "Only files of 1 MB or more are reported",
     tests: [
-      ["tests/worker/jobs/bytes_had_test.ts", "not small files"],
+      ["tests/worker/jobs/available_bytes_test.ts", "not small files"],
     ],
   },
   {

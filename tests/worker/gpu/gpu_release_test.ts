@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { Gpu, GpuReading, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { awaitRelease, type GpuRelease } from "../../../lib/worker/gpu/gpu_release.ts";
-import type { Relatives } from "../../../lib/worker/gpu/ownership.ts";
+import type { ProcessRelations } from "../../../lib/worker/gpu/ownership.ts";
 
 const TRAINER = 700;
 const GPU: Gpu = {
@@ -21,7 +21,7 @@ const GPU: Gpu = {
   processes: [],
 };
 /** Two orphaned children of the trainer, and an unrelated process. Other PIDs are invisible. */
-const RELATIVES: Readonly<Record<number, Relatives>> = {
+const RELATIVES: Readonly<Record<number, ProcessRelations>> = {
   701: { parent: 1, group: TRAINER, session: TRAINER },
   702: { parent: 1, group: 702, session: TRAINER },
   900: { parent: 899, group: 899, session: 899 },

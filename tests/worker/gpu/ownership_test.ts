@@ -9,7 +9,7 @@ import {
   hasForeignProcess,
   linuxProcessLookup,
   parseStat,
-  type Relatives,
+  type ProcessRelations,
 } from "../../../lib/worker/gpu/ownership.ts";
 import { until } from "../../support/condition.ts";
 
@@ -30,7 +30,7 @@ const FAMILY: Readonly<Record<number, readonly [number, number, number]>> = {
   401: [401, 401, 401],
 };
 
-function lookUp(pid: number): Promise<Relatives | undefined> {
+function lookUp(pid: number): Promise<ProcessRelations | undefined> {
   const row = FAMILY[pid];
   if (row === undefined) return Promise.resolve(undefined);
   const [parent, group, session] = row;

@@ -11,7 +11,7 @@
 import {
   foreignPathOf,
   mappedPaths,
-  movedTogether,
+  relocatedPaths,
   sharedTail,
 } from "../../runner/foreign_path.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
@@ -203,7 +203,7 @@ async function verify<Video extends Reference>(
 
 /** For each file of a match: which file it takes, and on behalf of which original. */
 function claimsOf({ files, scope, place }: Reference, { paths, rank }: Match) {
-  const originals = place === undefined ? files : movedTogether(files, place);
+  const originals = place === undefined ? files : relocatedPaths(files, place);
   return files.map((file, index) => {
     const { root, parts } = foreignPathOf(originals[index] ?? file);
     return { file, rank, target: paths[index], identity: `${root || scope}:${parts.join("/")}` };

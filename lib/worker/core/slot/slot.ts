@@ -26,8 +26,8 @@ import { expectedEnd, paceAfter } from "../output/pace.ts";
 import { refusalMessage, type Refused } from "./refusal.ts";
 import type { SlotEffect } from "./slot_effect.ts";
 import type { Request, SlotInput, SlotObstacle, Verdict } from "./slot_input.ts";
+import { busyHint, soleEpochsMax, verdictFields } from "./slot_messages.ts";
 import type { Leased, Running, SlotState } from "./slot_state.ts";
-import { busyHint, soleEpochsMax, verdictFields } from "./slot_words.ts";
 
 /** A lease's idle timeout. Higher: a vanished client blocks the slot for longer. */
 export const LEASE_MS = 15_000;

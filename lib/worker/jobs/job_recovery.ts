@@ -13,7 +13,7 @@ export interface UnreadableJob {
   readonly why: string;
 }
 
-export interface LeftJobs {
+export interface StoredJobs {
   readonly left: readonly RecoveredJob[];
   readonly unreadable: readonly UnreadableJob[];
 }
@@ -22,12 +22,12 @@ export interface LeftJobs {
  * Scans the jobs folder and repairs truncated event logs and verdicts. Unreadable folders are
  * logged and returned separately.
  */
-export async function findLeftJobs(
+export async function findStoredJobs(
   archive: JobArchive,
   clock: Clock,
   log: Log,
   gpus: readonly JobGpu[] = [],
-): Promise<LeftJobs> {
+): Promise<StoredJobs> {
   const left: RecoveredJob[] = [];
   const unreadable: UnreadableJob[] = [];
   for (const folder of await archive.all()) {

@@ -1,7 +1,7 @@
 /** Tests choosing the output line that explains a trainer's failure. */
 
 import { equal } from "node:assert/strict";
-import { Complaint } from "../../../lib/sleap/runner/complaint.ts";
+import { FailureLine } from "../../../lib/sleap/runner/failure_line.ts";
 import { retryNotice } from "../../../lib/sleap/runner/out_of_memory.ts";
 
 const outputs: [string, string[], string][] = [
@@ -58,7 +58,7 @@ const outputs: [string, string[], string][] = [
 ];
 for (const [what, lines, text] of outputs) {
   Deno.test(`a trainer's error line: ${what}`, () => {
-    const complaint = new Complaint();
+    const complaint = new FailureLine();
     for (const line of lines) complaint.push(line);
     equal(complaint.text, text);
   });

@@ -16,7 +16,7 @@ const IMPORT_FRAME =
  * Scans a trainer's stderr line by line. It keeps the last line that names an exception, since
  * advice may follow it, such as PyTorch's on debugging. Without one, it keeps the last line.
  */
-export class Complaint {
+export class FailureLine {
   #last = "";
   #error: string | undefined;
   /** The package whose import the current traceback has reached. */

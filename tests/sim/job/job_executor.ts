@@ -1,6 +1,6 @@
 /**
  * Runs one job on a simulated worker: starts or adopts its trainer, and reports its output and
- * exit. It is the counterpart of `lib/worker/jobs/job_bench.ts`.
+ * exit. It is the counterpart of `lib/worker/jobs/job_executor.ts`.
  */
 
 import type { JobId } from "../../../lib/base/id.ts";
@@ -26,7 +26,7 @@ import { JobTrainer } from "./job_trainer.ts";
 const PREPARE_MS_MAX = 300;
 const LOOK_MS_MAX = 50;
 
-export interface JobBenchOptions {
+export interface JobExecutorOptions {
   readonly timeline: Timeline;
   readonly random: Random;
   /** Schedules an action in the worker's process. */
@@ -42,13 +42,13 @@ export function resultsOf(jobId: JobId): Manifest {
 }
 
 /** The runner of one job in one incarnation of a worker. */
-export class JobBench {
-  readonly #options: JobBenchOptions;
+export class JobExecutor {
+  readonly #options: JobExecutorOptions;
   #folder: JobFolder | undefined;
   #stopRequest: JobEnding | undefined;
   #told: ReportedOutput = { outputBytes: 0, rows: 0 };
 
-  constructor(options: JobBenchOptions) {
+  constructor(options: JobExecutorOptions) {
     this.#options = options;
   }
 

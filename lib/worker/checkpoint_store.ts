@@ -18,7 +18,7 @@ import {
  */
 const ENTRIES_MAX = 100;
 
-export class CheckpointShelf {
+export class CheckpointStore {
   readonly #written: string;
   readonly #resumed: string;
   readonly #shelf: string;

@@ -42,7 +42,7 @@ const STATES = {
 } as const;
 
 /** Identifies the worker and where it stores its records. */
-export interface WorkerBooksOptions {
+export interface WorkerAccountingOptions {
   readonly room: RoomAccess;
   readonly identity: PeerIdentity;
   readonly name: string;
@@ -51,7 +51,7 @@ export interface WorkerBooksOptions {
   readonly log: Log;
 }
 
-export class WorkerBooks implements RecordListener, AsyncDisposable {
+export class WorkerAccounting implements RecordListener, AsyncDisposable {
   /** The worker's log, which also writes to its timeline. */
   readonly log: Log;
   readonly #self: PeerId;
@@ -67,7 +67,11 @@ export class WorkerBooks implements RecordListener, AsyncDisposable {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  private constructor(options: WorkerBooksOptions, file: TimelineFile, earlier: TimelineEntry[]) {
+  private constructor(
+    options: WorkerAccountingOptions,
+    file: TimelineFile,
+    earlier: TimelineEntry[],
+  ) {
     const { room: { roomId }, identity, home } = options;
     const self = identity.peerIdOf(options.name);
     const signer = nodeSigner(identity);
@@ -93,11 +97,11 @@ export class WorkerBooks implements RecordListener, AsyncDisposable {
   }
 
   /** Loads this installation's records of the room. Call it while holding the worker's folder. */
-  static async open(options: WorkerBooksOptions): Promise<WorkerBooks> {
+  static async open(options: WorkerAccountingOptions): Promise<WorkerAccounting> {
     const { room, identity, name, home, log } = options;
     const folder = recordFolder(home, room.roomId, "timelines");
     const file = new TimelineFile(folder, identity.peerIdOf(name), log);
-    const books = new WorkerBooks(options, file, await file.open(clock.wallMs()));
+    const books = new WorkerAccounting(options, file, await file.open(clock.wallMs()));
     const started = `The worker started, version ${SOFTWARE_VERSION}`;
     books.#recorder.write("info", started, { event: "worker_started" });
     await books.#ledgerFiles.load();

@@ -6,7 +6,7 @@ import { FileCache } from "../../../lib/files/transfer/file_cache.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import type { FileEntry } from "../../../lib/protocol/job/manifest.ts";
 import { mountLabelSchema } from "../../../lib/protocol/job/mount.ts";
-import { bytesHad } from "../../../lib/worker/jobs/bytes_had.ts";
+import { bytesHad } from "../../../lib/worker/jobs/available_bytes.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const MIB = 1024 * 1024;

@@ -41,7 +41,7 @@ const WARM_NAME = "warm";
 /** Whether a stopping worker ends its trainers, or leaves them running for its next start. */
 export type ShutdownMode = "end_job" | "leave_job";
 
-export interface JobBenchOptions {
+export interface JobExecutorOptions {
   /** The worker's folder. */
   readonly folder: string;
   readonly executables: Executables;
@@ -59,7 +59,7 @@ export interface JobBenchOptions {
 }
 
 /** A run whose trainer has ended. */
-export interface EndedRun extends Pick<BenchJob, "spec" | "slots"> {
+export interface EndedRun extends Pick<ExecutedJob, "spec" | "slots"> {
   /** Reads the list of its input files. */
   readonly inputs: () => Promise<Manifest | undefined>;
   readonly gpuUuids: readonly string[];
@@ -69,10 +69,10 @@ export interface EndedRun extends Pick<BenchJob, "spec" | "slots"> {
 }
 
 /** A job to run. `reported` is set if it was recovered after a restart. */
-export type BenchJob = Omit<Extract<JobEffect, { type: "run" }>, "type">;
+export type ExecutedJob = Omit<Extract<JobEffect, { type: "run" }>, "type">;
 
-export class JobBench {
-  readonly #options: JobBenchOptions;
+export class JobExecutor {
+  readonly #options: JobExecutorOptions;
   readonly #tasks: BackgroundTasks;
   readonly #dispatch: (input: JobInput) => void;
   readonly #runs = new Map<JobId, JobRun>();
@@ -83,7 +83,7 @@ export class JobBench {
   readonly #stopped = new AbortController();
 
   constructor(
-    options: JobBenchOptions,
+    options: JobExecutorOptions,
     tasks: BackgroundTasks,
     dispatch: (input: JobInput) => void,
   ) {
@@ -105,7 +105,7 @@ export class JobBench {
   }
 
   /** Starts a job, or reattaches to one from before a restart. */
-  begin(job: BenchJob, folder: JobFolder): void {
+  begin(job: ExecutedJob, folder: JobFolder): void {
     const { owner, spec, reported } = job;
     if (reported !== undefined) return this.#launch(job, folder, { type: "adopted", reported });
     const { preparation, executables } = this.#options;
@@ -153,7 +153,7 @@ export class JobBench {
     return slots.flatMap((slot) => this.#options.gpus?.[slot] ?? []);
   }
 
-  #launch({ jobId, owner, slots, spec }: BenchJob, folder: JobFolder, from: RunOrigin): void {
+  #launch({ jobId, owner, slots, spec }: ExecutedJob, folder: JobFolder, from: RunOrigin): void {
     const { clock, log, executables, sandbox } = this.#options;
     const taskId = jobOfRunId(jobId);
     const job = `${owner.client_id} ${parentJobId(taskId)}`;

@@ -3,7 +3,7 @@
 import { equal } from "node:assert/strict";
 import { isJobId } from "../../../lib/base/id.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
-import { shutdownMessage, type ShutdownPolicy } from "../../../lib/worker/jobs/leaving.ts";
+import { shutdownMessage, type ShutdownPolicy } from "../../../lib/worker/jobs/shutdown_policy.ts";
 
 const JOB = "job-abcdefghijkl";
 if (!isJobId(JOB)) throw new Error("Expected a job id");
