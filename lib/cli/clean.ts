@@ -17,7 +17,7 @@ import {
   workerUsage,
 } from "../keeper/disk_usage.ts";
 import type { UsageKind } from "../keeper/retention_pass.ts";
-import { freeBytes } from "../os/disk_room.ts";
+import { freeBytes } from "../os/disk_space.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { installationFolder, loadConfig } from "../settings/config.ts";

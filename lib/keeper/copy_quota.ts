@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { systemClock } from "../os/clock.ts";
-import { diskAmount, freeBytes } from "../os/disk_room.ts";
+import { diskAmount, freeBytes } from "../os/disk_space.ts";
 import { infoIfPresent, namesIn } from "../os/folder_content.ts";
 
 /** The share of the disk up to which inputs are taken. */

@@ -14,7 +14,7 @@ import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { Claims } from "../os/claims.ts";
 import { within } from "../os/deadline.ts";
-import { SPARE_BYTES } from "../os/disk_room.ts";
+import { SPARE_BYTES } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { renamePath } from "../os/platform/renaming.ts";

@@ -11,7 +11,7 @@ import type { IceServer } from "../net/link/lifecycle/link.ts";
 import type { NativeLibrary } from "../net/link/webrtc/native_library.ts";
 import { withinOr } from "../os/deadline.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { freeBytes } from "../os/disk_room.ts";
+import { freeBytes } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { renamePath } from "../os/platform/renaming.ts";

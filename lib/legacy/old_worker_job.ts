@@ -6,7 +6,7 @@ import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
 import { MINUTE_MS } from "../base/time.ts";
 import { within } from "../os/deadline.ts";
-import { freeBytes } from "../os/disk_room.ts";
+import { freeBytes } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { randomName } from "../os/random_ids.ts";
 import type { RoomAccess } from "../settings/config.ts";

@@ -11,7 +11,7 @@ import { DAY_MS, formatDuration, HOUR_MS, MINUTE_MS } from "../../lib/base/time.
 import { parseTime, parseTimeOrDuration } from "../../lib/cli/option/time_value.ts";
 import { requireValue } from "../../lib/cli/option/typed_value.ts";
 import { localTime } from "../../lib/cli/terminal/local_time.ts";
-import { diskAmount } from "../../lib/os/disk_room.ts";
+import { diskAmount } from "../../lib/os/disk_space.ts";
 
 const SEEDED = { seed: 1, numRuns: 300 };
 const at = (local: string): number => new Date(local).getTime();

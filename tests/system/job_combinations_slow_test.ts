@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import type { Line, Program } from "../../lib/demo/lab/program.ts";
-import { freeBytes } from "../../lib/os/disk_room.ts";
+import { freeBytes } from "../../lib/os/disk_space.ts";
 import { namesIn } from "../../lib/os/folder_content.ts";
 import { pairTrainer } from "../web/pair_trainer.ts";
 import { eventually } from "./harness/condition.ts";

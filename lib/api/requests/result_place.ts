@@ -5,7 +5,7 @@
 import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
-import { diskAmount, freeBytes } from "../../os/disk_room.ts";
+import { diskAmount, freeBytes } from "../../os/disk_space.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { decodeFileName } from "../../protocol/name/name_encoding.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";

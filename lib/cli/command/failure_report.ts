@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import { safeMessage } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
-import { isFullDisk } from "../../os/disk_room.ts";
+import { isFullDisk } from "../../os/disk_space.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";

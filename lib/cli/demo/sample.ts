@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { makeWhole } from "../../os/disk/whole_file.ts";
-import { isFullDisk } from "../../os/disk_room.ts";
+import { isFullDisk } from "../../os/disk_space.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 
 const EXTENSION = ".pkg.slp";

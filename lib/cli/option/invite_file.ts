@@ -2,7 +2,7 @@
 
 import { sharedMode } from "../../base/file_mode.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { isFullDisk } from "../../os/disk_room.ts";
+import { isFullDisk } from "../../os/disk_space.ts";
 import { writeFlushedSync } from "../../os/platform/flushing.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 

@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import { dialPort } from "../../net/paths/direct_dial.ts";
-import { diskAmount } from "../../os/disk_room.ts";
+import { diskAmount } from "../../os/disk_space.ts";
 import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { LinkedSession } from "../room/linked_session.ts";

@@ -1,7 +1,7 @@
 /** Checks a worker's health from its room state and its disk report. */
 
 import { formatDuration } from "../../base/time.ts";
-import { diskAmount } from "../../os/disk_room.ts";
+import { diskAmount } from "../../os/disk_space.ts";
 import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { appleGpuModel, isLockedByOthers } from "../../protocol/worker/gpu_fit.ts";

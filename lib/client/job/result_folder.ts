@@ -11,7 +11,7 @@ import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
-import { type DiskErrorContext, explainDiskError } from "../../os/disk_room.ts";
+import { type DiskErrorContext, explainDiskError } from "../../os/disk_space.ts";
 import { removeTemporary } from "../../os/file_removal.ts";
 import { type FileLock, tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";

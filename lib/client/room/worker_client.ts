@@ -10,7 +10,7 @@ import { FileSender, type SendOptions } from "../../files/transfer/file_sender.t
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
-import { SPARE_BYTES } from "../../os/disk_room.ts";
+import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { newRequestId } from "../../os/random_ids.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";

@@ -2,7 +2,7 @@
 
 import { SECOND_MS } from "../../base/time.ts";
 import { withinOr } from "../../os/deadline.ts";
-import { freeBytes, SPARE_BYTES } from "../../os/disk_room.ts";
+import { freeBytes, SPARE_BYTES } from "../../os/disk_space.ts";
 import { type DiskReport, REPORTED_MOUNTS_MAX } from "../../protocol/link/disk_message.ts";
 import type { MountTable } from "./mount_table.ts";
 

@@ -10,7 +10,7 @@
 
 import { basename, join } from "node:path";
 import { isSha256, type Sha256 } from "../../base/id.ts";
-import { freeBytes } from "../../os/disk_room.ts";
+import { freeBytes } from "../../os/disk_space.ts";
 import { readIfPresent } from "../../os/file_bytes.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";

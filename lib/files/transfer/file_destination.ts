@@ -5,7 +5,7 @@
 
 import { randomUUID } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
-import { type DiskErrorContext, freeBytes, requireFreeSpace } from "../../os/disk_room.ts";
+import { type DiskErrorContext, freeBytes, requireFreeSpace } from "../../os/disk_space.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { type LinkCalls, trySymlink } from "../../os/platform/links.ts";
 import { renamePath } from "../../os/platform/renaming.ts";

@@ -9,7 +9,7 @@ import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
-import { explainDiskError } from "../../os/disk_room.ts";
+import { explainDiskError } from "../../os/disk_space.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { TransferMessage, TransferPurpose } from "../../protocol/link/transfer_message.ts";
 import { BLOCK_BYTES } from "../core/block.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import { formatBytes } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { freeBytes } from "../../os/disk_room.ts";
+import { freeBytes } from "../../os/disk_space.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { installedBuild, type TorchSource } from "../core/torch_build.ts";
 import { environmentProgram } from "../trainer/managed_trainers.ts";

@@ -16,7 +16,7 @@ import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { Claims } from "../../os/claims.ts";
 import { within } from "../../os/deadline.ts";
-import { SPARE_BYTES } from "../../os/disk_room.ts";
+import { SPARE_BYTES } from "../../os/disk_space.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";

@@ -13,7 +13,7 @@ import type { PartFile } from "../../files/transfer/part_file.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
-import { freeBytes, SPARE_BYTES } from "../../os/disk_room.ts";
+import { freeBytes, SPARE_BYTES } from "../../os/disk_space.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 
 /** Maximum concurrent uploads, and maximum waiting parts. Each may hold a 30 MB hashing thread. */

@@ -13,7 +13,7 @@ import { MapMemory } from "../../files/mounts/map_memory.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { measureLeftovers } from "../../files/transfer/file_destination.ts";
 import { within } from "../../os/deadline.ts";
-import { diskAmount, SPARE_BYTES } from "../../os/disk_room.ts";
+import { diskAmount, SPARE_BYTES } from "../../os/disk_space.ts";
 import { isExecutable } from "../../os/executable.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";

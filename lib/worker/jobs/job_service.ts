@@ -17,7 +17,7 @@ import type { KeptTasks } from "../../keeper/retention_pass.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { Claims } from "../../os/claims.ts";
-import { SPARE_BYTES } from "../../os/disk_room.ts";
+import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";

@@ -11,7 +11,7 @@ import {
   reviewWorkerFolder,
 } from "../../keeper/retention_pass.ts";
 import type { FileCache } from "../../files/transfer/file_cache.ts";
-import { freeBytes } from "../../os/disk_room.ts";
+import { freeBytes } from "../../os/disk_space.ts";
 import { bytesIn } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 

@@ -4,7 +4,7 @@ import { deepEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { DiskProbe } from "../../../lib/files/mounts/disk_probe.ts";
 import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
-import { freeBytes, SPARE_BYTES } from "../../../lib/os/disk_room.ts";
+import { freeBytes, SPARE_BYTES } from "../../../lib/os/disk_space.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("disk probe: readable, empty and missing mounts", () =>

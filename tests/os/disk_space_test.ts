@@ -3,7 +3,7 @@
 import { equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { Failure } from "../../lib/base/failure.ts";
-import { explainDiskError, freeBytes, isFullDisk } from "../../lib/os/disk_room.ts";
+import { explainDiskError, freeBytes, isFullDisk } from "../../lib/os/disk_space.ts";
 import { PLATFORM, PLATFORMS } from "../../lib/os/platform/platform.ts";
 import { withFolder } from "../support/condition.ts";
 
