@@ -55,7 +55,7 @@ export class ProbeLink implements AsyncDisposable {
       options: only,
     }, {
       outlivesSignal: true,
-      invited: (port) => invitation.port = port,
+      portOffered: (port) => invitation.port = port,
     });
     return new ProbeLink(link, options, invitation);
   }

@@ -61,10 +61,10 @@ type Unsent<Request> = Request extends unknown ? Omit<Request, "request_id"> : n
 type OfType<Type> = Extract<FromWorker, { type: Type }>;
 
 /** Receives what a worker sends, and what happens to the connection. */
-export type Subscriber = Partial<Omit<WorkerLinkHandlers, "data" | "invited">>;
+export type Subscriber = Partial<Omit<WorkerLinkHandlers, "data" | "portOffered">>;
 
 /** The first subscriber, which misses nothing, and how the connection is opened. */
-export interface OpenOptions extends Subscriber, Pick<WorkerLinkHandlers, "invited"> {
+export interface OpenOptions extends Subscriber, Pick<WorkerLinkHandlers, "portOffered"> {
   /** Whether the signal aborts only the dial. An interrupted command may still have something to send. */
   readonly outlivesSignal?: boolean;
 }
@@ -120,7 +120,7 @@ export class WorkerClient implements AsyncDisposable {
   static async open(
     worker: PeerId,
     { session, backend, options }: WorkerReach,
-    { invited, outlivesSignal = false, ...subscriber }: OpenOptions = {},
+    { portOffered, outlivesSignal = false, ...subscriber }: OpenOptions = {},
   ): Promise<WorkerClient> {
     const parked = WorkerClient.#parked.get(session);
     const isParked = parked?.client.worker === worker && parked.client.isOpen;
@@ -135,7 +135,7 @@ export class WorkerClient implements AsyncDisposable {
       moved: () => client.#subscribers.forEach((one) => one.moved?.()),
       stalled: (isStalled) => client.#subscribers.forEach((one) => one.stalled?.(isStalled)),
       lost: (failure) => client.#end(failure),
-      invited,
+      portOffered,
     }, options);
     if (outlivesSignal) return client;
     options.signal.addEventListener("abort", close, { once: true });

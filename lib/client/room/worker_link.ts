@@ -51,7 +51,7 @@ export interface WorkerLinkHandlers {
   /** The worker has been silent for some seconds, or has recovered. */
   stalled?(isStalled: boolean): void;
   /** The worker has announced its direct port. Without this handler, the port is dialled. */
-  readonly invited?: ((port: DirectPortMessage) => void) | undefined;
+  readonly portOffered?: ((port: DirectPortMessage) => void) | undefined;
   /** The worker is lost, or the link was closed. Called exactly once. */
   lost(failure: Failure): void;
 }
@@ -191,7 +191,7 @@ export class WorkerLink {
     handlers: WorkerLinkHandlers,
     options: WorkerLinkOptions,
   ): Promise<WorkerLink | undefined> {
-    const port = handlers.invited === undefined ? session.reachedPort(worker) : undefined;
+    const port = handlers.portOffered === undefined ? session.reachedPort(worker) : undefined;
     if (port === undefined) return undefined;
     const how = { ...options, limitMs: REDIAL_MS, isNear: false, id: newLinkId() };
     const limit = AbortSignal.any([options.signal, AbortSignal.timeout(REDIAL_MS)]);
@@ -291,9 +291,9 @@ export class WorkerLink {
     const { message } = decoded;
     if (message.type === "direct_port") {
       if (this.link.hello !== undefined) this.#dialBack.offered(this.link.hello.metadata);
-      return handlers.invited === undefined
-        ? void this.link.invited(() => this.#dialPort(message))
-        : handlers.invited(message);
+      return handlers.portOffered === undefined
+        ? void this.link.dialOfferedPort(() => this.#dialPort(message))
+        : handlers.portOffered(message);
     }
     if (message.type === "members_removed") {
       return void this.#session.membership.learn(message.removals);

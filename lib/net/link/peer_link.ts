@@ -148,7 +148,7 @@ export class PeerLink {
    * Handles the peer's announcement of its port, to which `dial` opens a path. Only one is allowed,
    * or the peer could make us connect anywhere, any number of times.
    */
-  async invited(dial: () => Promise<LinkBackend | undefined>): Promise<void> {
+  async dialOfferedPort(dial: () => Promise<LinkBackend | undefined>): Promise<void> {
     if (this.#isInvited) return this.close("The peer announced more than one port");
     this.#isInvited = true;
     const path = await dial();

@@ -252,7 +252,7 @@ export class LinkHub {
     // relay.
     const sparesRelay = link.hello?.role === "worker" && isRelayed(link.backend);
     if (this.#invitations === undefined && !sparesRelay) return;
-    void link.invited(() => dialPort(message));
+    void link.dialOfferedPort(() => dialPort(message));
   }
 
   /** Handles another worker's data frame, which belongs to a relayed link. */

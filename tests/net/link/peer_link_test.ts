@@ -315,7 +315,7 @@ Deno.test("a peer that announces several ports gets a connection only to the fir
   const [a, b] = await pair();
   let dials = 0;
   const dial = () => Promise.resolve(void dials++);
-  for (let count = 0; count < 3; count++) await a.link.invited(dial);
+  for (let count = 0; count < 3; count++) await a.link.dialOfferedPort(dial);
   await settled();
   equal(dials, 1);
   match(b.events.at(-1) ?? "", /The peer announced more than one port/);
