@@ -10,7 +10,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { outcomeOf } from "../../client/core/job_state.ts";
 import type { JobResult } from "../../client/job/following.ts";
-import { JobRecords } from "../../client/job/job_records.ts";
+import { downloadPlace, JobRecords } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { namesIn } from "../../os/folder_content.ts";
@@ -120,9 +120,10 @@ export class LocalStore {
   ): Promise<JobResult | undefined> {
     const known = await this.runs.find(id);
     if (known?.home === undefined || (hasSucceeded && known.standing !== "done")) return undefined;
-    const { job_id: jobId, worker, heard, home, fetched_to: last } = known;
+    const { job_id: jobId, worker, heard, home } = known;
+    const last = downloadPlace(known);
     const { outputFolder, layout } = target ??
-      { outputFolder: last?.folder ?? known.output_folder, layout: (last ?? known).layout };
+      { outputFolder: last.folder, layout: last.layout };
     const found = await new ResultFolder(outputFolder, jobId, layout).find(home);
     return found && { jobId, worker, ...found, ...outcomeOf(heard) };
   }
