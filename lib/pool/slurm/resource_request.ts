@@ -23,13 +23,13 @@ const MEMORY_OPTION = /^--mem(=|$|-per)/;
 const MEMORY_VARIABLE = /^SBATCH_MEM_PER_(CPU|GPU|NODE)$/;
 
 /** Where Slurm would run a job. */
-export interface Placement {
+export interface SlurmPlacement {
   readonly cpus: number;
   readonly partition: string;
 }
 
 /** Parses the message of `sbatch --test-only`. */
-export function parsePlacement(message: string): Placement | undefined {
+export function parsePlacement(message: string): SlurmPlacement | undefined {
   const [, cpus, partition] = /using (\d+) processors .*in partition ([^\s;,]+)/.exec(message) ??
     [];
   return partition === undefined ? undefined : { cpus: Number(cpus), partition };
