@@ -26,6 +26,8 @@ export interface Stage {
   readonly command: RunnerCommand;
   /** Whether it also runs after a failed or stopped stage. Its own failure is only a warning. */
   readonly isCleanup?: boolean;
+  /** Whether it never uses a GPU. A run releases its GPU once only such stages remain. */
+  readonly isCpuOnly?: boolean;
   /** Set if the results are delivered even if it fails. */
   readonly optional?: OptionalStage;
   /** Which of {@linkcode RunnerJob.models} it trains. */
