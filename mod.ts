@@ -21,12 +21,17 @@ export type {
   PublicModelMetrics as ModelMetrics,
   PublicPredictionSummary as PredictionSummary,
   PublicRoom as Room,
+  QualityFigures,
+  QualityFlag,
+  QualityFlagKind,
+  QualityRange,
   Results,
   StopOptions,
   SubmittedJob,
   TaskStatus,
   TrackOptions,
   TrainOptions,
+  VideoQuality,
 } from "./lib/api/public/contract.ts";
 export { Failure, type FailureKind, TrainerFailure } from "./lib/base/failure.ts";
 export { UsageError, type UsageErrorKind } from "./lib/base/usage_error.ts";

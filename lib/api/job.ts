@@ -5,6 +5,7 @@ import { SECOND_MS } from "../base/time.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { type JobEnding, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
+import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,
   type Observer,
@@ -41,6 +42,7 @@ import { endJob, type EndOptions, type EndReport } from "./tasks/job_ending.ts";
 import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
 import { attendedJobs, findView, viewWithId } from "./tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
+import type { JobQuality } from "./tasks/job_quality.ts";
 import { attendJobs, findTasks, knownTasks, stillQueued, taskIds } from "./tasks/job_tasks.ts";
 import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
@@ -57,6 +59,7 @@ export class Job implements PublicJob {
   readonly id: JobId;
   readonly #room: RoomConnection;
   #submitter: JobSubmitter | undefined;
+  #quality: JobQuality | undefined;
 
   /** @param source An earlier job's ID, or a plan that {@linkcode follow} or {@linkcode detach} submits. */
   constructor(source: JobId | PreparedPlan, room: RoomConnection) {
@@ -82,6 +85,12 @@ export class Job implements PublicJob {
   readonly cancel = async (): Promise<void> => void await this.end("cancel");
 
   readonly download = (options: DownloadOptions = {}): Promise<Results> => this.#download(options);
+
+  readonly quality = async (options: DownloadOptions = {}): Promise<VideoQuality[]> => {
+    const { JobQuality } = await import("./tasks/job_quality.ts");
+    this.#quality ??= new JobQuality(this.id, this.#room.store, () => this.#attend());
+    return await this.#quality.rows(options);
+  };
 
   /**
    * Returns the state of the job and of each task.

@@ -101,6 +101,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     link: [],
   },
   "lib/sleap": {
+    quality: ["labels", "runner"],
     labels: ["runner", "config"],
     runner: ["config", "python"],
     config: [],

@@ -1,5 +1,15 @@
 /** The types of the public API. Later releases may add fields and event types, and remove none. */
 
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+
+export type {
+  QualityFigures,
+  QualityFlag,
+  QualityFlagKind,
+  QualityRange,
+  VideoQuality,
+} from "../../sleap/quality/video_quality.ts";
+
 /** How {@linkcode connect} finds its room. */
 export interface ConnectOptions {
   /** The room's invite. The default is the room that `sleap-rtc` would use. */
@@ -148,6 +158,13 @@ export interface PublicJob {
    * @throws {Failure} If the job fails or is cancelled. A batch first downloads its other videos.
    */
   download(options?: DownloadOptions): Promise<Results>;
+  /**
+   * Returns the quality table of a prediction, with a row for each video. It neither waits nor
+   * downloads: it reads the results in `output` or their default place, or else asks a worker.
+   *
+   * @throws {UsageError} If the job is no prediction.
+   */
+  quality(options?: DownloadOptions): Promise<VideoQuality[]>;
 }
 
 /** What to stop. */

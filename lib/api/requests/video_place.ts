@@ -1,13 +1,15 @@
 /** Names one video's results in a shared folder after that video: `trial1.predictions.slp`. */
 
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
+import { QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
 /** The destination of one video's results. */
@@ -46,13 +48,19 @@ export class VideoPlace {
     return runId !== undefined && isJobId(runId) ? jobOfRunId(runId) : undefined;
   }
 
-  /** Returns the warnings of the job that made the predictions. */
-  async warnings(): Promise<string[]> {
+  /** Returns the results that came with the predictions. A user may have deleted some. */
+  async results(): Promise<ResultFiles> {
     const record = await readProvenance(provenancePathOf(this.predictions));
     const folder = dirname(this.predictions);
-    // A user who has read the warnings may have deleted them.
-    const files = record?.results.filter(({ path }) => existsSync(join(folder, path))) ?? [];
-    return await readWarnings({ folder, files });
+    // Only the computer that submitted the job writes a provenance record.
+    const listed = record?.results ??
+      [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
+    return { folder, files: listed.filter(({ path }) => existsSync(join(folder, path))) };
+  }
+
+  /** Returns the warnings of the job that made the predictions. */
+  async warnings(): Promise<string[]> {
+    return await readWarnings(await this.results());
   }
 
   /** @throws {Error} If downloaded predictions had to be saved under another name. */

@@ -4,7 +4,7 @@ import type { JobId } from "../../base/id.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { resultStems } from "../requests/result_stems.ts";
 import { VideoPlace } from "../requests/video_place.ts";
-import type { SubmittedTask } from "../view/submission_record.ts";
+import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 
 /** One video of a batch. */
 export interface VideoEntry {
@@ -21,21 +21,42 @@ export async function batchVideos(
   { store, keeper }: JobContext,
   output: string | undefined,
 ): Promise<VideoEntry[]> {
-  const entries = (await store.submission(batchId))?.tasks;
-  const listed = entries ?? keeper.tasksOf(batchId)
-    .map(({ info: { id, name, subfolder } }) => ({
-      id,
-      name,
-      subfolder,
-      package: name.replaceAll("\\", "/"),
-    }));
-  const subfolders = listed.some(({ subfolder }) => subfolder !== undefined)
-    ? listed.map(({ subfolder = "" }) => subfolder)
-    : undefined;
-  const stems = resultStems(listed.map((task) => task.package), output ?? batchId, subfolders);
-  return listed.map(({ id, name }, at) => {
-    const entry = entries?.[at];
-    const stem = (output === undefined ? entry?.stem : undefined) ?? stems[at] ?? id;
+  const submission = await store.submission(batchId);
+  if (submission !== undefined) return submittedVideos(submission, output);
+  const listed = keeper.tasksOf(batchId).map(({ info: { id, name, subfolder } }) => ({
+    id,
+    name,
+    subfolder,
+    package: name.replaceAll("\\", "/"),
+  }));
+  const stems = stemsIn(output ?? batchId, listed);
+  return listed.map(({ id, name }, at) => ({
+    id,
+    name,
+    entry: undefined,
+    place: new VideoPlace(stems[at] ?? id),
+  }));
+}
+
+/** Returns the videos of a batch that was submitted from this computer, in order. */
+export function submittedVideos(
+  { job_id, tasks }: Submission,
+  output: string | undefined,
+): VideoEntry[] {
+  const stems = stemsIn(output ?? job_id, tasks);
+  return tasks.map((entry, at) => {
+    const { id, name } = entry;
+    const stem = (output === undefined ? entry.stem : undefined) ?? stems[at] ?? id;
     return { id, name, entry, place: new VideoPlace(stem) };
   });
+}
+
+function stemsIn(
+  folder: string,
+  videos: readonly { readonly package: string; readonly subfolder?: string | undefined }[],
+): readonly string[] {
+  const subfolders = videos.some(({ subfolder }) => subfolder !== undefined)
+    ? videos.map(({ subfolder = "" }) => subfolder)
+    : undefined;
+  return resultStems(videos.map((video) => video.package), folder, subfolders);
 }

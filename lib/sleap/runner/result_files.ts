@@ -25,3 +25,11 @@ export function isPredictionsFile(path: string): boolean {
 export function isExportedTable(path: string): boolean {
   return /\.(csv|h5|nwb)$/.test(path);
 }
+
+/** The measurements of a prediction. Like {@linkcode WARNINGS_NAME}, it sorts after the predictions. */
+export const QUALITY_NAME = "sleap-rtc-quality.json";
+
+/** Returns whether the file is a job's {@linkcode QUALITY_NAME}, under the name that it was saved as. */
+export function isQualityFile(path: string): boolean {
+  return /(?:^|[/.])sleap-rtc-quality(?:\.job-[a-z0-9]+)?\.json$/.test(path);
+}

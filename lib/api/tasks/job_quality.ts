@@ -1,0 +1,172 @@
+/** Collects the quality records of a job's predictions, from this computer or from workers. */
+
+import { existsSync } from "node:fs";
+import { Failure } from "../../base/failure.ts";
+import type { JobId } from "../../base/id.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { taskState } from "../../keeper/core/task_record.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
+import { parentJobId, type TaskState } from "../../protocol/job/task.ts";
+import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import { predictionsIn } from "../../sleap/labels/result_contents.ts";
+import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
+import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { type JobContext, operationSignal } from "../connection/job_context.ts";
+import type { LocalStore } from "../connection/local_store.ts";
+import type { VideoPlace } from "../requests/video_place.ts";
+import { batchVideos, submittedVideos } from "./batch_videos.ts";
+import { findTasks, isBatch, stillQueued } from "./job_tasks.ts";
+import { RunPeek } from "./run_peek.ts";
+
+/** The part of a quality row that its results decide. */
+export type ResultQuality = Omit<QualityInput, "video" | "taskId">;
+
+const GONE = "its results are neither on this computer nor on a worker";
+
+/** Describes a video without results. `state` is absent if the room does not know its task. */
+export function withoutResults(state: Exclude<TaskState, "succeeded"> | undefined): ResultQuality {
+  const waiting = "it has not finished";
+  const reasons = {
+    queued: waiting,
+    running: waiting,
+    cancelled: "it was cancelled",
+    failed: "it has failed",
+  };
+  const unmeasured = state === undefined ? GONE : reasons[state];
+  return { predictions: undefined, record: { unmeasured }, hasFailed: state === "failed" };
+}
+
+/** Reads the record among downloaded results. */
+export async function downloadedQuality(results: ResultFiles): Promise<ResultQuality> {
+  return { predictions: predictionsIn(results)[0], record: await readQualityRecord(results) };
+}
+
+interface QualityOptions {
+  /** The folder to which the results were downloaded, if that is not their default place. */
+  readonly output?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A predictions file that a job makes. */
+interface Prediction extends Pick<QualityInput, "video"> {
+  /** As {@linkcode VideoQuality.taskId}. For shards, that is the job. */
+  readonly taskId: JobId;
+  /** The task that has the results. */
+  readonly source: JobId;
+  readonly place?: VideoPlace;
+  /** Set if it could not be submitted. */
+  readonly isRejected?: boolean;
+}
+
+/** Reads a job's quality. It keeps the records, so a later call reads only new ones. */
+export class JobQuality {
+  readonly #id: JobId;
+  readonly #store: LocalStore;
+  readonly #attend: () => Promise<JobContext>;
+  readonly #downloaded = new Map<string, ResultQuality>();
+  readonly #peeked = new Map<JobId, QualityRecord>();
+
+  /** @param attend Connects to the room. It is not called if all results are on this computer. */
+  constructor(id: JobId, store: LocalStore, attend: () => Promise<JobContext>) {
+    this.#id = jobOfRunId(id);
+    this.#store = store;
+    this.#attend = attend;
+  }
+
+  /**
+   * Returns a row for each video. One task of a batch is not compared with the others.
+   *
+   * @throws {UsageError} If the job is no prediction.
+   * @throws {Failure} If the room is needed and unreachable, or the job is unknown.
+   */
+  async rows(options: QualityOptions): Promise<VideoQuality[]> {
+    let attending: Promise<JobContext> | undefined;
+    const attend = () => attending ??= this.#attend();
+    const inputs: QualityInput[] = [];
+    for (const prediction of await this.#list(attend, options.output)) {
+      const { video, taskId, source, isRejected } = prediction;
+      const found = isRejected
+        ? withoutResults("failed")
+        : await this.#readDownloaded(prediction, options.output) ??
+          await this.#readRemote(source, await attend(), options);
+      inputs.push({ video, taskId, ...found });
+    }
+    return assessQuality(inputs);
+  }
+
+  async #list(
+    attend: () => Promise<JobContext>,
+    output: string | undefined,
+  ): Promise<Prediction[]> {
+    const [id, jobId] = [this.#id, parentJobId(this.#id)];
+    const submission = await this.#store.submission(jobId);
+    const tasks = submission === undefined ? await findTasks(id, await attend()) : [];
+    if (submission?.is_batch ?? isBatch(jobId, tasks)) {
+      const videos = submission === undefined
+        ? await batchVideos(jobId, await attend(), output)
+        : submittedVideos(submission, output);
+      return videos.filter((video) => id === jobId || id === video.id)
+        .map(({ id, name, place, entry }) => ({
+          video: name,
+          taskId: id,
+          source: id,
+          place,
+          isRejected: entry?.error !== undefined,
+        }));
+    }
+    const parts = submission?.tasks ?? tasks.map(({ info }) => info);
+    const [first, last] = [parts[0], parts.at(-1)];
+    if (first === undefined || last === undefined) throw stillQueued(id);
+    const kind = submission?.tasks[0]?.request_facts?.options["kind"] ?? tasks[0]?.info.kind;
+    if (kind !== undefined && kind !== "track") {
+      throw new UsageError(`${id} is not a \`track\` job, so it has no quality table.`);
+    }
+    return [{ video: submission?.tasks[0]?.package ?? last.name, taskId: id, source: last.id }];
+  }
+
+  async #readDownloaded(
+    { source, place }: Prediction,
+    output: string | undefined,
+  ): Promise<ResultQuality | undefined> {
+    const key = `${source} ${output}`;
+    const known = this.#downloaded.get(key);
+    if (known?.predictions !== undefined && existsSync(known.predictions)) return known;
+    const isPlaced = await place?.isFilled() && (await place?.maker() ?? source) === source;
+    const target = output === undefined ? undefined : await this.#store.target(source, output);
+    const results = isPlaced
+      ? await place?.results()
+      : await this.#store.results(source, target, { hasSucceeded: true });
+    const found = results && await downloadedQuality(results);
+    if (found !== undefined) this.#downloaded.set(key, found);
+    return found;
+  }
+
+  async #readRemote(id: JobId, context: JobContext, options: QualityOptions) {
+    const task = context.keeper.scheduler.get(id);
+    const state = task && taskState(task);
+    if (state !== "succeeded") return withoutResults(state);
+    const record = this.#peeked.get(id) ??
+      await this.#peek(id, context, operationSignal(context, options));
+    return { predictions: undefined, record };
+  }
+
+  async #peek(id: JobId, context: JobContext, signal: AbortSignal): Promise<QualityRecord> {
+    const peek = new RunPeek(id, context);
+    try {
+      const { results } = await peek.overview(signal);
+      if (results === undefined) return { unmeasured: GONE };
+      const record = await readQualityRecord({
+        folder: id,
+        files: results.map((path) => ({ path })),
+        readText: async (path, { bytesMax }) =>
+          new TextDecoder().decode(await peek.result(path, bytesMax, signal)),
+      });
+      this.#peeked.set(id, record);
+      return record;
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return { unmeasured: `its results are not on this computer (${error.message})` };
+    }
+  }
+}

@@ -1,0 +1,84 @@
+/** Reads the measurements that `measure_quality.py` saves among a prediction's results. */
+
+import { z } from "zod";
+import { TextFileError } from "../../os/disk/text_file.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { readResultText, type ResultFiles } from "../labels/model_metrics.ts";
+import { isQualityFile } from "../runner/result_files.ts";
+
+const RECORD_TEXT = { what: "quality record", bytesMax: 16 * 1024 ** 2 };
+const amount = z.int().min(0);
+
+/** The frames with some property: how many they are, and their worst stretches, worst first. */
+const stretchesSchema = z.object({
+  frames: amount,
+  ranges: z.array(z.tuple([amount, amount])).max(20),
+});
+export type Stretches = z.infer<typeof stretchesSchema>;
+
+const measuresSchema = z.object({
+  /** The video's file name, and its index in the predictions. */
+  name: z.string().max(1024),
+  index: amount,
+  frames_expected: amount,
+  frames_read: amount,
+  /** The frame after the last one that was read. */
+  stop: amount,
+  /** Whether the file is shorter than its container says. */
+  is_file_cut: z.boolean(),
+  animals_per_frame: amount,
+  /** Where each number of animals lasts. Omits flicker, and blank and frozen frames. */
+  animal_counts: z.array(stretchesSchema.extend({ animals: amount })).max(32),
+  missing_points: z.number().nullable(),
+  score_mean: z.number().nullable(),
+  score_p5: z.number().nullable(),
+  /** Where the scores stay far below the video's usual ones. */
+  low_scores: stretchesSchema,
+  /** The median diagonal of an animal's bounding box. */
+  body_px: z.number().nullable(),
+  /** `frames` counts the jumps, and `steps` all moves between consecutive frames. */
+  jumps: stretchesSchema.extend({ steps: amount }).nullable(),
+  tracks: amount,
+  /** `frames` counts the breaks. `covered` is the share of animals in the main tracks. */
+  track_breaks: stretchesSchema.extend({ covered: z.number() }).nullable(),
+  /** From sampled frames. Null if the worker could not open the video. */
+  picture: z.object({
+    width: amount,
+    height: amount,
+    /** The mean gray level, from 0 to 255. */
+    brightness: z.number(),
+    /** The strength of the sharpest edges, relative to the contrast. */
+    sharpness: z.number(),
+    blank: stretchesSchema,
+    frozen: stretchesSchema,
+  }).nullable(),
+});
+/** The measurements of one video. */
+export type VideoMeasures = z.infer<typeof measuresSchema>;
+
+const recordSchema = z.object({ format: z.literal(1), videos: z.array(measuresSchema).min(1) });
+
+/** The measurements of each video in a predictions file, or why there are none. */
+export type QualityRecord =
+  | { readonly videos: readonly VideoMeasures[] }
+  | { readonly unmeasured: string };
+
+/** Why results may have no record. */
+export const NO_QUALITY_RECORD = "its worker is older, cannot use sleap-nn's Python, or failed " +
+  "to measure it";
+
+/** Returns the record among a prediction's results. */
+export async function readQualityRecord(results: ResultFiles): Promise<QualityRecord> {
+  const path = results.files.find(({ path }) => isQualityFile(path))?.path;
+  if (path === undefined) return { unmeasured: NO_QUALITY_RECORD };
+  try {
+    const decoded = decodeJson(await readResultText(results, path, RECORD_TEXT), recordSchema);
+    return decoded.ok
+      ? decoded.value
+      : { unmeasured: cleanText(`${path} is damaged or from a later release: ${decoded.reason}`) };
+  } catch (error) {
+    if (error instanceof TextFileError) return { unmeasured: cleanText(error.message) };
+    throw error;
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * Turns measurements into flags. Every rule is a heuristic: `deno task bench quality` measures how
+ * many planted faults they find, and how many clean videos they flag.
+ */
+
+import { count } from "../../base/text/amount.ts";
+import { weightedMedian } from "../labels/prediction_summary.ts";
+import type { QualityRecord, Stretches, VideoMeasures } from "./quality_record.ts";
+import {
+  QUALITY_FLAG_KINDS,
+  type QualityFigures,
+  type QualityFlag,
+  type QualityFlagKind,
+  type VideoQuality,
+} from "./video_quality.ts";
+
+/** A header also counts sound and gaps. Lower: complete recordings are called truncated. */
+const UNREAD_SHARE_MIN = 0.1;
+/** Lower: a camera's first, black frames flag its videos. */
+const BLANK_FRAMES_MIN = 3;
+/** Lower: frames that a recorder repeats to keep its rate flag its videos. */
+const FROZEN_FRAMES_MIN = 10;
+/** Animals hide each other now and then, so a fault must last for this share or this many frames. */
+const LASTING = { share: 0.1, frames: 900 };
+const JUMPS_MIN = { jumps: 5, share: 0.01 };
+/** Tracks are fragmented with this many breaks, if the main tracks hold less than `covered`. */
+const FRAGMENTED = { breaks: 3, covered: 0.8 };
+/** Fewer videos cannot show which of them is the odd one. */
+const BATCH_VIDEOS_MIN = 3;
+/** The share of a batch that must agree on a value before other values count as odd. */
+const AGREEING_SHARE_MIN = 0.66;
+/** How many median absolute deviations of its batch an odd figure is from the median. */
+const DEVIATIONS_MIN = 6;
+
+/** One predictions file of a job. */
+export interface QualityInput extends Pick<VideoQuality, "video" | "taskId" | "predictions"> {
+  readonly record: QualityRecord;
+  /** Set if its task has failed. */
+  readonly hasFailed?: boolean;
+}
+
+/** Returns a row for each video, in order. Some flags depend on the other videos. */
+export function assessQuality(inputs: readonly QualityInput[]): VideoQuality[] {
+  const batch = describeBatch(
+    inputs.flatMap(({ record }) => "videos" in record ? record.videos : []),
+  );
+  return inputs.flatMap(({ record, hasFailed, ...input }): VideoQuality[] => {
+    if ("unmeasured" in record) {
+      const flags = hasFailed ? [flag("no_predictions", "it has no predictions")] : [];
+      const { unmeasured } = record;
+      const severity = severityOf(flags, 1);
+      return [{ ...input, videoIndex: 0, figures: undefined, unmeasured, flags, severity }];
+    }
+    return record.videos.map((measures) => {
+      const flags = flagsOf(measures, batch);
+      return {
+        ...input,
+        video: record.videos.length === 1 ? input.video : `${input.video}: ${measures.name}`,
+        videoIndex: measures.index,
+        figures: figuresOf(measures),
+        unmeasured: undefined,
+        flags,
+        severity: severityOf(flags, measures.frames_expected),
+      };
+    });
+  });
+}
+
+function figuresOf(video: VideoMeasures): QualityFigures {
+  return {
+    framesExpected: video.frames_expected,
+    framesRead: video.frames_read,
+    animalsPerFrame: video.animals_per_frame,
+    missingPoints: video.missing_points,
+    scoreMean: video.score_mean,
+    scoreP5: video.score_p5,
+    jumps: video.jumps?.frames ?? null,
+    tracks: video.tracks,
+    trackBreaks: video.track_breaks?.frames ?? null,
+  };
+}
+
+/** Ranks by the most serious flag, and then by the share of frames that it affects. */
+function severityOf([worst]: readonly QualityFlag[], frames: number): number {
+  if (worst === undefined) return 0;
+  const affected = worst.ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  const rank = QUALITY_FLAG_KINDS.length - QUALITY_FLAG_KINDS.indexOf(worst.kind);
+  return rank + Math.min(0.99, affected / Math.max(1, frames));
+}
+
+function flag(kind: QualityFlagKind, reason: string, ranges: QualityFlag["ranges"] = []) {
+  return { kind, reason, ranges };
+}
+
+function flagsOf(video: VideoMeasures, batch: Batch): QualityFlag[] {
+  const own = [...fileFlags(video), ...animalFlags(video, batch.animals), ...trackFlags(video)];
+  // A fault of its own explains why a video differs from the others.
+  return own.length > 0 ? own : batchFlags(video, batch);
+}
+
+function fileFlags(video: VideoMeasures): QualityFlag[] {
+  const { frames_expected: expected, frames_read: read, stop, picture } = video;
+  const flags: QualityFlag[] = [];
+  const unread = expected - read;
+  if (unread > (video.is_file_cut ? 0 : Math.max(2, UNREAD_SHARE_MIN * expected))) {
+    const cause = video.is_file_cut ? "the file is truncated" : "the file may be truncated";
+    const reason = `${cause}: only ${read} of ${expected} frames can be read`;
+    flags.push(flag("truncated", reason, [[stop, stop + unread - 1]]));
+  } else if (video.is_file_cut) {
+    flags.push(flag("truncated", "the file is truncated: it is shorter than its header says"));
+  }
+  for (
+    const [kind, least] of [["blank", BLANK_FRAMES_MIN], ["frozen", FROZEN_FRAMES_MIN]] as const
+  ) {
+    if (picture === null || picture[kind].frames < least) continue;
+    const { frames, ranges } = picture[kind];
+    flags.push(flag(kind, `the picture is ${kind} in ${count(frames, "frame")}`, ranges));
+  }
+  return flags;
+}
+
+function animalFlags(video: VideoMeasures, batchAnimals: number | undefined): QualityFlag[] {
+  const { animal_counts: counts, frames_read: read, low_scores: low } = video;
+  const isLasting = ({ frames }: Stretches) =>
+    frames > 0 && frames >= Math.min(LASTING.share * read, LASTING.frames);
+  if (video.animals_per_frame === 0) return [flag("no_animals", "no animal was found")];
+  // An animal that is lost for most of a video must not make the others look like extra ones.
+  const usual = counts.find((one) => one.animals === batchAnimals && isLasting(one))?.animals ??
+    video.animals_per_frame;
+  const fewer = joinStretches(counts.filter(({ animals }) => animals < usual));
+  const more = joinStretches(counts.filter(({ animals }) => animals > usual));
+  const animals = count(usual, "animal");
+  const rules = [
+    ["lost_animal", usual === 1 ? "no animal" : `fewer than ${animals}`, fewer],
+    ["extra_animal", `more than ${animals}`, more],
+    ["low_scores", "unusually low scores", low],
+  ] as const;
+  return rules.filter(([, , stretches]) => isLasting(stretches))
+    .map(([kind, what, { frames, ranges }]) =>
+      flag(kind, `${what} in ${count(frames, "frame")}`, ranges)
+    );
+}
+
+function joinStretches(all: readonly Stretches[]): Stretches {
+  const ranges = all.flatMap(({ ranges }) => ranges)
+    .toSorted(([first, last], [otherFirst, otherLast]) => otherLast - otherFirst - (last - first));
+  return { frames: all.reduce((sum, { frames }) => sum + frames, 0), ranges: ranges.slice(0, 20) };
+}
+
+function trackFlags(video: VideoMeasures): QualityFlag[] {
+  const { track_breaks: breaks, jumps } = video;
+  const flags: QualityFlag[] = [];
+  if (breaks && breaks.frames >= FRAGMENTED.breaks && breaks.covered < FRAGMENTED.covered) {
+    const reason = `the tracks are fragmented: ${video.tracks} tracks for ` +
+      count(video.animals_per_frame, "animal");
+    flags.push(flag("fragmented_tracks", reason, breaks.ranges));
+  }
+  if (jumps && jumps.frames >= Math.max(JUMPS_MIN.jumps, JUMPS_MIN.share * jumps.steps)) {
+    const reason = `animals jump by more than their own size ${jumps.frames} times`;
+    flags.push(flag("jumps", reason, jumps.ranges));
+  }
+  return flags;
+}
+
+/** A figure that is compared with the batch's median. */
+interface Comparison {
+  readonly name: string;
+  readonly of: (video: VideoMeasures) => number | null | undefined;
+  /** Whether the difference is large enough to matter, however alike the other videos are. */
+  readonly isFar: (value: number, median: number) => boolean;
+  readonly text: (value: number) => string;
+}
+
+const differsBy = (factor: number) => (value: number, median: number) =>
+  value > median * factor || value < median / factor;
+
+const COMPARISONS: readonly Comparison[] = [
+  {
+    name: "frames",
+    of: ({ frames_read }) => frames_read,
+    isFar: (value, median) => value < 0.6 * median,
+    text: String,
+  },
+  {
+    name: "brightness",
+    of: ({ picture }) => picture?.brightness,
+    isFar: (value, median) => differsBy(1.5)(value, median) && Math.abs(value - median) > 5,
+    text: (value) => value.toFixed(0),
+  },
+  {
+    name: "sharpness",
+    of: ({ picture }) => picture?.sharpness,
+    isFar: (value, median) => value < 0.65 * median,
+    text: (value) => value.toFixed(2),
+  },
+  {
+    name: "mean score",
+    of: ({ score_mean }) => score_mean,
+    isFar: (value, median) => value < 0.75 * median,
+    text: (value) => value.toFixed(2),
+  },
+  {
+    name: "missing points",
+    of: ({ missing_points }) => missing_points,
+    isFar: (value, median) => value > median + 0.15,
+    text: (value) => `${Math.round(100 * value)}%`,
+  },
+  {
+    name: "animal size",
+    of: ({ body_px }) => body_px,
+    isFar: differsBy(1.4),
+    text: (value) => `${value.toFixed(0)} px`,
+  },
+];
+
+/** What is usual in a batch. A value is absent if the videos are too few, or disagree. */
+interface Batch {
+  readonly animals: number | undefined;
+  readonly size: string | undefined;
+  readonly norms: readonly (Comparison & { median: number; deviation: number })[];
+}
+
+function describeBatch(videos: readonly VideoMeasures[]): Batch {
+  const medianOf = (values: readonly number[]) => weightedMedian(values.map((one) => [one, 1]));
+  return {
+    animals: agreedValue(videos.flatMap(({ animals_per_frame }) => animals_per_frame || [])),
+    size: agreedValue(videos.flatMap((video) => sizeOf(video) ?? [])),
+    norms: COMPARISONS.flatMap((comparison) => {
+      const values = videos.flatMap((video) => comparison.of(video) ?? []);
+      if (values.length < BATCH_VIDEOS_MIN) return [];
+      const median = medianOf(values);
+      const deviation = medianOf(values.map((value) => Math.abs(value - median)));
+      return { ...comparison, median, deviation };
+    }),
+  };
+}
+
+function agreedValue<Value>(values: readonly Value[]): Value | undefined {
+  if (values.length < BATCH_VIDEOS_MIN) return undefined;
+  return [...Map.groupBy(values, (value) => value)]
+    .find(([, same]) => same.length >= AGREEING_SHARE_MIN * values.length)?.[0];
+}
+
+function sizeOf({ picture }: VideoMeasures): string | undefined {
+  return picture === null ? undefined : `${picture.width}x${picture.height}`;
+}
+
+function batchFlags(video: VideoMeasures, batch: Batch): QualityFlag[] {
+  const unequal = <Value>(name: string, value: Value | undefined, usual: Value | undefined) =>
+    value === undefined || usual === undefined || value === usual
+      ? []
+      : [`${name} ${value} instead of ${usual}`];
+  const differences = [
+    ...unequal("animals per frame", video.animals_per_frame, batch.animals),
+    ...unequal("picture size", sizeOf(video), batch.size),
+    ...batch.norms.flatMap(({ name, of, isFar, text, median, deviation }) => {
+      const value = of(video) ?? median;
+      const isOdd = isFar(value, median) && Math.abs(value - median) > DEVIATIONS_MIN * deviation;
+      return isOdd ? `${name} ${text(value)} instead of ${text(median)}` : [];
+    }),
+  ];
+  if (differences.length === 0) return [];
+  return [flag("unlike_batch", `unlike the rest of the batch: ${differences.join(", ")}`)];
+}

@@ -1,0 +1,78 @@
+/** Defines a row of the quality table, which every front end and both APIs show. */
+
+/** The first and last frame of a stretch, counted from 0. */
+export type QualityRange = readonly [first: number, last: number];
+
+/** The rules that can flag a video, most serious first. */
+export const QUALITY_FLAG_KINDS = [
+  "no_predictions",
+  "truncated",
+  "blank",
+  "frozen",
+  "no_animals",
+  "lost_animal",
+  "extra_animal",
+  "low_scores",
+  "fragmented_tracks",
+  "jumps",
+  "unlike_batch",
+] as const;
+/** One of the rules that can flag a video. */
+export type QualityFlagKind = typeof QUALITY_FLAG_KINDS[number];
+
+/** A reason to check a video. The rules are heuristics. */
+export interface QualityFlag {
+  /** The rule. */
+  readonly kind: QualityFlagKind;
+  /** A phrase for people, such as `the picture is blank in 40 frames`. */
+  readonly reason: string;
+  /** The affected stretches, worst first, and at most 20. Empty if it concerns the whole video. */
+  readonly ranges: readonly QualityRange[];
+}
+
+/** The measurements of one video. A figure is null if it does not apply. */
+export interface QualityFigures {
+  /** The requested frames that the video's header promises. */
+  readonly framesExpected: number;
+  /** The frames that were predicted on. */
+  readonly framesRead: number;
+  /** The median number of animals in the frames that have any. */
+  readonly animalsPerFrame: number;
+  /** The share of the animals' body parts that were not found, from 0 to 1. */
+  readonly missingPoints: number | null;
+  /** The mean confidence in an animal's body parts, averaged over all animals. */
+  readonly scoreMean: number | null;
+  /** The 5th percentile of that confidence. */
+  readonly scoreP5: number | null;
+  /** How often an animal moves by more than its own size between two frames. */
+  readonly jumps: number | null;
+  /** The number of tracks. */
+  readonly tracks: number;
+  /** How many more tracks than animals there are. */
+  readonly trackBreaks: number | null;
+}
+
+/** The quality of the predictions on one video. */
+export interface VideoQuality {
+  /** The input as it was submitted. For labels with several videos, the video's name follows. */
+  readonly video: string;
+  /** Its task, or its job if that is no batch. Absent if the task is not known. */
+  readonly taskId: string | undefined;
+  /** The absolute path of its predictions, if they are on this computer. */
+  readonly predictions: string | undefined;
+  /** Its index among the videos of that file. */
+  readonly videoIndex: number;
+  /** Absent if it was not measured. */
+  readonly figures: QualityFigures | undefined;
+  /** Why it was not measured, if so. */
+  readonly unmeasured: string | undefined;
+  /** Most serious first. */
+  readonly flags: readonly QualityFlag[];
+  /** Higher is worse, and 0 means no flags. Only for sorting. */
+  readonly severity: number;
+}
+
+/** Returns whether a flag's frames show nothing that is worth labelling. */
+export function isPictureFault({ kind }: Pick<QualityFlag, "kind">): boolean {
+  return kind === "truncated" || kind === "blank" || kind === "frozen";
+}
