@@ -74,6 +74,12 @@ export const workerOptions = object("Worker", {
     }),
     false,
   ),
+  noStandby: withDefault(
+    flag("--no-standby", {
+      description: message`Do not keep sleap-nn loaded while idle; predictions then start slower`,
+    }),
+    false,
+  ),
   sandbox: sandboxOption,
   mounts: mountOption,
   maps: mapOption,
@@ -226,6 +232,7 @@ export async function serveRoom(
       // A pool posts the webhook for its workers, which read the same settings.
       webhook: given.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
       isTrainerTried: !given.untried,
+      keepsStandbys: !given.noStandby && config.get("worker.standby")?.value !== false,
       mounts,
       maps: config.get("maps")?.value ?? [],
       iceServers: config.get("ice_servers")?.value ?? [],

@@ -40,6 +40,7 @@ export const VARIABLES: Readonly<Partial<Record<Setting, string>>> = {
   secret: "SLEAP_RTC_ROOM_SECRET",
   ca: "SLEAP_RTC_CA",
   registry: "ENABLE_ROOM_REGISTRY",
+  "worker.standby": "SLEAP_RTC_STANDBY",
   "worker.webhook": "SLEAP_RTC_WEBHOOK",
 };
 

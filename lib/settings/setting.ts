@@ -98,6 +98,8 @@ export interface Settings {
   readonly "worker.sandbox_paths": string[];
   /** Further variables that jobs inherit. A name that ends in `*` is a prefix. */
   readonly "worker.pass_variables": string[];
+  /** Whether an idle worker keeps sleap-nn imported. */
+  readonly "worker.standby": boolean;
   /** Days to keep results that nobody has downloaded. */
   readonly "worker.keep_results_days": number;
   /** The lab's webhook, to which this worker posts when any job of the room ends. */
@@ -109,6 +111,11 @@ export interface Settings {
 /** The name of a setting, as in the file. */
 export type Setting = keyof Settings;
 
+const switchSchema = z.preprocess(
+  (value, context) => typeof value === "string" ? unwrapParsed(parseSwitch(value), context) : value,
+  z.boolean(),
+);
+
 /** The schema of each setting. */
 export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } = {
   server: z.string().transform((text, context) => unwrapParsed(parseAddress(text), context)).pipe(
@@ -119,11 +126,7 @@ export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } =
   token: pastedText.pipe(roomTokenSchema),
   secret: pastedText.pipe(roomSecretSchema),
   ca: pathSchema,
-  registry: z.preprocess(
-    (value, context) =>
-      typeof value === "string" ? unwrapParsed(parseSwitch(value), context) : value,
-    z.boolean(),
-  ),
+  registry: switchSchema,
   rtc: anyCase.pipe(rtcChoiceSchema),
   ice_servers: z.array(iceServerSchema).max(ICE_SERVERS_MAX),
   maps: z.array(pathMapSchema).max(32),
@@ -139,6 +142,7 @@ export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } =
   "worker.sandbox": anyCase.pipe(sandboxChoiceSchema),
   "worker.sandbox_paths": z.array(pathSchema).max(64),
   "worker.pass_variables": z.array(variableSchema).max(64),
+  "worker.standby": switchSchema,
   "worker.keep_results_days": z.int().min(1).max(KEEP_DAYS_MAX),
   "worker.webhook": pastedText.refine(
     (text) => /^https?:\/\/\S+$/.test(text) && URL.canParse(text),

@@ -50,6 +50,8 @@ export interface WorkerOptions extends WorkerFacts {
   readonly home: string;
   /** Whether the trainer must pass a self-test before the worker accepts jobs. */
   readonly isTrainerTried: boolean;
+  /** Whether idle slots keep a Python with the trainer imported. */
+  readonly keepsStandbys: boolean;
   /** Maps path prefixes in labels to paths on this worker. */
   readonly maps: readonly PathMap[];
   readonly iceServers: readonly IceServer[];
@@ -276,8 +278,13 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   failover.watch(peer);
   const left = new AbortController();
+  let isInMaintenance = false;
+  if (options.keepsStandbys) {
+    jobService.keepStandbys(() => !isInMaintenance && !signal.aborted && !trainerWatch?.isInDoubt);
+  }
   const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason) => {
     log.write("info", reason ?? "The worker is accepting jobs again", { event: "maintenance" });
+    isInMaintenance = reason !== undefined;
     needsRestart = reason === UPGRADE_NOTICE;
     describe();
     jobService.maintain(reason);

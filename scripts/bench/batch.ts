@@ -1,14 +1,12 @@
-/**
- * Compares a batch of short videos on one worker with a loop that runs `sleap-nn predict` on each.
- */
+/** Compares short videos on one idle worker with a loop that runs sleap-nn's `predict` on each. */
 
 import { z } from "zod";
-import { compareBatch } from "../../tests/system/harness/batch_comparison.ts";
+import { awaitStandby, compareBatch } from "../../tests/system/harness/batch_comparison.ts";
 import { PIPELINES } from "../../tests/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
 import { openSleapNnLab, pipelinesOf, SLEAP_NN_OPTIONS } from "./lab/sleap_nn_options.ts";
 
-const countSchema = z.coerce.number().int().min(2).max(10_000);
+const countSchema = z.coerce.number().int().min(1).max(10_000);
 
 /** Times both from the command to the results on disk, and fails unless their results are equal. */
 export const bench: Bench = {
@@ -18,6 +16,10 @@ export const bench: Bench = {
     ...SLEAP_NN_OPTIONS,
     videos: { value: "N", summary: "Number of videos (default: 20)" },
     frames: { value: "N", summary: "Frames in each (default: 40)" },
+    loop: {
+      value: "KIND",
+      summary: "The baseline: one python process, or a shell command per video (default: python)",
+    },
     pipelines: {
       value: "NAME,NAME",
       summary: "single-instance, top-down or bottom-up (default: top-down)",
@@ -27,16 +29,19 @@ export const bench: Bench = {
     const count = countSchema.parse(options.get("videos") ?? "20");
     const frames = countSchema.parse(options.get("frames") ?? "40");
     const pipelines = pipelinesOf(options);
+    const loop = z.enum(["python", "shell"]).parse(options.get("loop") ?? "python");
     await using lab = await openSleapNnLab(options);
     const videos = await lab.videos(count, frames);
-    await lab.addWorkers("gpu");
+    const worker = await lab.addWorkerWithStandby();
+    let jobs = 0;
     for (const pipeline of pipelines) {
       const models: string[] = [];
       for (const head of PIPELINES[pipeline]) models.push(await lab.model(head));
       for (let round = 1; round <= rounds; round++) {
         const folder = lab.path(`${pipeline}${round}`);
-        const measured = await compareBatch(lab, { videos, models, folder });
-        yield { round, pipeline, videos: count, frames, ...measured };
+        await awaitStandby(worker, ++jobs);
+        const measured = await compareBatch(lab, { videos, models, folder, loop });
+        yield { round, pipeline, videos: count, frames, loop, ...measured };
       }
     }
   },

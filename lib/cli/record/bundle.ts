@@ -20,6 +20,7 @@ const SHOWN_SETTINGS: readonly Setting[] = [
   "worker.sandbox",
   "worker.sandbox_paths",
   "worker.pass_variables",
+  "worker.standby",
   "worker.keep_results_days",
   "worker.tags",
   "worker.mounts",

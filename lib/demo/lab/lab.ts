@@ -29,6 +29,8 @@ export interface LabWorkerOptions {
   readonly rtc?: RtcChoice;
   /** The worker's options that select a trainer. Default: the demo trainer. */
   readonly trainer?: readonly string[];
+  /** Default: false, because the workers share one machine and its few cores. */
+  readonly keepsStandby?: boolean;
   /** Overrides the lab's executable. */
   readonly bin?: string;
 }
@@ -119,6 +121,7 @@ export class Lab {
     const { server, roomId, token, secret } = this.room;
     return {
       ...baseEnvironment(this.folder),
+      SLEAP_RTC_STANDBY: "off",
       SLEAP_RTC_INVITE: encodeInvite({ server, room_id: roomId, token, secret }),
     };
   }
@@ -241,7 +244,8 @@ export class Lab {
       ? []
       : ["--drain-timeout", "0"];
     const args = ["worker", "--json", "--rtc", rtc, ...trainer, "--name", name, ...gpu, ...drain];
-    return { name, program: this.start(args, {}, name, options.bin) };
+    const env = options.keepsStandby ? { SLEAP_RTC_STANDBY: "on" } : {};
+    return { name, program: this.start(args, env, name, options.bin) };
   }
 }
 

@@ -3,6 +3,8 @@
  * which the GPU waits for data, and often too little memory for a training.
  */
 
+import { allocatedMemoryMb } from "../../os/memory.ts";
+
 /** What a worker should have for each GPU. Higher: it waits longer in Slurm's queue. */
 const CPUS_PER_GPU = 4;
 const MEMORY_PER_GPU_MB = 16 * 1024;
@@ -117,8 +119,7 @@ export function smallAllocationWarning(
   env: (name: string) => string | undefined,
 ): string | undefined {
   const cpus = Number(env("SLURM_CPUS_ON_NODE"));
-  // Zero means the whole node.
-  const totalMb = Number(env("SLURM_MEM_PER_NODE")) || Number(env("SLURM_MEM_PER_CPU")) * cpus;
+  const totalMb = allocatedMemoryMb(env);
   const lacking = [
     ...(cpus === 1 ? [{ what: "one CPU", option: `--cpus-per-task=${CPUS_PER_GPU}` }] : []),
     ...(totalMb > 0 && totalMb < LITTLE_MEMORY_MB

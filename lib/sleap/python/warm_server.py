@@ -3,6 +3,8 @@
 `warm_client.py` connects to the socket in FOLDER. The server sends one byte when it is ready, and
 another once it has the client's stdout, stderr and JSON line. The client then sends one byte for
 each signal to pass on. The last answer is the fork's exit code, which is negative after a signal.
+
+The server exits when its standard input closes, but not while a fork runs.
 """
 
 import contextlib
@@ -18,16 +20,19 @@ import signal
 import socket
 import sys
 import tempfile
+import threading
 import types
 from collections.abc import Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     # At run time, that file's text precedes this one.
     from quick_exit import run_and_exit  # noqa: TC004
 
-# The worker ends an idle server sooner. This limit applies if the worker is gone.
-IDLE_S = 120
+# How often an idle server checks that its packages are still the installed ones.
+RECHECK_S = 60
+OOM_SCORE = Path("/proc/self/oom_score_adj")
 POLL_S = 0.01
 PR_SET_PDEATHSIG = 1
 CUDA_ERROR_NOT_INITIALIZED = 3
@@ -134,6 +139,8 @@ def fork_for(link: socket.socket) -> Any:
             os.setpgid(pid, pid)
         if pid == 0:
             ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+            with open(os.devnull) as nothing:
+                os.dup2(nothing.fileno(), 0)
             for stream, target in zip(streams, STREAMS):
                 os.dup2(stream, target)
             return json.loads(line)
@@ -144,24 +151,59 @@ def fork_for(link: socket.socket) -> Any:
     return None
 
 
+def exit_with_worker(serving: threading.Lock) -> None:
+    while os.read(0, 1):
+        pass
+    with serving:
+        os._exit(0)
+
+
+def installed_packages() -> set[tuple[Path, int]]:
+    """Changes if a package is upgraded. A fork would then mix its old and new modules."""
+    records = (record for folder in sys.path for record in Path(folder).glob("*.dist-info"))
+    return {(record, record.stat().st_mtime_ns) for record in records}
+
+
+@contextlib.contextmanager
+def killed_first() -> Iterator[None]:
+    """If memory runs out, the kernel kills this process instead of one that is working."""
+    usual = None
+    with contextlib.suppress(OSError):
+        score = OOM_SCORE.read_text()
+        OOM_SCORE.write_text("1000")
+        usual = score
+    yield
+    if usual is not None:
+        OOM_SCORE.write_text(usual)
+
+
 def serve(folder: str, modules: list[str]) -> tuple[Any, dict[int, bytes]]:
     """Returns only in a fork."""
+    serving = threading.Lock()
+    threading.Thread(target=exit_with_worker, args=[serving], daemon=True).start()
     # A socket's path may have only about 100 bytes.
     os.chdir(folder)
     with socket.socket(socket.AF_UNIX) as server:
         server.bind("socket")
         server.listen()
         print("listening", flush=True)
-        printed = preload(modules)
+        packages = installed_packages()
+        with killed_first():
+            printed = preload(modules)
         if is_cuda_initialized():
             gc.unfreeze()
             sys.exit("An import initialized CUDA, which a fork cannot use")
-        while select.select([server], [], [], IDLE_S)[0]:
-            with server.accept()[0] as link, contextlib.suppress(ConnectionError):
-                request = fork_for(link)
-                if request is not None:
-                    return request, printed
-    sys.exit(0)
+        print("imported", flush=True)
+        while True:
+            with killed_first():
+                has_client = select.select([server], [], [], RECHECK_S)[0]
+            if installed_packages() != packages:
+                os._exit(0)
+            if has_client:
+                with serving, server.accept()[0] as link, contextlib.suppress(ConnectionError):
+                    request = fork_for(link)
+                    if request is not None:
+                        return request, printed
 
 
 def run(request: Any, printed: dict[int, bytes]) -> None:

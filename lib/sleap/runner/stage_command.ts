@@ -20,12 +20,12 @@ export function stagesOf(
 ): readonly Stage[] {
   return job.stages(paths, executables).map((stage) => ({
     ...stage,
-    command: onWorker(executables, stage.command),
+    command: withWorkerVariables(executables, stage.command),
   }));
 }
 
-/** GPUs are selected by UUID, because CUDA numbers them by speed by default. */
-function onWorker(
+/** Adds the worker's variables. GPUs are selected by UUID, because CUDA numbers them by speed. */
+export function withWorkerVariables(
   { gpuUuids = [], hidesGpus = false, passedVariables = [] }: Executables,
   command: RunnerCommand,
 ): RunnerCommand {

@@ -7,6 +7,7 @@ import CLIENT from "../python/warm_client.py" with { type: "text" };
 import SERVER from "../python/warm_server.py" with { type: "text" };
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
+import { withWorkerVariables } from "./stage_command.ts";
 import { trainersOf } from "./trainer_choice.ts";
 
 /** What a prediction imports, in any version. The last ones are imported only while it runs. */
@@ -37,6 +38,18 @@ export function cachesCommand(python: string, folder: string): RunnerCommand {
 
 /** The line that the server prints once clients can connect. */
 export const LISTENING = "listening";
+/** The line that it prints once a client no longer has to wait. */
+export const IMPORTED = "imported";
+
+/** Returns the server that a prediction with these programs and GPUs would start, if any. */
+export function standbyCommand(
+  executables: Executables,
+  folder: string,
+): RunnerCommand | undefined {
+  const python = trainersOf(executables)[0]?.python;
+  if (python === undefined) return undefined;
+  return withWorkerVariables(executables, pythonCommand(python, serverArgs(folder)));
+}
 
 /** Returns the server for these stages, or `undefined` if none is a program for a trainer's Python. */
 export function serverCommand(
@@ -48,11 +61,11 @@ export function serverCommand(
   const first = stages.find(({ command }) =>
     trainers.some(({ python }) => isProgramFor(python, command))
   );
-  return first &&
-    {
-      ...first.command,
-      args: ["-c", IGNORE_CWD + QUICK_EXIT + SERVER, folder, ...PREDICTION_MODULES],
-    };
+  return first && { ...first.command, args: serverArgs(folder) };
+}
+
+function serverArgs(folder: string): string[] {
+  return ["-c", IGNORE_CWD + QUICK_EXIT + SERVER, folder, ...PREDICTION_MODULES];
 }
 
 /**

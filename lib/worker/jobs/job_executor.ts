@@ -19,7 +19,12 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
-import { boundVersion, trainerRemark, withTrainer } from "../../sleap/runner/trainer_choice.ts";
+import {
+  boundVersion,
+  trainerRemark,
+  trainersOf,
+  withTrainer,
+} from "../../sleap/runner/trainer_choice.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { failed } from "../core/jobs/verdict.ts";
@@ -30,6 +35,7 @@ import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type RunOrigin } from "./job_run.ts";
 import type { LeftoverWatch } from "./leftover_watch.ts";
 import { withPaddedPaths, writeNames } from "./result_paths.ts";
+import { watchStandbys } from "./standby_watch.ts";
 import { WarmSlot } from "./warm_slot.ts";
 
 /** How long a task's label reader is kept for the batch's next task. Higher: more idle memory. */
@@ -81,6 +87,8 @@ export class JobExecutor {
   /** Keyed by folder name. */
   readonly #warm = new Map<string, WarmSlot>();
   readonly #stopped = new AbortController();
+  /** The trainer version of the last prediction, which the next one probably needs too. */
+  #lastVersion: string | undefined;
 
   constructor(
     options: JobExecutorOptions,
@@ -102,6 +110,24 @@ export class JobExecutor {
   async takeUp(): Promise<void> {
     const names = await namesIn(join(this.#options.folder, WARM_NAME));
     await Promise.all(names.map((name) => this.#warmSlot(name).takeUp()));
+  }
+
+  /** Keeps a standby in each idle slot while `isWanted` holds, until the worker stops. */
+  keepStandbys(isWanted: () => boolean): void {
+    const { executables, gpus = [] } = this.#options;
+    if (!PLATFORM.forksTrainers || trainersOf(executables).every(({ python }) => !python)) return;
+    const uuids = gpus.map(({ card }) => card.uuid);
+    const slots = this.#warmSlotsOf(uuids);
+    const start = async (slot: number) => {
+      const gpuUuids = uuids.slice(slot, slot + 1);
+      await slots[slot]?.startStandby({ ...withTrainer(executables, this.#lastVersion), gpuUuids });
+    };
+    const options = { slots, start, isWanted, runs: () => this.#runs.size };
+    this.#tasks.begin(
+      "Cannot keep a standby Python",
+      undefined,
+      () => watchStandbys(options, this.#stopped.signal),
+    );
   }
 
   /** Starts a job, or reattaches to one from before a restart. */
@@ -139,12 +165,16 @@ export class JobExecutor {
     await Promise.all(runs.map(({ verdict }) => verdict));
   }
 
+  /** They are named by GPU, since positions may change when the worker restarts. */
+  #warmSlotsOf(gpuUuids: readonly string[]): WarmSlot[] {
+    return (gpuUuids.length === 0 ? ["cpu"] : gpuUuids)
+      .map((name) => this.#warmSlot(encodeURIComponent(name)));
+  }
+
   #warmSlot(name: string): WarmSlot {
-    const { folder, executables, sandbox } = this.#options;
-    const warn = (error: unknown) =>
-      this.#tasks.warn("Cannot end a job's shared Python process", error, undefined);
-    const slot = this.#warm.get(name) ??
-      new WarmSlot(join(folder, WARM_NAME, name), { executables, sandbox, warn });
+    const { folder } = this.#options;
+    const options = { ...this.#options, jobs: join(folder, "jobs") };
+    const slot = this.#warm.get(name) ?? new WarmSlot(join(folder, WARM_NAME, name), options);
     this.#warm.set(name, slot);
     return slot;
   }
@@ -160,13 +190,12 @@ export class JobExecutor {
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
-    // Named by GPU, since positions may change when the worker restarts.
-    const warm = (gpuUuids.length === 0 ? ["cpu"] : gpuUuids)
-      .map((name) => this.#warmSlot(encodeURIComponent(name)));
-    const mayShare = PLATFORM.forksTrainers && hasSiblings && spec.kind === "track";
+    const warm = this.#warmSlotsOf(gpuUuids);
+    const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
+    if (mayFork) this.#lastVersion = boundVersion(spec);
     for (const slot of warm) {
       if (from.type === "adopted") slot.hold();
-      else slot.claim(mayShare ? job : undefined);
+      else slot.claim(mayFork ? { id: job, hasSiblings } : undefined);
     }
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {

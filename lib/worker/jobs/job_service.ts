@@ -179,6 +179,11 @@ export class JobService {
     this.#cleaning = this.#cleaner.watch(this.#ended.signal);
   }
 
+  /** Keeps Python ready for the next prediction while `isWanted` holds. Call it after `recover`. */
+  keepStandbys(isWanted: () => boolean): void {
+    this.#bench.keepStandbys(isWanted);
+  }
+
   /** The claims on the files that are being uploaded, by their digests. */
   get uploads(): Claims {
     return this.#sessions.claims;

@@ -1,19 +1,31 @@
-/** Decides when a slot's warm process starts and ends. A slot has at most one, which serves one job. */
+/**
+ * Decides when a slot's warm process starts and ends. A slot has at most one.
+ *
+ * 1. A process is a _standby_ until a task is shown to it. From then on it belongs to that job.
+ * 2. A task takes a process only if that has exactly the sandbox that the task would start.
+ * 3. A job's process ends when another job takes the slot, when a task does not succeed, and when no
+ *    further task comes. It never becomes a standby again.
+ */
 
-import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
-import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import type { Log } from "../../base/log.ts";
+import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
 import { within } from "../../os/deadline.ts";
-import { removeTree } from "../../os/folder_content.ts";
 import type { Stage } from "../../sleap/runner/runner.ts";
-import type { Executables } from "../../sleap/runner/runner_command.ts";
-import { clientStages, serverCommand } from "../../sleap/runner/warm_command.ts";
-import { runPlanOf, settled } from "../trainer/job_process.ts";
-import type { Sandbox } from "../trainer/sandbox.ts";
-import { WarmFolder, WarmProcess } from "../trainer/warm_process.ts";
+import type { Executables, RunnerCommand } from "../../sleap/runner/runner_command.ts";
+import { clientStages, serverCommand, standbyCommand } from "../../sleap/runner/warm_command.ts";
+import type { StandbyState } from "../core/standby_policy.ts";
+import { runPlanOf } from "../trainer/job_process.ts";
+import { mountedFiles, type Sandbox } from "../trainer/sandbox.ts";
+import {
+  findWarmProcess,
+  removeWarmProcess,
+  WarmFolder,
+  WarmProcess,
+} from "../trainer/warm_process.ts";
 
 /**
  * How long to wait for the job's next task. Higher: 1 GB of RAM stays in use; lower: a task with a
@@ -22,12 +34,25 @@ import { WarmFolder, WarmProcess } from "../trainer/warm_process.ts";
 const IDLE_MS = 30 * SECOND_MS;
 /** Timeout for Python to open its socket, which it does before the slow imports. */
 const LISTEN_MS = MINUTE_MS;
+/** Pause after a standby has ended by itself. Lower: a broken import wastes more CPU. */
+const STANDBY_RETRY_MS = 10 * MINUTE_MS;
 
 export interface WarmSlotOptions {
   readonly executables: Pick<Executables, "programs" | "otherTrainers">;
   readonly sandbox?: Sandbox | undefined;
-  readonly warn: (error: unknown) => void;
+  /** The worker's folder of jobs. */
+  readonly jobs: string;
+  readonly clock: Clock;
+  readonly log: Log;
   readonly idleMs?: number;
+}
+
+/** A job whose tasks may run in a warm process. */
+export interface WarmJob {
+  /** Identifies the owner and the job. */
+  readonly id: string;
+  /** Whether it has several tasks. A single one takes a standby, but gains nothing from a new one. */
+  readonly hasSiblings: boolean;
 }
 
 /** A task whose Python programs run in forks of the warm process. */
@@ -38,16 +63,30 @@ export interface WarmTask {
   readonly pid: number | undefined;
 }
 
+/** Everything that decides what a process runs and sees. */
+interface Setup {
+  readonly plan: RunPlan;
+  readonly files: readonly string[];
+}
+
+interface Running {
+  readonly process: WarmProcess;
+  readonly setup: Setup;
+  isStandby: boolean;
+}
+
 /** The warm process of one GPU, or of a worker without GPUs. */
 export class WarmSlot {
   readonly #folder: WarmFolder;
   readonly #options: WarmSlotOptions;
-  /** `plan` is absent if the process is from before a restart. */
-  #running: { readonly process: WarmProcess; readonly plan?: RunPlan } | undefined;
-  /** The owner and job of the last task, if it may share a process. */
-  #job: string | undefined;
+  #running: Running | undefined;
+  /** The ID of a process from before a restart. It may be running a task, but gets no new one. */
+  #adopted: number | undefined;
+  /** The job of the last run, if that may use a process. */
+  #job: WarmJob | undefined;
   /** Why this job's tasks cannot share a process. */
   #fault: string | undefined;
+  #standbyFailedAt = -Infinity;
   #isBusy = false;
   #isStopped = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -61,16 +100,44 @@ export class WarmSlot {
 
   /** The process's id while there is one. */
   get pid(): number | undefined {
-    return this.#running?.process.pid;
+    return this.#running?.process.pid ?? this.#adopted;
   }
 
-  /** Follows a process from before a restart. It may be running a task, but gets no new one. */
+  /** Whether a run has the slot. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  get standby(): StandbyState {
+    if (this.#running?.isStandby) return this.#running.process.hasImported ? "ready" : "importing";
+    const isPaused = this.#options.clock.now() - this.#standbyFailedAt < STANDBY_RETRY_MS;
+    return this.#running !== undefined || isPaused ? "blocked" : "absent";
+  }
+
+  /** Starts a standby for predictions with these programs and GPUs, unless the slot is in use. */
+  startStandby(executables: Executables): Promise<void> {
+    return this.#tidy(async () => {
+      const server = standbyCommand(executables, this.#folder.shared);
+      if (server === undefined || this.#isBusy || this.#isStopped || this.#running) return;
+      try {
+        await this.#start(server, []);
+      } catch (error) {
+        this.#standbyFailed(errorMessage(error));
+        await this.#end();
+      }
+    });
+  }
+
+  /** Ends the process, unless a job has taken it. */
+  endStandby(): Promise<void> {
+    return this.#endIf(() => this.#running?.isStandby === true);
+  }
+
+  /** Finds the process from before a restart. */
   takeUp(): Promise<void> {
     return this.#tidy(async () => {
-      const { run } = this.#folder;
-      if (await run.isSupervised()) return this.#follow(WarmProcess.adopt(this.#folder));
-      if (await run.supervisor() !== undefined) await settled(run);
-      await this.#end();
+      this.#adopted = await findWarmProcess(this.#folder);
+      if (this.#adopted === undefined) await this.#end();
     });
   }
 
@@ -82,14 +149,15 @@ export class WarmSlot {
   /**
    * Marks the slot as busy with a new run, and ends the process of any other job.
    *
-   * @param job Identifies the owner and the job, if the run may share a process.
+   * @param job Absent if the run cannot use a process. It then leaves a standby for a later job, but
+   *   does not compete with its imports.
    */
-  claim(job: string | undefined): void {
+  claim(job: WarmJob | undefined): void {
     clearTimeout(this.#timer);
     this.#isBusy = true;
-    if (job !== undefined && job === this.#job) return;
+    if (job !== undefined && job.id === this.#job?.id) return;
     [this.#job, this.#fault] = [job, undefined];
-    this.#tidy(() => this.#end());
+    this.#endIf(() => this.standby !== "ready" && (this.standby !== "importing" || !job));
   }
 
   /**
@@ -107,95 +175,144 @@ export class WarmSlot {
         if (this.#fault === undefined) return await this.#attach(stages, task);
       } catch (error) {
         this.#fault = errorMessage(error);
-        await this.#end().catch(this.#options.warn);
+        await this.#end().catch((error: unknown) => this.#warn(error));
       }
       remark(`This job's tasks cannot share a Python process, and start slower: ${this.#fault}`);
       return undefined;
     });
   }
 
-  /** The run has ended. Only a success keeps the process: a failure may have damaged it. */
+  /** The run has ended. Only a success keeps its process: a failure may have damaged it. */
   release(hasSucceeded: boolean): Promise<void> {
     this.#isBusy = false;
-    const isKept = hasSucceeded && !this.#isStopped && this.#running?.plan !== undefined;
-    if (!isKept) return this.#tidy(() => this.#end());
+    if (this.#isStopped) return this.#tidy(() => this.#end());
+    const endUsed = () => this.#endIf(() => !this.#running?.isStandby);
+    if (!hasSucceeded || this.#running === undefined) return endUsed();
+    if (this.#running.isStandby) return Promise.resolve();
+    // Even without a next task, the results do not wait for the process to end.
     const { idleMs = IDLE_MS } = this.#options;
-    this.#timer = setTimeout(() => this.#tidy(() => this.#end()), idleMs);
+    this.#timer = setTimeout(endUsed, this.#job?.hasSiblings ? idleMs : 0);
     return this.#tidy(() => this.#folder.hide());
   }
 
   /** The run continues without this worker, and so does its process. */
   leave(): void {
+    if (this.#running?.isStandby) return void this.endStandby();
     const { process } = this.#running ?? {};
     this.#running = undefined;
     process?.leave();
   }
 
-  /** Ends the process now if it is idle, and otherwise with its run. */
+  /** Ends the process now if no run uses it, and otherwise with its run. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearTimeout(this.#timer);
-    if (this.#isBusy) return;
-    await this.#tidy(() => this.#end());
+    await this.#endIf(() => !this.#isBusy || this.#running?.isStandby === true);
     // The exit of the process queues one more cleanup.
     await this.#queue;
   }
 
   async #attach(stages: readonly Stage[], task: JobFolder): Promise<WarmTask | undefined> {
-    const { executables, sandbox } = this.#options;
-    const { shared, view } = this.#folder;
+    const { executables, sandbox, log } = this.#options;
+    const { shared } = this.#folder;
+    const { inputs } = task.visibleFiles;
     const server = serverCommand(stages, executables, shared);
     if (server === undefined) return undefined;
-    await this.#folder.create();
+    const fits = async (inputs: readonly string[]) =>
+      this.#running !== undefined &&
+      isDeepStrictEqual(await this.#setupOf(server, inputs), this.#running?.setup);
+    if (!await fits(inputs)) {
+      if (this.#running?.isStandby) {
+        const text = "The job starts a new Python, because it needs another trainer version, " +
+          "other GPUs or other folders than the standby has";
+        log.write("info", text, { event: "standby_missed", job_id: task.jobId });
+      }
+      if (!this.#job?.hasSiblings) {
+        // Unless only this task's mounted inputs differ, the next job would miss it too.
+        if (!await fits([])) await this.#end();
+        return undefined;
+      }
+      await this.#start(server, inputs);
+    }
+    const running = this.#running;
+    if (running === undefined) throw new Error(this.#fault ?? "Python ended during its start");
+    running.isStandby = false;
+    const fault = running.process.ended.then((fault) => fault ?? "Python ended during its start");
+    const started = Promise.race([running.process.listening, fault]);
+    const failure = await within(started, LISTEN_MS, "Python did not start in time");
+    if (failure !== undefined) throw new Error(failure);
+    if (sandbox !== undefined) await this.#folder.show(task, inputs);
+    const output = sandbox && task.output;
+    return {
+      stages: clientStages(stages, server, { folder: shared, output }),
+      folder: shared,
+      pid: running.process.pid,
+    };
+  }
+
+  /** @param inputs A task's files. Their links to mounted folders become part of the sandbox. */
+  async #setupOf(server: RunnerCommand, inputs: readonly string[]): Promise<Setup> {
+    const { sandbox, jobs } = this.#options;
+    const { shared, view } = this.#folder;
     const open = runPlanOf(server, shared, 0);
     const plan = await sandbox?.confine(open, {
       programs: [],
       inputs: [],
       outputs: [shared],
-      view: { source: view, path: dirname(task.path), inputs: task.visibleFiles.inputs },
+      view: { source: view, path: jobs, inputs },
     }) ?? open;
-    // A task whose videos are in another mounted folder needs another sandbox.
-    if (!isDeepStrictEqual(this.#running?.plan, plan)) await this.#start(plan);
-    if (sandbox !== undefined) await this.#folder.show(task, task.visibleFiles.inputs);
-    const output = sandbox && task.output;
-    return {
-      stages: clientStages(stages, server, { folder: shared, output }),
-      folder: shared,
-      pid: this.pid,
-    };
+    return { plan, files: await mountedFiles(plan, jobs) };
   }
 
-  async #start(plan: RunPlan): Promise<void> {
+  /** Replaces the process. The new one counts as a standby unless a run has the slot. */
+  async #start(server: RunnerCommand, inputs: readonly string[]): Promise<void> {
+    const isStandby = !this.#isBusy;
     await this.#end();
     await this.#folder.create();
-    const { process, listening } = await WarmProcess.start(plan, this.#folder);
-    this.#follow(process, plan);
-    const failed = process.ended.then((fault) => {
-      throw new Error(fault ?? "Python ended during its start");
+    const setup = await this.#setupOf(server, inputs);
+    const process = await WarmProcess.start(setup.plan, this.#folder, () => {
+      if (!this.#running?.isStandby) return;
+      this.#options.log.write("info", "A standby Python is ready", { event: "standby_ready" });
     });
-    await within(Promise.race([listening, failed]), LISTEN_MS, "Python did not start in time");
-  }
-
-  #follow(process: WarmProcess, plan?: RunPlan): void {
-    const running = { process, ...(plan !== undefined && { plan }) };
-    const job = this.#job;
+    const running = { process, setup, isStandby };
     this.#running = running;
     process.ended.then((fault) => {
       if (this.#running !== running) return;
       this.#running = undefined;
-      if (this.#job === job) this.#fault ??= fault;
-      if (!this.#isBusy) this.#tidy(() => this.#end());
+      if (running.isStandby) this.#standbyFailed(fault ?? "it was killed, or its packages changed");
+      else this.#fault ??= fault;
+      this.#endIf(() => !this.#isBusy && this.#running === undefined);
     });
   }
 
+  #standbyFailed(reason: string): void {
+    const { clock, log } = this.#options;
+    this.#standbyFailedAt = clock.now();
+    const text = `The standby Python has ended: ${reason}. Predictions start their own, and the ` +
+      `worker tries again in ${formatDuration(STANDBY_RETRY_MS)}.`;
+    log.write("warning", text, { event: "standby_failed" });
+  }
+
   async #end(): Promise<void> {
-    await this.#running?.process.end();
+    const { process } = this.#running ?? {};
     this.#running = undefined;
-    await removeTree(this.#folder.path);
+    await process?.end();
+    await removeWarmProcess(this.#folder);
+    this.#adopted = undefined;
+  }
+
+  /** Asks `isDue` when the earlier changes are done. */
+  #endIf(isDue: () => boolean): Promise<void> {
+    return this.#tidy(async () => isDue() ? await this.#end() : undefined);
   }
 
   #tidy(work: () => Promise<void>): Promise<void> {
-    return this.#enqueue(work).catch(this.#options.warn);
+    return this.#enqueue(work).catch((error: unknown) => this.#warn(error));
+  }
+
+  #warn(error: unknown): void {
+    const text = `Cannot end a job's shared Python process: ${errorMessage(error)}`;
+    this.#options.log.write("warning", text);
   }
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {

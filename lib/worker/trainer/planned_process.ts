@@ -7,7 +7,7 @@ import { withVariables } from "../../os/platform/environment.ts";
 import { signalFollowers, signalGroup, startGroup } from "../../os/platform/process_group.ts";
 
 /** Shells and bubblewrap report death by a signal as this value plus the signal's number. */
-const SIGNALLED = 128;
+export const SIGNAL_EXIT_BASE = 128;
 
 /** A process group started from a plan. */
 export class PlannedProcess {
@@ -67,6 +67,7 @@ export class PlannedProcess {
 /** Decodes the signal from a sandbox's exit code. */
 function signalOf(code: number): string | null {
   const [name] =
-    Object.entries(constants.signals).find(([, number]) => SIGNALLED + number === code) ?? [];
+    Object.entries(constants.signals).find(([, number]) => SIGNAL_EXIT_BASE + number === code) ??
+      [];
   return name ?? null;
 }

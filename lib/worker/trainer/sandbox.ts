@@ -3,7 +3,7 @@
  * paths exist, and `sandbox_view.ts` decides how they are mounted.
  */
 
-import { readdir, realpath } from "node:fs/promises";
+import { readdir, realpath, stat } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
@@ -162,6 +162,24 @@ export class Sandbox {
       clearTimeout(timer);
     }
   }
+}
+
+/**
+ * Identifies the files and folders that a plan's sandbox mounts. A running sandbox keeps showing one
+ * that has been replaced since, and stops hiding a secret that has.
+ *
+ * @param ignored A path at which something else is mounted.
+ */
+export async function mountedFiles({ sandbox = [] }: RunPlan, ignored: string): Promise<string[]> {
+  const paths = new Set(sandbox.filter((arg) => arg.startsWith("/") && arg !== ignored));
+  const identities = [...paths].map((path) =>
+    ifAccessible(async () => {
+      // A mount keeps its inode in use, so no other file can get that number.
+      const { dev, ino } = await stat(path);
+      return [`${dev} ${ino} ${path}`];
+    })
+  );
+  return (await Promise.all(identities)).flat();
 }
 
 /**

@@ -88,6 +88,11 @@ export class TrainerWatch {
       : undefined;
   }
 
+  /** Whether a slot is being tested, or the trainer works on none. */
+  get isInDoubt(): boolean {
+    return this.fault !== undefined || this.#slots.some(({ testing }) => testing !== undefined);
+  }
+
   /** Why a version must get no jobs, although others work. */
   faultOf(version: Version): string | undefined {
     const fault = this.#slots.find(({ broken }) => broken.has(version))?.broken.get(version);

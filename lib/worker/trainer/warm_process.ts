@@ -1,27 +1,34 @@
 /**
- * One Python process that forks for the tasks of a job. It has its own supervisor, so a task
- * survives a restart of the worker.
+ * One Python process that has imported sleap-nn, and forks for the tasks of one job.
  *
  * A task keeps its own supervisor and sandbox. Its trainer is a small client, which passes its
  * output streams and signals to the fork and exits as the fork does. The process sees a read-only
  * folder with hard links to the current task's inputs. The fork writes to a shared folder, and the
  * client copies the results from there, so nothing that outlives a task can change them.
  *
- * The process ends when another job takes the GPU, when a task does not succeed, after 30 s without
- * a task, and when the worker stops. If it cannot start, or an import initializes CUDA, the job's
- * tasks start their own Python and say so in their logs.
+ * Its standard input is a pipe from the worker, which closes however the worker ends. The process
+ * then exits as soon as it has no fork, so only a running task survives a restart of the worker.
  */
 
 import { basename, dirname, join, relative } from "node:path";
-import { type RunEnd, RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
+import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
+import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { infoIfPresent, removeTree } from "../../os/folder_content.ts";
 import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts";
-import { LISTENING } from "../../sleap/runner/warm_command.ts";
-import { JobProcess, type JobProcessOptions } from "./job_process.ts";
+import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
+import { identifyProcess, isSafeToSignal } from "../../os/process_identity.ts";
+import { FailureLine } from "../../sleap/runner/failure_line.ts";
+import { IMPORTED, LISTENING } from "../../sleap/runner/warm_command.ts";
+import { SIGNAL_EXIT_BASE } from "./planned_process.ts";
+import { TrainerOutput } from "./trainer_output.ts";
+
+/** A sandbox dies with its parent, so a shell stands between it and the worker. */
+const PARENT = ["-c", '"$@"; exit $?', "sh"];
 
 /** The files of a warm process. */
 export class WarmFolder {
   readonly path: string;
+  /** Records the process's identity for the worker's next start. */
   readonly run: RunFolder;
   /** Writable by the process and its task: the socket, and the output in transit. */
   readonly shared: string;
@@ -36,7 +43,7 @@ export class WarmFolder {
   }
 
   async create(): Promise<void> {
-    for (const path of [this.shared, this.view]) {
+    for (const path of [this.run.path, this.shared, this.view]) {
       await Deno.mkdir(path, { recursive: true, mode: 0o700 });
     }
   }
@@ -80,67 +87,117 @@ async function linkTree(source: string, target: string): Promise<void> {
   if (!isLinked) throw new Error(`the worker's file system cannot link ${basename(source)}`);
 }
 
-/** A running warm process. */
-export class WarmProcess {
-  /** Resolves when it has ended or was left, with the reason if it failed. Never rejects. */
-  readonly ended: Promise<string | undefined>;
-  readonly #process: JobProcess;
+/** Returns the ID of the process that was started in `folder` before a restart, if it still runs. */
+export async function findWarmProcess({ run }: WarmFolder): Promise<number | undefined> {
+  const leader = await run.trainer();
+  if (leader === undefined || !await isSafeToSignal(leader)) return undefined;
+  return (await groupMembers(leader.pid)).length > 0 ? leader.pid : undefined;
+}
 
-  private constructor(process: JobProcess) {
-    this.#process = process;
-    this.ended = process.ended.then(faultOf, String);
+/** Kills the process that was started in `folder`, with any fork, and removes the folder. */
+export async function removeWarmProcess(folder: WarmFolder): Promise<void> {
+  const leader = await folder.run.trainer();
+  if (leader !== undefined && await isSafeToSignal(leader)) {
+    signalGroup(leader.pid, "SIGKILL");
+    await isGroupGone(leader.pid);
+  }
+  await removeTree(folder.path);
+}
+
+/** A warm process that this worker has started. */
+export class WarmProcess {
+  /** Resolves when clients can connect. */
+  readonly listening: Promise<void>;
+  /** Resolves when it has ended, with the reason if it failed. Never rejects. */
+  readonly ended: Promise<string | undefined>;
+  readonly #child: Deno.ChildProcess;
+  readonly #outputs: readonly TrainerOutput[];
+  #hasImported = false;
+  #hasExited = false;
+
+  private constructor(
+    { sandbox = [], executable, args, environment, folder }: RunPlan,
+    imported: () => void,
+  ) {
+    setCloseOnExec();
+    this.#child = new Deno.Command("/bin/sh", {
+      args: [...PARENT, ...sandbox, executable, ...args],
+      cwd: folder,
+      clearEnv: true,
+      env: environment,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+      detached: true,
+    }).spawn();
+    const listening = Promise.withResolvers<void>();
+    const complaint = new FailureLine();
+    this.listening = listening.promise;
+    this.#outputs = [
+      new TrainerOutput(this.#child.stdout, ({ text }) => {
+        if (text === LISTENING) listening.resolve();
+        if (text !== IMPORTED || this.#hasImported) return;
+        this.#hasImported = true;
+        imported();
+      }),
+      new TrainerOutput(this.#child.stderr, ({ text }) => complaint.push(text)),
+    ];
+    this.ended = this.#watch(complaint).catch(String);
   }
 
-  /** Starts the server. `listening` resolves when clients can connect. */
+  /** @param imported Called once its imports have finished. */
   static async start(
     plan: RunPlan,
-    folder: WarmFolder,
-  ): Promise<{ readonly process: WarmProcess; readonly listening: Promise<void> }> {
-    const { promise: listening, resolve } = Promise.withResolvers<void>();
-    const options = optionsFor(folder, (text) => text === LISTENING && resolve());
-    return { process: new WarmProcess(await JobProcess.start(plan, options)), listening };
-  }
-
-  /** Follows a process that was started before the worker restarted. */
-  static adopt(folder: WarmFolder): WarmProcess {
-    const reported = { outputBytes: 0, rows: 0 };
-    return new WarmProcess(JobProcess.adopt(reported, optionsFor(folder, () => {})));
+    { run }: WarmFolder,
+    imported: () => void,
+  ): Promise<WarmProcess> {
+    const process = new WarmProcess(plan, imported);
+    try {
+      await run.writeProcess("trainer", await identifyProcess(process.pid));
+      return process;
+    } catch (error) {
+      await process.end();
+      throw error;
+    }
   }
 
   /** The leader of its session, which includes the forks. */
-  get pid(): number | undefined {
-    return this.#process.trainer?.pid;
+  get pid(): number {
+    return this.#child.pid;
   }
 
-  /** Ends it, with any fork. */
+  get hasImported(): boolean {
+    return this.#hasImported;
+  }
+
+  /** Kills it, with any fork. */
   async end(): Promise<void> {
-    await this.#process.end("quit");
+    if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
     await this.ended;
   }
 
-  /** Stops following it. It keeps running. */
+  /** Lets it finish its running task without this worker. */
   leave(): void {
-    this.#process.leave();
+    this.#child.unref();
+    this.#disconnect();
   }
-}
 
-function optionsFor({ run }: WarmFolder, printed: (text: string) => void): JobProcessOptions {
-  const ignore = () => {};
-  return {
-    folder: run,
-    logs: [],
-    handlers: {
-      started: ignore,
-      printed: ({ text }) => printed(text),
-      epoch: ignore,
-      warned: ignore,
-    },
-  };
-}
+  async #watch(complaint: FailureLine): Promise<string | undefined> {
+    const reading = Promise.allSettled(this.#outputs.map((output) => output.read()));
+    const { code } = await this.#child.status;
+    this.#hasExited = true;
+    signalGroup(this.pid, "SIGKILL");
+    // Being killed is no fault of the installation.
+    const hasFailed = code > 0 && code <= SIGNAL_EXIT_BASE;
+    // Only the imports fail by themselves, and no fork holds the streams open then.
+    if (hasFailed && !this.#hasImported) await reading;
+    await this.#disconnect();
+    await reading;
+    return hasFailed ? complaint.text || `Python exited with code ${code}` : undefined;
+  }
 
-/** Being killed is no fault of the installation, so it does not count. */
-function faultOf(end: RunEnd | undefined): string | undefined {
-  if (end?.type === "broken") return end.reason;
-  if (end?.type !== "exited" || end.exit_code === 0 || end.signal !== null) return undefined;
-  return end.complaint || `Python exited with code ${end.exit_code}`;
+  async #disconnect(): Promise<void> {
+    for (const output of this.#outputs) output.stop();
+    await this.#child.stdin.abort();
+  }
 }

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
-import type { Lab, LabWorker } from "../../../lib/demo/lab/lab.ts";
+import type { Lab, LabWorker, LabWorkerOptions } from "../../../lib/demo/lab/lab.ts";
 import { LOOPBACK, type Site } from "../../../lib/demo/lab/site.ts";
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
 import { configFor } from "./models.ts";
@@ -109,14 +109,32 @@ export class SleapNnLab implements AsyncDisposable {
   }
 
   /** Starts workers with the default sandbox, and without the self-test. Waits for their mesh. */
-  async addWorkers(...names: string[]): Promise<readonly LabWorker[]> {
+  addWorkers(...names: string[]): Promise<readonly LabWorker[]> {
+    return this.#add(names.map((name) => ({ name })));
+  }
+
+  /** Starts one such worker that keeps a standby, as workers outside a lab do. */
+  async addWorkerWithStandby(): Promise<LabWorker> {
+    const [worker] = await this.#add([{ name: "gpu", keepsStandby: true }]);
+    if (worker === undefined) throw new Error("The worker did not start");
+    return worker;
+  }
+
+  async #add(
+    options: readonly Pick<LabWorkerOptions, "name" | "keepsStandby">[],
+  ): Promise<readonly LabWorker[]> {
     const trainer = ["--runner", "sleap-nn", "--sleap-nn", this.sleapNn, "--untried"];
     const workers = await this.lab.addWorkers(
-      names.map((name) => ({ name, gpuMemoryMb: 0, trainer })),
+      options.map((worker) => ({ ...worker, gpuMemoryMb: 0, trainer })),
     );
     await this.lab.meshed(workers, MINUTE_MS);
     await this.lab.listed(workers, MINUTE_MS, new AbortController().signal);
     return workers;
+  }
+
+  /** Runs a program in sleap-nn's Python, and returns what it printed. */
+  runPython(...args: string[]): Promise<string> {
+    return output(this.python, args, this.lab.folder);
   }
 
   /** Writes different videos of 96 by 96 pixels to the folder `videos`, and returns their paths. */

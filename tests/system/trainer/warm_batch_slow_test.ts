@@ -1,8 +1,9 @@
-/** Checks that a worker that keeps its models loaded predicts exactly as sleap-nn does. */
+/** Checks that a worker that keeps sleap-nn loaded predicts exactly as sleap-nn does. */
 
+import { doesNotMatch } from "node:assert/strict";
 import { lacks } from "../../requirements.ts";
 import { report, sized } from "../../support/test_size.ts";
-import { compareBatch } from "../harness/batch_comparison.ts";
+import { awaitStandby, compareBatch } from "../harness/batch_comparison.ts";
 import { PIPELINES, SleapNnLab } from "../harness/sleap_nn_lab.ts";
 
 // PyTorch rounds differently with another number of threads.
@@ -18,9 +19,11 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
   }, async () => {
     await using lab = await SleapNnLab.open();
     const videos = await lab.videos(sized(2, 3), 40);
-    await lab.addWorkers("gpu");
     const models: string[] = [];
     for (const head of heads) models.push(await lab.model(head));
-    report(await compareBatch(lab, { videos, models, folder: lab.path("batch") }));
+    const worker = await lab.addWorkerWithStandby();
+    await awaitStandby(worker, 1);
+    report(await compareBatch(lab, { videos, models, folder: lab.path("batch"), loop: "shell" }));
+    doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
   });
 }

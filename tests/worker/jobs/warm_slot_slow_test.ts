@@ -9,11 +9,12 @@ import { z } from "zod";
 import type { JobId } from "../../../lib/base/id.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
+import { systemClock } from "../../../lib/os/clock.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { WarmSlot } from "../../../lib/worker/jobs/warm_slot.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { lacks } from "../../requirements.ts";
-import { until, withFolder } from "../../support/condition.ts";
+import { eventually, until, withFolder } from "../../support/condition.ts";
 import { pythonWith } from "../trainer/python_stand_in.ts";
 import { isAlive } from "../trainer/trainer_scene.ts";
 import { jobOf, JobServiceLab, type LabClient, SPEC } from "./job_service_lab.ts";
@@ -23,7 +24,7 @@ import { OTHER } from "./job_service_scene.ts";
 const [SUCCEEDS, FAILS, CRASHES, WAITS] = [1, 2, 3, 4];
 const CLI = `
 import json, os, signal, sys, time, uuid
-IMPORT, calls = uuid.uuid4().hex, []
+IMPORT, IMPORTER, calls = uuid.uuid4().hex, os.getpid(), []
 print("a warning", file=sys.stderr)
 def cli():
     option = lambda name: sys.argv[sys.argv.index(name) + 1]
@@ -43,6 +44,7 @@ def cli():
     with open(option("-o"), "w") as file:
         json.dump({
             "import": IMPORT,
+            "is_fork": IMPORTER != os.getpid(),
             "calls": len(calls),
             "input": open(option("--data_path")).read(6),
             "is_input_writable": os.access(option("--data_path"), os.W_OK),
@@ -51,13 +53,18 @@ def cli():
 `;
 const resultSchema = z.object({
   import: z.string(),
+  is_fork: z.boolean(),
   calls: z.int(),
   input: z.string(),
   is_input_writable: z.boolean(),
   jobs: z.array(z.string()),
 });
 
+/** A secret in a folder that jobs can read. */
+const INVITE = "sleap_nn/lab.invite";
+
 const task = (number: number, job = "a") => jobOf(`job-${job.repeat(12)}t${number}`);
+const SINGLE = jobOf("job-cccccccccccc");
 
 class Scene {
   readonly lab: JobServiceLab;
@@ -76,6 +83,26 @@ class Scene {
     const leader = await new RunFolder(join(this.warmFolder, "run")).trainer();
     ok(leader !== undefined && isAlive(leader.pid));
     return leader.pid;
+  }
+
+  /** Waits for a standby other than `earlier`, and returns its ID. */
+  async standby(earlier?: number): Promise<number> {
+    const pid = await eventually(
+      "a standby",
+      () => this.lab.service.pids.find((one) => one !== earlier && this.#isRecorded(one)),
+    );
+    await until("its socket", () => existsSync(join(this.warmFolder, "shared", "socket")));
+    return pid;
+  }
+
+  #isRecorded(pid: number): boolean {
+    const record = join(this.warmFolder, "run", "trainer.json");
+    try {
+      return Deno.readTextFileSync(record).includes(`"pid":${pid},`);
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return false;
+      throw error;
+    }
   }
 
   async start(client: LabClient, id: JobId, action: number): Promise<void> {
@@ -114,7 +141,7 @@ function test(
       const sandbox = isSandboxed && await Sandbox.open((name) => Deno.env.get(name), {
         self: [],
         commands: undefined,
-        secrets: { folders: [join(folder, "worker")], files: [] },
+        secrets: { folders: [join(folder, "worker")], files: [join(packages, INVITE)] },
       });
       const lab = await JobServiceLab.open(folder, "", { python, ...(sandbox && { sandbox }) });
       const scene = new Scene(lab, packages);
@@ -135,6 +162,7 @@ test("only the tasks of one job and owner share it, and each sees only itself", 
   await Deno.writeTextFile(join(scene.lab.folder, "package"), "second video");
   deepEqual(await scene.predict(client, task(2)), {
     import: first.import,
+    is_fork: true,
     calls: 1,
     input: "second",
     is_input_writable: false,
@@ -146,7 +174,7 @@ test("only the tasks of one job and owner share it, and each sees only itself", 
   equal(isAlive(pid), false);
   const ofOtherJob = await scene.predict(other, task(1, "b"));
   equal(new Set([first.import, ofOtherOwner.import, ofOtherJob.import]).size, 3);
-  await scene.predict(other, jobOf("job-cccccccccccc"));
+  await scene.predict(other, SINGLE);
   await until("a job without tasks to end the process", () => !existsSync(scene.warmFolder));
 });
 
@@ -172,6 +200,61 @@ for (const isSandboxed of [true, false]) {
     ok(scene.log(task(5)).includes("interrupted"));
   }, { isSandboxed });
 }
+
+for (const isSandboxed of [true, false]) {
+  const how = isSandboxed ? "with a sandbox" : "without a sandbox";
+  test(`each job takes a standby of its own ${how}`, async (scene) => {
+    scene.lab.service.keepStandbys(() => true);
+    const first = await scene.standby();
+    const own = await scene.predict(await scene.lab.client(), SINGLE);
+    const second = await scene.standby(first);
+    equal(isAlive(first), false);
+    const other = await scene.lab.client(OTHER);
+    const ofOther = await scene.predict(other, task(1));
+    deepEqual([own.is_fork, ofOther.is_fork, await scene.warmPid()], [true, true, second]);
+    notEqual(ofOther.import, own.import);
+    if (isSandboxed) deepEqual([own.jobs, ofOther.jobs], [[SINGLE], [task(1)]]);
+    equal((await scene.predict(other, task(2))).import, ofOther.import);
+  }, { isSandboxed });
+}
+
+test("a standby ends when it is not wanted, and when its worker leaves", async (scene) => {
+  let isWanted = true;
+  scene.lab.service.keepStandbys(() => isWanted);
+  const first = await scene.standby();
+  isWanted = false;
+  await until("its end", () => !isAlive(first) && !existsSync(scene.warmFolder));
+  equal((await scene.predict(await scene.lab.client(), SINGLE)).is_fork, false);
+  isWanted = true;
+  const second = await scene.standby(first);
+  await scene.lab.nextLife();
+  equal(isAlive(second), false);
+});
+
+test("a standby is not used once a secret that it hides was replaced", async (scene) => {
+  scene.lab.service.keepStandbys(() => true);
+  const pid = await scene.standby();
+  const invite = join(scene.packages, INVITE);
+  await Deno.writeTextFile(`${invite}.new`, "second");
+  await Deno.rename(`${invite}.new`, invite);
+  equal((await scene.predict(await scene.lab.client(), SINGLE)).is_fork, false);
+  equal(isAlive(pid), false);
+}, { files: { [INVITE]: "first" } });
+
+test("a process is not used once a package was upgraded", async (scene) => {
+  const client = await scene.lab.client();
+  await scene.predict(client, task(1));
+  await Deno.mkdir(join(scene.packages, "sleap_io-9.0.dist-info"));
+  equal((await scene.predict(client, task(2))).is_fork, false);
+  match(scene.log(task(2)).join("\n"), /process has ended; starting a new one/);
+});
+
+test("a standby that fails is reported, and predictions start their own Python", async (scene) => {
+  scene.lab.service.keepStandbys(() => true);
+  const warning = await eventually("a warning", () => scene.lab.warnings.pop());
+  match(warning, /standby Python has ended: OSError: no library.*tries again in 10/);
+  equal((await scene.predict(await scene.lab.client(), SINGLE)).is_fork, false);
+}, { files: { "wandb.py": "raise OSError('no library')" } });
 
 test("a task survives a restart of the worker", async (scene) => {
   await scene.start(await scene.lab.client(), task(1), WAITS);
@@ -228,10 +311,12 @@ Deno.test("warm process: it ends when it is idle", {
   withFolder(async (folder) => {
     const { python } = await pythonWith(folder, {});
     const executables = { programs: { "sleap-nn": { path: python, python } } };
-    const problems: unknown[] = [];
-    const warn = (problem: unknown) => void problems.push(problem);
-    const slot = new WarmSlot(join(folder, "warm"), { executables, warn, idleMs: 1 });
-    slot.claim("a job");
+    const problems: string[] = [];
+    const warn = (problem: string) => void problems.push(problem);
+    const log = { write: (_level: string, text: string) => warn(text) };
+    const options = { executables, jobs: folder, clock: systemClock, log, idleMs: 1 };
+    const slot = new WarmSlot(join(folder, "warm"), options);
+    slot.claim({ id: "a job", hasSiblings: true });
     const stages = [{ title: "Nothing", command: pythonCommand(python, ["-c", "pass"]) }];
     const { pid } = await slot.attach(stages, new JobFolder(folder, task(1)), warn) ?? {};
     ok(pid !== undefined && isAlive(pid));
