@@ -95,6 +95,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
     keepDays: config.get("worker.keep_results_days")?.value,
     webhook: config.get("worker.webhook")?.value,
     isTrainerTried: false,
+    keepsStandbys: false,
     leaving: { job: "ends", drainMs: 0 },
     manager: new PoolRunner({
       self,
