@@ -356,13 +356,16 @@ export class TaskScheduler {
     this.#merge(entry, record, now);
     if (from === undefined) return;
     const informed = this.#changed.get(entry);
-    if (isSameRecord(mergeRecords(EMPTY_RECORD, record), entry.record)) informed?.add(from);
+    const knowsAll = isSameRecord(entry.record, record) ||
+      isSameRecord(entry.record, mergeRecords(EMPTY_RECORD, record));
+    if (knowsAll) informed?.add(from);
     else if (!informed || !entry.record.holders.some(({ worker }) => worker === from)) {
       this.#effects.push({ type: "tell", worker: from, task: snapshot(entry) });
     }
   }
 
   #merge(entry: Entry, change: Partial<TaskRecord>, now: Instant): void {
+    if (isSameRecord(entry.record, change)) return;
     const record = mergeRecords(entry.record, change);
     if (isSameRecord(record, entry.record)) return;
     if (record.runs.length !== entry.record.runs.length) entry.runSeenAt = now;

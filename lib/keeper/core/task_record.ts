@@ -32,10 +32,10 @@ const HOLDINGS: readonly Holder["has"][] = ["nothing", "record", "inputs"];
 
 /** Returns a record with everything that either one knows. */
 export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskRecord {
-  const holders = mergeBy([...one.holders, ...other.holders ?? []], ({ worker }) => worker, newer)
-    .toSorted((a, b) => a.rank - b.rank || compareText(a.worker, b.worker));
-  const runs = mergeBy([...one.runs, ...other.runs ?? []], runKey, mergeRuns)
-    .toSorted((a, b) => a.number - b.number || compareText(b.worker, a.worker));
+  const holders = mergeBy(one.holders, other.holders, (a, b) => a.worker === b.worker, newer)
+    .sort((a, b) => a.rank - b.rank || compareText(a.worker, b.worker));
+  const runs = mergeBy(one.runs, other.runs, isSameRun, mergeRuns)
+    .sort((a, b) => a.number - b.number || compareText(b.worker, a.worker));
   const request = [one.request, other.request].includes("cancel")
     ? "cancel"
     : one.request ?? other.request;
@@ -56,9 +56,9 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
   };
 }
 
-/** Returns whether two results of {@linkcode mergeRecords} are equal. */
-export function isSameRecord(one: TaskRecord, other: TaskRecord): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+/** Returns whether two records are equal. It allocates nothing, since most news changes nothing. */
+export function isSameRecord(one: TaskRecord, other: Partial<TaskRecord>): boolean {
+  return isSameValue(one, other);
 }
 
 /** Returns a change that adds `facts` to one run. */
@@ -181,23 +181,55 @@ function mergeRuns(one: Run, other: Run): Run {
 }
 
 function newer(one: Holder, other: Holder): Holder {
-  const key = ({ version, has, rank }: Holder) => [version, HOLDINGS.indexOf(has), rank];
-  const { worker, version, rank, has } = greatest([one, other], key) ?? one;
+  const lead = other.version - one.version ||
+    HOLDINGS.indexOf(other.has) - HOLDINGS.indexOf(one.has) || other.rank - one.rank;
+  const { worker, version, rank, has } = lead > 0 ? other : one;
   return { worker, version, rank, has };
 }
 
 /** Every item passes through `merge`, which gives equal items the same form. */
-function mergeBy<T>(items: T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
-  const merged = new Map<string, T>();
-  for (const item of items) merged.set(keyOf(item), merge(merged.get(keyOf(item)) ?? item, item));
-  return [...merged.values()];
+function mergeBy<T>(
+  one: readonly T[],
+  other: readonly T[] = [],
+  isSame: (a: T, b: T) => boolean,
+  merge: (a: T, b: T) => T,
+): T[] {
+  const merged: T[] = [];
+  for (const item of one.concat(other)) {
+    // A record has at most a few dozen items, and usually two.
+    const found = merged.findIndex((known) => isSame(known, item));
+    const at = found < 0 ? merged.length : found;
+    merged[at] = merge(merged[at] ?? item, item);
+  }
+  return merged;
+}
+
+function isSameRun(one: Run, other: Run): boolean {
+  return one.number === other.number && one.worker === other.worker;
+}
+
+/** Compares JSON values. A missing property equals an undefined one. */
+function isSameValue(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  if (!isContainer(one) || !isContainer(other)) return false;
+  if (Array.isArray(one)) {
+    return Array.isArray(other) && one.length === other.length &&
+      one.every((item, at) => isSameValue(item, other[at]));
+  }
+  for (const key in one) if (!isSameValue(one[key], other[key])) return false;
+  for (const key in other) if (one[key] === undefined && other[key] !== undefined) return false;
+  return true;
+}
+
+function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
 }
 
 function greatest<T>(
   [one, other]: readonly [T | undefined, T | undefined],
   keyOf: (item: T) => readonly (number | string)[],
 ): T | undefined {
-  if (one === undefined || other === undefined) return one ?? other;
+  if (one === undefined || other === undefined || one === other) return one ?? other;
   const [first, second] = [keyOf(one), keyOf(other)];
   const index = first.findIndex((value, at) => value !== second[at]);
   if (index < 0) return second.length > first.length ? other : one;
