@@ -2,7 +2,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { KEEP_DAYS_MAX } from "../../base/limits.ts";
-import { queueStatusOf } from "../../client/job/queue_status.ts";
+import { queueStatuses } from "../../client/job/queue_status.ts";
 import { KEEP_DAYS_PROPERTY } from "../../files/core/retention.ts";
 import { summarizeJob } from "../../keeper/core/job_summary.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
@@ -56,6 +56,7 @@ export function jobViews(sources: ViewSources): JobView[] {
     workers: new Map(sources.list.workers.map((worker) => [worker.peer_id, worker])),
     states: new Map(sources.tasks.map((task) => [task.info.id, taskState(task)])),
     attended: new Set(active.flatMap((run) => run.detail === "away" ? [] : parentJobId(run.jobId))),
+    queueStatus: queueStatuses(sources.list),
   };
   for (const task of sources.tasks) {
     views.set(task.info.id, taskView(task, views.get(task.info.id), room, sources));
@@ -91,6 +92,7 @@ interface RoomFacts {
   readonly states: ReadonlyMap<JobId, TaskState>;
   /** The jobs that have a task on a worker, or a client in the queue. */
   readonly attended: ReadonlySet<JobId>;
+  readonly queueStatus: ReturnType<typeof queueStatuses>;
 }
 
 /** @param seen The task's view from the worker list or from an earlier command. */
@@ -123,9 +125,7 @@ function taskView(
     startedAtMs: isQueued ? info.submitted_at_ms : run?.at_ms ?? info.submitted_at_ms,
     epochs: seen?.epochs,
     queueStatus: live?.queueStatus ??
-      (isQueued && detail !== "reserved"
-        ? queueStatusOf(sources.list, info.id, info.needs)
-        : undefined),
+      (isQueued && detail !== "reserved" ? room.queueStatus(info.id, info.needs) : undefined),
     kind: info.kind,
     ...(info.part && { role: info.part.role }),
     input: info.name,

@@ -75,6 +75,21 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
   };
 }
 
+/** Returns {@linkcode queueStatusOf} for many jobs. Those that `list` omits share a status if their needs are equal. */
+export function queueStatuses(list: WorkerList): (jobId: JobId, needs: Needs) => QueueStatus {
+  const listed = new Set(
+    [...list.waiting ?? [], ...list.workers.flatMap(jobsOf)].map(({ job_id }) => job_id),
+  );
+  const shared = new Map<string, QueueStatus>();
+  return (jobId, needs) => {
+    if (listed.has(jobId)) return queueStatusOf(list, jobId, needs);
+    const key = JSON.stringify(needs);
+    const status = shared.get(key) ?? queueStatusOf(list, jobId, needs);
+    shared.set(key, status);
+    return status;
+  };
+}
+
 /** Returns the slot that is reserved for `jobId` or runs it, as a worker with that one GPU. */
 export function holderOf(
   { workers }: { readonly workers: readonly WorkerView[] },
