@@ -2,8 +2,13 @@
 
 /**
  * `--max-semi-space-size`: with a small young generation, a server stays near 140 MB while a
- * thousand workers join and leave. `--heap-growing-percent` saves no more, and collects so often
- * that a werift link, which allocates 64 KiB per datagram, was a third slower.
+ * thousand workers join and leave.
+ *
+ * `--no-parallel-scavenge`: for so small a generation, waking threads costs more CPU than it saves time.
+ *
+ * `--heap-growing-percent`: by default a heap may grow to four times its live data, which is 400 MB for
+ * a batch of 10,000 tasks. `--initial-old-space-size` exempts small heaps, which would otherwise be
+ * collected so often that a werift link, which allocates 64 KiB per datagram, is a third slower.
  *
  * `--wasm-tiering-budget`: ten times the usual work before WebAssembly is optimized. A worker that
  * changes its status a few times a day would spend more on optimizing Automerge than on running it,
@@ -13,4 +18,4 @@
  * second costs 60 ms and frees about 1 MB.
  */
 export const V8_FLAGS =
-  "--max-semi-space-size=4,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1";
+  "--max-semi-space-size=4,--no-parallel-scavenge,--heap-growing-percent=30,--initial-old-space-size=64,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1";

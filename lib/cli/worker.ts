@@ -190,11 +190,13 @@ export async function serveRoom(
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");
   const { smallAllocationWarning } = await import("../pool/slurm/resource_request.ts");
   const { enableWakeLock } = await import("../os/wake_lock.ts");
+  const { keepNativeHeapTrimmed } = await import("../os/native_heap.ts");
   const { runWorker } = await import("../worker/worker.ts");
   const { withReportedVersion } = await import("../worker/trainer/version_query.ts");
   const { trainerLimitWarning } = await import("../worker/trainer/trainer_limits.ts");
   const { log, stop } = await openLog(given, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
+  using _trimming = keepNativeHeapTrimmed();
   try {
     await logPermissions(log);
     await enableWakeLock(log);
