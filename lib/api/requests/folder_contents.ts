@@ -3,7 +3,7 @@
 import { type Dirent, readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
-import { marksModelFolder } from "../../sleap/runner/result_files.ts";
+import { isRenderedVideo, marksModelFolder } from "../../sleap/runner/result_files.ts";
 
 /** Videos that are taken from a folder. A file that is named directly may have any extension. */
 export const FOLDER_VIDEO = /\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
@@ -99,7 +99,7 @@ function levelOf(folder: string, names: readonly string[]): FolderLevel {
   );
   return {
     folder,
-    videos: paths(matching(FOLDER_VIDEO)),
+    videos: paths(matching(FOLDER_VIDEO).filter((name) => !isRenderedVideo(name))),
     slpFiles: paths(matching(/\.slp$/i)),
     images: images.map((name) => join(folder, name)),
     isSequence: frames.size > images.length / 2,

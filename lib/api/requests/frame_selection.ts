@@ -5,6 +5,7 @@ import { readYaml } from "../../sleap/config/yaml_text.ts";
 import { opensWhenEmpty } from "../../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../../sleap/labels/training_package/video_usage.ts";
 import type { EmbeddedFrames } from "./frame_embedding.ts";
+import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
 
 /**
  * Maximum number of predicted frames to pack. Higher: a day of predictions exhausts a laptop's
@@ -61,6 +62,7 @@ const predictionSchema = z.object({
   frame_filter: z.enum(["suggested", "user", "predicted"]).optional(),
   frames: z.string().optional(),
   video_index: z.number().optional(),
+  export: z.array(z.string()).optional(),
   options: z.record(z.string(), z.unknown()).optional(),
 });
 
@@ -69,10 +71,11 @@ const predictionSchema = z.object({
  * prediction options.
  */
 export function predictionSelection(prediction: unknown): FrameSelection {
+  const parsed = predictionSchema.parse(prediction);
   const { kind, models, frame_filter: filter, frames: ranges, video_index: only, options = {} } =
-    predictionSchema.parse(prediction);
+    parsed;
   const usesPosesOnly = kind === "track" && models?.length === 0 && !options["use_flow"] &&
-    options["features"] !== "image";
+    options["features"] !== "image" && !rendersVideo(parsed);
   const other = kind === "track" ? undefined : "all";
   const packed = filter === "user" ? "user" : filter === "suggested" ? "suggestions" : other;
   return {

@@ -11,7 +11,7 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
-import { isExportedTable, marksModelFolder } from "../../sleap/runner/result_files.ts";
+import { isExportedFile, marksModelFolder } from "../../sleap/runner/result_files.ts";
 import type { SavedResults } from "./result_folder.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
 
@@ -137,7 +137,7 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
     .map((path) => path.slice(0, path.lastIndexOf("/") + 1));
   const modelOf = (path: string) => models.find((model) => path.startsWith(model));
   const loose = paths.filter((path) => modelOf(path) === undefined);
-  const main = loose.find((path) => !isExportedTable(path)) ?? loose[0] ?? "";
+  const main = loose.find((path) => !isExportedFile(path)) ?? loose[0] ?? "";
   return Map.groupBy(files, ({ path }) => {
     const model = modelOf(path);
     return model === undefined ? provenancePathOf(main) : `${model}${PROVENANCE_NAME}`;

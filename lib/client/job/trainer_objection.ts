@@ -11,6 +11,7 @@ import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { NEWEST_LISTED } from "../../sleap/config/config_keys.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
+import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
 import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import {
@@ -29,6 +30,9 @@ const CANNOT_PIN =
 const NO_AUTO_BATCH_SIZE = "--batch-size auto needs a newer sleap-rtc on the worker; update it " +
   "there, or give a number";
 
+const NO_RENDERING = "--export mp4 needs a newer sleap-rtc on the worker; update it there, or " +
+  "remove the option";
+
 /**
  * Returns why the sleap-nn of some of `workers` must not run the job.
  *
@@ -46,6 +50,10 @@ export async function trainerObjections(
   for (const { peer_id, metadata } of workers) {
     if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
       objections.set(peer_id, NO_AUTO_BATCH_SIZE);
+      continue;
+    }
+    if (rendersVideo(request.spec) && !isCapable(metadata, "rendering")) {
+      objections.set(peer_id, NO_RENDERING);
       continue;
     }
     const { version: newest, versions } = trainerFactsOf(metadata);

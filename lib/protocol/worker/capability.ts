@@ -22,6 +22,7 @@ const CAPABILITIES = "capabilities";
  * - `early_uploads`: accepts the start of a file before its digest is known.
  * - `stop_model`: stops one of the models that a run trains in order.
  * - `trainer_table`: refuses jobs that its sleap-nn rejects or gets wrong, and obeys `trainer_version`.
+ * - `rendering`: exports predictions as `mp4`, or refuses a job if it cannot.
  * - `smaller_batches`: halves the batch size if the GPU runs out of memory, and obeys `auto_batch_size`.
  */
 export type Capability =
@@ -36,6 +37,7 @@ export type Capability =
   | "early_uploads"
   | "stop_model"
   | "trainer_table"
+  | "rendering"
   | "smaller_batches"
   | "snapshots";
 
@@ -53,6 +55,7 @@ const KNOWN: readonly Capability[] = [
   "early_uploads",
   "stop_model",
   "trainer_table",
+  "rendering",
   "smaller_batches",
 ];
 

@@ -1,7 +1,8 @@
-"""Exports predictions for analysis. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS
+"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS [count|seek]
 
 NAMES is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
-it. Each table and analysis file covers one video, like those that SLEAP's window exports.
+it. Each table and analysis file covers one video, like those that SLEAP's window exports. So
+does each mp4, whose frames are found by counting from the video's start, or by sleap-io's seeking.
 
 A file is written in the folder SCRATCH and then moved, so that no half of one is delivered. For
 each file that cannot be written, the reason is printed and appended to the file WARNINGS.
@@ -14,16 +15,23 @@ import shutil
 import sys
 import traceback
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 import sleap_io as sio
 
-ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb"}
+if TYPE_CHECKING:
+    # At run time, that file's text precedes this one if the format is mp4.
+    from exact_frames import open_exactly, replace_reader  # noqa: TC004
+
+# `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
+ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
 SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}
 NAMED_MAX = 5
+# For images and HDF5, which have no frame rate.
+DEFAULT_FPS = 30.0
 
-predictions, names, file_format, scratch, warnings = sys.argv[1:]
+predictions, names, file_format, scratch, warnings, *reading = sys.argv[1:]
 with open(names, encoding="utf-8") as file:
     places = {os.path.normpath(here): there for here, there in json.load(file)}
 
@@ -80,9 +88,25 @@ def save_nwb(labels: Any, path: str) -> None:
     nwb_predictions.write_nwb(labels, path, pose_estimation_metadata={"video_timestamps": times})
 
 
+def save_mp4(labels: Any, path: str, video: Any) -> None:
+    from sleap_io.io.video_reading import MediaVideo
+
+    frames = sorted({frame.frame_idx for frame in labels.find(video)})
+    exact = open_exactly(video.filename) if reading == ["count"] else None
+    if exact is not None:
+        exact.limit(frames[-1] + 1)
+        replace_reader(exact, compares=False)
+    fps = isinstance(video.backend, MediaVideo) and getattr(video.backend, "fps", None)
+    sio.render_video(
+        labels, path, video=video, frame_inds=frames, fps=fps or DEFAULT_FPS, show_progress=False
+    )
+    video.close()
+
+
 def write(labels: Any, part: str, **options: Any) -> "str | None":
     """Returns why the file could not be written, if it could not."""
-    save = save_nwb if file_format == "nwb" else getattr(sio, SAVERS[file_format], None)
+    own_savers: dict[str, Any] = {"nwb": save_nwb, "mp4": save_mp4}
+    save = own_savers.get(file_format) or getattr(sio, SAVERS[file_format], None)
     if save is None:
         return f"the worker's sleap-io {sio.__version__} cannot write this format"
     path = predictions[: -len(".slp")] + part + ENDINGS[file_format]
@@ -106,6 +130,7 @@ def export(labels: Any) -> "Iterator[tuple[str, str | None]]":
         name = part = ""
         if len(labels.videos) > 1:
             path = video.filename[0] if isinstance(video.filename, list) else video.filename
+            path = owner_path(path) if file_format == "mp4" else path
             name = path.replace("\\", "/").split("/")[-1]
             # A result's name must be valid on every system.
             stem = re.sub(r'[<>:"|?*\x00-\x1f]', "_", os.path.splitext(name)[0])
@@ -129,7 +154,8 @@ def warn(reason: str, videos: list[str]) -> None:
 def main() -> None:
     missing: dict[str, list[str]] = {}
     os.makedirs(scratch, exist_ok=True)
-    for name, reason in export(load_as_owner()):
+    labels = sio.load_slp(predictions) if file_format == "mp4" else load_as_owner()
+    for name, reason in export(labels):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(scratch)

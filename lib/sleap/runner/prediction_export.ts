@@ -1,6 +1,11 @@
 /** The formats that a worker can export predictions in. */
 
 /** The export formats, besides SLEAP's own file. */
-export const EXPORT_FORMATS = ["csv", "h5", "nwb"] as const;
-/** A CSV table, SLEAP's analysis file, or Neurodata Without Borders. */
+export const EXPORT_FORMATS = ["csv", "h5", "nwb", "mp4"] as const;
+/** A CSV table, SLEAP's analysis file, Neurodata Without Borders, or the video with skeletons. */
 export type ExportFormat = typeof EXPORT_FORMATS[number];
+
+/** Returns whether a job's specification asks for a video with skeletons. */
+export function rendersVideo({ export: formats }: Readonly<Record<string, unknown>>): boolean {
+  return Array.isArray(formats) && formats.includes("mp4");
+}

@@ -21,9 +21,14 @@ export function isPredictionsFile(path: string): boolean {
   return /(?:^|[/.])predictions(?:\.\d+)?(?:\.job-[a-z0-9]+)?\.slp$/.test(path);
 }
 
-/** Returns whether the file is an export of predictions for analysis. */
-export function isExportedTable(path: string): boolean {
-  return /\.(csv|h5|nwb)$/.test(path);
+/** Returns whether the file is an export of predictions. */
+export function isExportedFile(path: string): boolean {
+  return /\.(csv|h5|nwb)$/.test(path) || isRenderedVideo(path);
+}
+
+/** Returns whether the file is a video with drawn skeletons, under any name that it may be saved as. */
+export function isRenderedVideo(path: string): boolean {
+  return /(?:^|[/.])predictions\.(?:[^/]+\.)?rendered(?:\.[^/]+)?\.mp4$/.test(path);
 }
 
 /** The measurements of a prediction. Like {@linkcode WARNINGS_NAME}, it sorts after the predictions. */

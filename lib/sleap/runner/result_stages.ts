@@ -3,23 +3,28 @@
  * every SLEAP format.
  */
 
+import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "../python/export_predictions.py" with { type: "text" };
+import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import type { ExportFormat } from "./prediction_export.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
-import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
+import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
 import RESTORE_VIDEOS from "../python/restore_videos.py" with { type: "text" };
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** A job's post-processing options. */
 interface ResultOptions {
+  readonly package?: string;
+  readonly video_index?: number | undefined;
+  readonly frame_filter?: string | undefined;
   readonly restore_source_videos?: boolean | "if_possible" | undefined;
   readonly export?: readonly ExportFormat[] | undefined;
 }
 
 /** Returns the stages that follow a prediction or training. If one fails, the results are still delivered. */
 export function resultStages(
-  { restore_source_videos: restored = false, export: formats = [] }: ResultOptions,
+  { restore_source_videos: restored = false, export: formats = [], ...spec }: ResultOptions,
   { output, names }: RunnerPaths,
   python: string | undefined,
 ): Stage[] {
@@ -38,15 +43,29 @@ export function resultStages(
     [RESTORE_VIDEOS, output],
   );
   // Each format has its own process, so that one that runs out of memory does not cost the others.
-  const exports = formats.map((format) =>
+  const exporting = (format: ExportFormat, prelude = "", ...more: string[]) =>
     stage(
       `Writing ${format}`,
       `The ${format} export is missing`,
       unfinished,
-      [EXPORT_PREDICTIONS, predictions, names, format, unfinished, warnings],
-    )
-  );
-  return [...restored === false ? [] : [restoring], ...exports];
+      [prelude + EXPORT_PREDICTIONS, predictions, names, format, unfinished, warnings, ...more],
+    );
+  // Skeletons are drawn on the pictures that the prediction has read; see `follows_labels`.
+  const isCounted = !spec.package?.endsWith(".slp") ||
+    (spec.video_index !== undefined && spec.frame_filter === undefined);
+  const rendering = exporting("mp4", IGNORE_CWD + EXACT_FRAMES, isCounted ? "count" : "seek");
+  return [
+    // Rendering reads the extracted frames, which the restored predictions no longer name.
+    ...formats.includes("mp4") ? [rendering] : [],
+    ...restored === false ? [] : [restoring],
+    ...formats.filter((format) => format !== "mp4").map((format) => exporting(format)),
+  ];
+}
+
+/** Returns a command that fails if `python` lacks what rendering a video needs. */
+export function renderCheckCommand(python: string): RunnerCommand {
+  const imports = "from sleap_io import render_video\nimport imageio_ffmpeg, skia\n";
+  return pythonCommand(python, ["-c", `${IGNORE_CWD}${imports}imageio_ffmpeg.get_ffmpeg_exe()`]);
 }
 
 /** Returns why these options cannot be met if the trainer's Python is unknown. */
@@ -62,6 +81,7 @@ export function resultObjection(
     return `${wanted} to predict on extracted frames, ${got}; use a .pkg.slp exported from SLEAP`;
   }
   if (formats.length === 0) return undefined;
-  return `${wanted} for --export, ${got}; remove --export, and run \`sio convert\` on the ` +
+  const tool = formats.includes("mp4") ? "render" : "convert";
+  return `${wanted} for --export, ${got}; remove --export, and run \`sio ${tool}\` on the ` +
     "downloaded results";
 }

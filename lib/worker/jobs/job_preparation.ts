@@ -12,7 +12,7 @@ import { originalPath } from "../../files/core/origin.ts";
 import { MapMemory } from "../../files/mounts/map_memory.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { measureLeftovers } from "../../files/transfer/file_destination.ts";
-import { within } from "../../os/deadline.ts";
+import { within, withinOr } from "../../os/deadline.ts";
 import { diskAmount, SPARE_BYTES } from "../../os/disk_space.ts";
 import { isExecutable } from "../../os/executable.ts";
 import { isWithin } from "../../os/platform/paths.ts";
@@ -25,12 +25,14 @@ import { RESOLVED_NAME, writeResolved } from "../../sleap/labels/resolved_labels
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { describeSubstitution, type Resolution } from "../../sleap/labels/videos/resolver.ts";
 import { inferPathMap, relocatedPaths } from "../../sleap/runner/foreign_path.ts";
+import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
 import { runnerCalled, runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
 import { boundVersion, withTrainer } from "../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import { type WorkerSearch, type WorkerVideo, WorkerVideos } from "../inputs/worker_videos.ts";
+import { RenderCheck } from "../trainer/render_check.ts";
 
 /** Timeout for the checks at reservation. It is shorter than the time that clients wait. */
 const CHECK_MS = 8 * SECOND_MS;
@@ -62,7 +64,7 @@ export interface PreparedFolder {
 }
 
 /** The programs found at startup. */
-type Programs = Pick<Executables, "programs" | "otherTrainers">;
+type Programs = Pick<Executables, "programs" | "otherTrainers" | "passedVariables">;
 
 export interface PreparationOptions extends Programs {
   readonly mounts: MountTable;
@@ -83,6 +85,7 @@ export class JobPreparation {
   readonly #inputsBytesMax: number;
   readonly #memory: MapMemory;
   readonly #videos: WorkerVideos;
+  readonly #rendering: RenderCheck;
 
   /** @param folder The worker's folder, which holds jobs and learnt path mappings. */
   constructor(folder: string, options: PreparationOptions) {
@@ -95,6 +98,7 @@ export class JobPreparation {
     this.#spareableBytes = spareableBytes;
     this.#memory = new MapMemory(folder);
     this.#videos = new WorkerVideos(mounts);
+    this.#rendering = new RenderCheck(options.passedVariables);
   }
 
   /**
@@ -107,6 +111,7 @@ export class JobPreparation {
     { spec, inputs }: { readonly spec: JobSpec; readonly inputs: Manifest },
   ): Promise<Refused | undefined> {
     return await this.checkDisk(inputs) ?? await this.checkTrainer(spec) ??
+      await this.checkRendering(spec) ??
       await this.checkVideos(client, spec, inputs);
   }
 
@@ -145,6 +150,17 @@ export class JobPreparation {
       `${name} is no longer installed at ${path} on the worker; reinstall it and restart the ` +
       "worker";
     return { code: "no_runner", reason, isTemporary: true };
+  }
+
+  /** Refuses a job that asks for a video with skeletons, if its trainer's Python cannot draw one. */
+  async checkRendering(spec: JobSpec): Promise<Refused | undefined> {
+    const name = runnerCalled(spec.runner)?.program?.name;
+    const python = name === undefined ? undefined : this.#programsFor(spec)[name]?.python;
+    if (python === undefined || !rendersVideo(spec)) return undefined;
+    const refusal = this.#rendering.faultOf(python)
+      .then((reason): Refused | undefined => reason ? { code: "unsuitable", reason } : undefined);
+    const reason = "The worker is still checking whether it can render videos; try again";
+    return await withinOr(refusal, CHECK_MS, { code: "unsuitable", reason, isTemporary: true });
   }
 
   /**

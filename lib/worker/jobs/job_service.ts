@@ -126,6 +126,7 @@ export class JobService {
       maps,
       programs: options.executables.programs,
       otherTrainers: options.executables.otherTrainers ?? [],
+      passedVariables: options.executables.passedVariables ?? [],
       spareableBytes: () => cleaner.reclaimableBytes,
       inputsBytesMax: options.inputsBytesMax,
     });

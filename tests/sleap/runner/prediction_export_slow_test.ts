@@ -4,7 +4,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
-import { resultStages } from "../../../lib/sleap/runner/result_stages.ts";
+import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -110,4 +110,50 @@ test("one video's failed export leaves no partial file, and does not affect the 
     warnings.join("\n"),
     /^No csv file .* for b\.mp4, .* OSError: No space left on device\.\n.* for c\.mp4, d\.mp4, /,
   );
+});
+
+/** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. */
+const WRITE_UNEVEN = `
+import sys, av, numpy as np, sleap_io as sio
+with av.open(sys.argv[1], "w") as file:
+    stream = file.add_stream("libx264", rate=10, width=64, height=48, options={"g": "5"})
+    for index in range(60):
+        frame = av.VideoFrame.from_ndarray(np.full((48, 64, 3), 4 * index, np.uint8), "rgb24")
+        frame.pts = index + 20 * (index > 9)
+        file.mux(stream.encode(frame))
+    file.mux(stream.encode())
+skeleton, video = sio.Skeleton(["head"]), sio.load_video(sys.argv[1])
+def animals():
+    return [sio.PredictedInstance.from_numpy(np.array([[20.0, 30]]), skeleton=skeleton, score=1.0)]
+sio.Labels([sio.LabeledFrame(video, at, animals()) for at in range(50, 60)]).save(sys.argv[2])
+`;
+const READ_RENDERED = `
+import sys, av
+frames = [frame.to_ndarray(format="rgb24").astype(int) for frame in av.open(sys.argv[1]).decode()]
+is_drawn = all(frame[30, 20].max() - frame[30, 20].min() > 50 for frame in frames)
+print(len(frames), abs(frames[0][4, 60].mean() - 4 * 50) < 8, is_drawn)
+`;
+
+test("an mp4 shows the skeletons on the frames that were predicted", async (folder) => {
+  const [output, names] = [join(folder, "output"), join(folder, "names.json")];
+  await Deno.mkdir(output);
+  await Deno.writeTextFile(names, "[]");
+  await sleapPython(WRITE_UNEVEN, join(folder, "a.mp4"), join(output, "predictions.slp"));
+  const paths = { inputOf: String, output, texts: "", names };
+  const stages = resultStages({ package: "a.mp4", export: ["mp4"] }, paths, "python");
+  for (
+    const { args: [, program = "", ...args] } of [
+      renderCheckCommand("python"),
+      ...stages.map(({ command }) => command),
+    ]
+  ) {
+    await sleapPython(program, ...args);
+  }
+  equal(await sleapPython(READ_RENDERED, join(output, "predictions.rendered.mp4")), "10 True True");
+});
+
+test("an mp4 that cannot be rendered is named, and costs no other export", async (folder) => {
+  const { written, warnings } = await exported(folder, "a.mp4=1", ["csv", "mp4"]);
+  deepEqual(written, ["csv"]);
+  match(warnings.join(), /^No mp4 file was written, because writing it failed/);
 });

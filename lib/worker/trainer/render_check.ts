@@ -1,0 +1,61 @@
+/** Checks that a trainer's Python can render videos, which needs system libraries that servers may lack. */
+
+import { dirname } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { MINUTE_MS } from "../../base/time.ts";
+import { renderCheckCommand } from "../../sleap/runner/result_stages.ts";
+import { runPlanOf } from "./job_process.ts";
+import { PlannedProcess } from "./planned_process.ts";
+import { TrainerOutput } from "./trainer_output.ts";
+
+/** For the imports. Lower: a Python on a slow network disk counts as unable. */
+const IMPORT_MS = 2 * MINUTE_MS;
+/** For how long a fault is remembered. Higher: installing the library takes longer to count. */
+const FAULT_MS = MINUTE_MS;
+const DETAIL_LENGTH_MAX = 300;
+
+/** Tries each Python when a job first needs it, so that workers start no slower. */
+export class RenderCheck {
+  readonly #passedVariables: readonly string[];
+  readonly #answers = new Map<string, { fault: Promise<string | undefined>; untilMs: number }>();
+
+  /** @param passedVariables Further variables that jobs inherit. */
+  constructor(passedVariables: readonly string[] = []) {
+    this.#passedVariables = passedVariables;
+  }
+
+  /** Returns why `python` cannot render, if it cannot. */
+  faultOf(python: string): Promise<string | undefined> {
+    const known = this.#answers.get(python);
+    if (known !== undefined && performance.now() < known.untilMs) return known.fault;
+    const answer = {
+      untilMs: Infinity,
+      fault: this.#tryImports(python).catch(errorMessage).then((detail) => {
+        if (detail === undefined) return undefined;
+        answer.untilMs = performance.now() + FAULT_MS;
+        const remedy = /libE?GL\./.test(detail)
+          ? "install libegl1 and libgl1 there"
+          : "install a newer sleap-nn there";
+        return `The worker cannot render videos (${detail.slice(0, DETAIL_LENGTH_MAX)}); ` +
+          `${remedy}, or remove --export mp4`;
+      }),
+    };
+    this.#answers.set(python, answer);
+    return answer.fault;
+  }
+
+  /** Returns the last line of the error, if there is one. */
+  async #tryImports(python: string): Promise<string | undefined> {
+    const { environment: { inherit, set }, ...command } = renderCheckCommand(python);
+    const environment = { inherit: [...inherit, ...this.#passedVariables], set };
+    const process = new PlannedProcess(runPlanOf({ ...command, environment }, dirname(python), 0));
+    const timer = setTimeout(() => process.kill(), IMPORT_MS);
+    let last = "its Python has failed or not answered";
+    const outputs = [process.stdout, process.stderr].map((stream) =>
+      new TrainerOutput(stream, ({ text }) => last = text.trim() || last).read()
+    );
+    const [{ code }] = await Promise.all([process.status, ...outputs])
+      .finally(() => clearTimeout(timer));
+    return code === 0 ? undefined : last;
+  }
+}
