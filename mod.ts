@@ -26,6 +26,8 @@ export type {
   QualityFlagKind,
   QualityRange,
   Results,
+  Review,
+  ReviewOptions,
   StopOptions,
   SubmittedJob,
   TaskStatus,

@@ -21,6 +21,8 @@ import type {
   PublicLogLine,
   PublicLogOptions,
   Results,
+  Review,
+  ReviewOptions,
   StopOptions,
   TaskStatus,
 } from "./public/contract.ts";
@@ -90,6 +92,17 @@ export class Job implements PublicJob {
     const { JobQuality } = await import("./tasks/job_quality.ts");
     this.#quality ??= new JobQuality(this.id, this.#room.store, () => this.#attend());
     return await this.#quality.rows(options);
+  };
+
+  readonly review = async (options: ReviewOptions): Promise<Review> => {
+    const { reviewJob } = await import("./review/job_review.ts");
+    const given = options.signal && { signal: options.signal };
+    return await reviewJob(this.id, options, async () => {
+      const rows = await this.quality(given);
+      if (rows.every(({ predictions }) => predictions !== undefined)) return rows;
+      await this.follow({ ...given, watch() {}, isFetchOnly: true });
+      return await this.quality(given);
+    });
   };
 
   /**

@@ -37,6 +37,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "stop",
   "cancel",
   "results",
+  "review",
   "cleanup-cognito",
   "demo",
   "version",
@@ -85,6 +86,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
       "track",
       "Track animals in videos with a trained model",
       async () => (await import("./track.ts")).trackCommand,
+    ),
+    entry(
+      "review",
+      "Collect a job's worst predictions in a project, to correct them in SLEAP",
+      async () => (await import("./review.ts")).reviewCommand,
     ),
     entry(
       "run",

@@ -9,8 +9,10 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { z } from "zod";
+import { reviewJob } from "../../lib/api/review/job_review.ts";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
+import { fixture } from "../fixtures/fixture.ts";
 import { eventually } from "../system/harness/condition.ts";
 import { slowTraining } from "../system/harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "../system/harness/stage.ts";
@@ -185,3 +187,23 @@ trial("installed: an unknown version asks first", "stand-in", async ({ stage, pr
   const command = [python, join(dirname(PYTHON), "sleap-label"), project];
   await passes(play("unknown_version", command, { GUI_VERSION: "9.0.0" }));
 });
+
+Deno.test("review: SLEAP lists its suggestions, and saves corrections", () =>
+  onStage("auto", async (stage) => {
+    const [predictions, video] = [join(stage.folder, "predictions.slp"), fixture("flies.mp4")];
+    const relink = "import sys, sleap_io as sio; labels = sio.load_slp(sys.argv[1]); " +
+      "labels.labeled_frames = labels.labeled_frames[:8]; " +
+      "labels.video.replace_filename(sys.argv[2]); labels.save(sys.argv[3])";
+    await run(stage, PYTHON, "-c", relink, fixture("predictions.slp"), video, predictions);
+    const unmeasured = { figures: undefined, unmeasured: undefined, flags: [], severity: 0 };
+    const rows = [{ video, predictions, taskId: undefined, videoIndex: 0, ...unmeasured }];
+    const options = { output: join(stage.folder, "fixes.slp"), frames: 3 };
+    const { file, frames } = await reviewJob("job-1", options, () => Promise.resolve(rows));
+    const script = [join(HERE, "correct_review.py"), file, "2", join(SCREENSHOTS, "review.png")];
+    const { stdout } = await run(stage, PYTHON, ...script);
+    const suggested = frames.map(({ frame }) => [video, frame]);
+    deepEqual(
+      JSON.parse(stdout.trim().split("\n").at(-1) ?? ""),
+      { suggested, listed: 3, labelled: suggested.slice(0, 2) },
+    );
+  }));

@@ -126,7 +126,7 @@ export interface TrackOptions extends PublicJobOptions {
   /** Into how many ranges to split one video. The default depends on its length and the free GPUs. */
   readonly shards?: number | "off";
   /** Further formats for the predictions. */
-  readonly exports?: readonly ("csv" | "h5" | "nwb")[];
+  readonly exports?: readonly ("csv" | "h5" | "nwb" | "mp4")[];
   /** Tracking options by their sleap-nn names, such as `{ tracking: true, max_instances: 2 }`. */
   readonly options?: Readonly<Record<string, string | number | boolean>>;
 }
@@ -165,6 +165,37 @@ export interface PublicJob {
    * @throws {UsageError} If the job is no prediction.
    */
   quality(options?: DownloadOptions): Promise<VideoQuality[]>;
+  /**
+   * Writes a SLEAP project that suggests the worst and most varied frames of a prediction. It
+   * downloads finished results first, if necessary.
+   *
+   * @throws {UsageError} If the output exists, or the job has no predictions to correct.
+   */
+  review(options: ReviewOptions): Promise<Review>;
+}
+
+/** Where a review goes, and its size. */
+export interface ReviewOptions {
+  /** The new `.slp` file. */
+  readonly output: string;
+  /** The number of frames to suggest. The default is 50. */
+  readonly frames?: number;
+  /** Aborts the download and the choice of frames. */
+  readonly signal?: AbortSignal;
+}
+
+/** A SLEAP project with frames to correct. */
+export interface Review {
+  /** Its absolute path, which `moreFiles` accepts once it has labels. */
+  readonly file: string;
+  /** The suggested frames, counted from 0, with the most useful first. */
+  readonly frames: readonly {
+    readonly video: string;
+    readonly frame: number;
+    readonly reason: string;
+  }[];
+  /** Videos that were left out, or are not on this computer. */
+  readonly warnings: readonly string[];
 }
 
 /** What to stop. */

@@ -10,7 +10,7 @@ import { inspectPackage, type PackageFacts } from "../../sleap/labels/training_p
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { configsOf, readConfig } from "./config_option.ts";
 import { predictionSelection, trainingSelection } from "./frame_selection.ts";
-import { type AdditionalLabels, additionalLabels } from "./further_labels.ts";
+import { type AdditionalLabels, additionalLabels, reviewWarnings } from "./further_labels.ts";
 import {
   checkedSpec,
   labelsName,
@@ -135,6 +135,10 @@ export async function prepareTraining(
     const [prediction, ...nextPredictions] = asked?.predictions ?? [];
     const predicts = flags.predict || prediction !== undefined;
     const trainedOn = [bundle.labels, ...[...more, ...validation].map(({ input }) => input)];
+    const warnings = await reviewWarnings(
+      trainedOn.map(({ local }) => local),
+      configs.some((config) => trainingSelection(config, validation.length > 0).packed === "all"),
+    );
     const uses = [
       ...configs.map((config) => trainingSelection(config, validation.length > 0))
         .flatMap((selection) => trainedOn.map((input) => ({ input, selection }))),
@@ -203,6 +207,7 @@ export async function prepareTraining(
         packageFact("Package", labelsName(flags.file, bundle), facts),
         ...more.map((each) => packageFact("Package", each.input.local, each.facts)),
         ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
+        ...warnings,
         ...configs.map(({ file, modelType }) => `Configuration ${file}: ${modelType}`),
         ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
         ...(asked?.facts ?? []),

@@ -11,6 +11,7 @@ from .job import Job
 from .model import Epoch, ModelProgress
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
+from .review import Review, ReviewFrame
 from .room import Room
 from .worker import Worker, WorkerTable
 
@@ -24,6 +25,8 @@ __all__ = [
     "Metrics",
     "ModelProgress",
     "Result",
+    "Review",
+    "ReviewFrame",
     "Room",
     "SleapRtcError",
     "TaskFailure",

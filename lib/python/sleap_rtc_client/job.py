@@ -16,6 +16,7 @@ from .model import Epoch, ModelProgress, apply_model_event
 from .program import Event, Program, Run
 from .report import Explanation, LogLine, explain, read_log
 from .result import Result, metrics_of, missing_html, summary_of
+from .review import Review, write_review
 
 if TYPE_CHECKING:
     _ResultFuture = Future[Result]
@@ -103,6 +104,11 @@ class Job(_ResultFuture):
     def why(self) -> Explanation:
         """Returns why it is queued or has failed."""
         return explain(self._program, self._known_id())
+
+    def review(self, output: str | Path, *, frames: int | None = None) -> Review:
+        """Waits for the prediction, and writes a new project with its worst frames, to correct."""
+        self.exception()
+        return write_review(self._program, self._known_id(), output, frames)
 
     def _known_id(self) -> str:
         if self.id is None or not self._is_in_room:

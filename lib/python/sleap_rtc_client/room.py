@@ -13,6 +13,7 @@ from .option import options_of, text_of
 from .program import Event, Program
 from .report import Explanation, JobTable, LogLine, explain, job_info, read_log
 from .result import Result
+from .review import Review, write_review
 from .worker import Worker, WorkerTable
 
 PathLike = Union[str, Path, Result]
@@ -127,6 +128,10 @@ class Room:
     def why(self, job_id: str) -> Explanation:
         """Returns why a job is queued or has failed."""
         return explain(self._program, job_id)
+
+    def review(self, job_id: str, output: str | Path, *, frames: int | None = None) -> Review:
+        """Writes a new project with the worst frames of a prediction, to correct in SLEAP."""
+        return write_review(self._program, job_id, output, frames)
 
     def rerun(
         self,

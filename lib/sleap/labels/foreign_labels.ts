@@ -10,6 +10,7 @@ import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import type { PathPair } from "../../base/text/path_translation.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
+import { type ReviewQuery, type ReviewSource, reviewSourceSchema } from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
 import { joinCounts, type PredictionCount } from "./prediction_summary.ts";
 import { type PredictionPreview, predictionPreviewSchema } from "./preview_schema.ts";
@@ -100,6 +101,11 @@ export class ForeignLabels implements AsyncDisposable {
   ): Promise<number[]> {
     if (files.length === 0) return [];
     return await this.#ask({ type: "translate_paths", files, names }, z.array(countSchema));
+  }
+
+  /** Returns the frames of a predictions file that are worth correcting. */
+  async reviewSource(query: ReviewQuery): Promise<ReviewSource> {
+    return await this.#ask({ type: "review_source", ...query }, reviewSourceSchema);
   }
 
   /** Counts the predictions in `file`, ignoring user labels. */

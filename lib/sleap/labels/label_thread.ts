@@ -2,6 +2,7 @@
 
 import { parentPort } from "node:worker_threads";
 import { type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
+import type { ReviewQuery } from "./review/review_source.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions } from "./prediction_preview.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
@@ -35,6 +36,8 @@ export type LabelQuery =
     readonly files: readonly string[];
     readonly names: readonly PathPair[];
   }
+  /** The frames of `file` that are worth correcting. */
+  | ReviewQuery & { readonly type: "review_source" }
   /** Count the predictions in `file`. */
   | { readonly type: "count_predictions"; readonly file: string }
   /** A few poses of `file`, and its number of animals over time. */
@@ -66,6 +69,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       const translate = pathTranslator(query.names);
       return await forEach(query.files, (path) => translatePaths(path, translate));
     }
+    case "review_source":
+      return await (await import("./review/review_candidates.ts")).readReviewSource(query);
     case "count_predictions":
       return await countPredictions(query.file);
     case "preview_predictions":

@@ -126,7 +126,7 @@ function frameKey(video: number, index: number): number {
  * Maps a frame's `video` to its index in the video list. Old SLEAP packages keep the numbers of
  * their source project: `video15/video` is 15, even if it is second in the list.
  */
-function videoIndexMapper(
+export function videoIndexMapper(
   frames: LabelTable,
   datasets: readonly (string | undefined)[],
 ): (video: number) => number {

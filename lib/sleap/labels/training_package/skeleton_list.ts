@@ -46,8 +46,21 @@ export function skeletonEdges(file: File): [number, number][][] {
   });
 }
 
+/** Returns the skeletons and their keypoints exactly as they are stored. */
+export function skeletonMetadata(
+  file: File,
+): { skeletons: unknown[]; nodes: unknown[] } | undefined {
+  const list = z.array(z.unknown());
+  return z.object({ skeletons: list, nodes: list }).safeParse(storedMetadata(file)).data;
+}
+
 function metadataOf(file: File): z.infer<typeof metadataSchema> | undefined {
+  return metadataSchema.safeParse(storedMetadata(file)).data;
+}
+
+/** Returns the file's metadata, unvalidated. */
+export function storedMetadata(file: File): unknown {
   const group = file.keys().includes("metadata") ? file.get("metadata") : null;
   const json = group instanceof Group ? stringAttribute(group, "json") : undefined;
-  return json === undefined ? undefined : metadataSchema.safeParse(JSON.parse(json)).data;
+  return json === undefined ? undefined : JSON.parse(json);
 }

@@ -65,6 +65,18 @@ export function videosIn(file: File, path: string): ListedVideo[] {
 }
 
 /**
+ * Returns the first file of each video, and its entry as JSON for the list of another labels file.
+ * Embedded videos refer to `path`.
+ */
+export function portableVideos(file: File, path: string): { path: string; entry: string }[] {
+  return textsIn(listOf(file, path)).map((text, index) => {
+    const video = decodeVideo(text, index, path);
+    const [first] = filesOf(video);
+    return { path: first ?? path, entry: asciiJson(first ? video : renamed(video, [path])) };
+  });
+}
+
+/**
  * Writes `target`: labels with other paths for some videos of `source`, which must be absolute. A text
  * cannot grow in HDF5, so `target` gets a new list of videos and links to everything else in `source`.
  *
@@ -136,7 +148,8 @@ function renamed(video: Listed, files: readonly string[]): Listed {
   return { ...places(rest), ...(backend === undefined ? {} : { backend: places(backend) }) };
 }
 
-function asciiJson(value: unknown): string {
+/** Returns JSON without the characters that a fixed-length HDF5 string cannot hold. */
+export function asciiJson(value: unknown): string {
   return JSON.stringify(value).replace(
     /[\u007f-\uffff]/g,
     (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -1,0 +1,147 @@
+/** Turns the worst predictions of a job into a SLEAP project, for a person to correct. */
+
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
+import { count } from "../../base/text/amount.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { moveIfAbsent } from "../../client/job/safe_move.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
+import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { chooseFrames } from "../../sleap/labels/review/core/frame_choice.ts";
+import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
+import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
+import type { Review, ReviewOptions } from "../public/contract.ts";
+import { REVIEW_FRAMES } from "./review_size.ts";
+
+/** Candidates of all files together. Higher: more memory. Lower: less variety in a large batch. */
+const CANDIDATES_MAX = 20_000;
+const CANDIDATES_PER_FRAME = 8;
+
+/**
+ * Writes the project.
+ *
+ * @param quality Returns the job's quality table, once its predictions are on this computer.
+ * @throws {UsageError} If the output exists or an option is invalid, or no frame can be reviewed.
+ * @throws {Failure} If the project cannot be written.
+ */
+export async function reviewJob(
+  jobId: string,
+  { output, frames = REVIEW_FRAMES.usual, signal }: ReviewOptions,
+  quality: () => Promise<readonly VideoQuality[]>,
+): Promise<Review> {
+  const file = newProjectPath(output);
+  if (!Number.isInteger(frames) || frames < 1 || frames > REVIEW_FRAMES.max) {
+    throw new UsageError(`A review has 1 to ${REVIEW_FRAMES.max} frames, not ${frames}.`);
+  }
+  const warnings: string[] = [];
+  const sources = await readSources(await quality(), frames, warnings, signal);
+  const candidates = sources.flatMap((source) =>
+    source.candidates.flatMap((one) => {
+      const video = source.videos[one.video];
+      return video === undefined ? [] : { ...one, ...video };
+    })
+  );
+  const chosen = chooseFrames(candidates, frames, ({ entry }) => entry);
+  const [{ metadata } = { metadata: undefined }] = sources;
+  if (metadata === undefined || chosen.length === 0) {
+    const why = warnings.length > 0 ? warnings : ["All its frames are labelled, blank or frozen."];
+    throw new UsageError(`${jobId} has no frames to review. ${why.slice(0, 3).join(" ")}`, {
+      kind: "bad_input",
+    });
+  }
+  const aside = join(dirname(file), `.${randomUUID()}.incomplete`);
+  try {
+    await Deno.mkdir(dirname(file), { recursive: true });
+    // HDF5 does not say why it cannot create a file.
+    await Deno.writeFile(aside, new Uint8Array());
+    await writeReviewProject(aside, chosen, { metadata, jobId });
+    if (!await moveIfAbsent(aside, file)) throw alreadyExists(output);
+  } catch (cause) {
+    if (cause instanceof UsageError) throw cause;
+    const message = `Cannot write ${output} (${errorMessage(cause)}). Choose another --output.`;
+    throw new Failure("no_place", message, { cause });
+  } finally {
+    if (existsSync(aside)) await removeIfPresent(aside);
+  }
+  const absent = [...new Set(chosen.map(({ path }) => path))]
+    .filter((path) => !existsSync(resolve(dirname(file), path)));
+  if (absent.length > 0) {
+    warnings.push(
+      `SLEAP will ask for ${count(absent.length, "video")} not found here, such as ${absent[0]}.`,
+    );
+  }
+  return {
+    file,
+    frames: chosen.map(({ path: video, frame, reason }) => ({ video, frame, reason })),
+    warnings,
+  };
+}
+
+function newProjectPath(output: string): string {
+  if (!/(?<!\.pkg)\.slp$/.test(output)) {
+    throw new UsageError(`--output must name a .slp file that is not a .pkg.slp, not ${output}.`);
+  }
+  if (existsSync(output)) throw alreadyExists(output);
+  return resolve(output);
+}
+
+function alreadyExists(output: string): UsageError {
+  return new UsageError(`${output} already exists, and is never changed. Choose another --output.`);
+}
+
+/** Reads each predictions file. One that cannot be used is left out, and added to `warnings`. */
+async function readSources(
+  rows: readonly VideoQuality[],
+  frames: number,
+  warnings: string[],
+  signal: AbortSignal | undefined,
+): Promise<ReviewSource[]> {
+  const files = Map.groupBy(rows, ({ predictions }) => predictions);
+  const [absent, ...more] = files.get(undefined) ?? [];
+  if (absent !== undefined) {
+    const videos = count(1 + more.length, "video");
+    warnings.push(`Left out ${videos} without predictions, such as ${absent.video}.`);
+  }
+  const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
+  const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
+  await using labels = new ForeignLabels();
+  const sources: ReviewSource[] = [];
+  for (const [file, videos] of files) {
+    signal?.throwIfAborted();
+    if (file === undefined) continue;
+    try {
+      const source = await labels.reviewSource({ file, sections, flags: videos.flatMap(flagsOf) });
+      const fault = skeletonFault(source, sources[0]);
+      if (fault === undefined) sources.push(source);
+      else warnings.push(`Left out ${file}, because ${fault}.`);
+    } catch (error) {
+      if (!(error instanceof LabelsRefused)) throw error;
+      warnings.push(`Left out ${file}: ${error.message}`);
+    }
+  }
+  return sources;
+}
+
+function skeletonFault(
+  { parts }: ReviewSource,
+  first: ReviewSource | undefined,
+): string | undefined {
+  if (parts.length === 0 || parts.join() === "centroid") return "it has no body parts";
+  const isAlike = JSON.stringify(parts) === JSON.stringify(first?.parts ?? parts);
+  return isAlike ? undefined : "its body parts differ from those of the job's first video";
+}
+
+function flagsOf({ flags, videoIndex: video }: VideoQuality): FlaggedFrames[] {
+  return flags.flatMap((flag) => {
+    const isUnusable = isPictureFault(flag);
+    // The frames that a truncated video does have are sound.
+    const isWhole = flag.ranges.length === 0 && flag.kind !== "truncated";
+    const ranges = isWhole ? [[0, Number.MAX_SAFE_INTEGER] as const] : flag.ranges;
+    return ranges.map(([first, last]) => ({ video, first, last, reason: flag.reason, isUnusable }));
+  });
+}

@@ -1,0 +1,123 @@
+/**
+ * Writes a SLEAP project whose suggested frames have predictions. Skeletons and videos are copied
+ * as text, because sleap-io.js would change them, and sleap-nn refuses labels with unequal skeletons.
+ */
+
+import { File, ready } from "h5wasm/node";
+import { asciiJson } from "../training_package/video_list.ts";
+import type { ReviewCandidate } from "./core/frame_choice.ts";
+import { REVIEW_MARK, type ReviewSource } from "./review_source.ts";
+
+/** The version of the `.slp` format that has these tables. */
+const FORMAT_ID = 1.4;
+const PREDICTED = 1;
+
+type Columns = readonly (readonly [name: string, dtype: string])[];
+
+const POINTS: Columns = [["x", "<d"], ["y", "<d"], ["visible", "<B"], ["complete", "<B"]];
+const TABLES = {
+  frames: [
+    ["frame_id", "<Q"],
+    ["video", "<I"],
+    ["frame_idx", "<Q"],
+    ["instance_id_start", "<Q"],
+    ["instance_id_end", "<Q"],
+  ],
+  instances: [
+    ["instance_id", "<q"],
+    ["instance_type", "<B"],
+    ["frame_id", "<Q"],
+    ["skeleton", "<I"],
+    ["track", "<i"],
+    ["from_predicted", "<q"],
+    ["score", "<f"],
+    ["point_id_start", "<Q"],
+    ["point_id_end", "<Q"],
+    ["tracking_score", "<f"],
+  ],
+  points: POINTS,
+  pred_points: [...POINTS, ["score", "<d"]],
+} satisfies Record<string, Columns>;
+
+/** A frame to suggest. */
+export interface SuggestedFrame extends Pick<ReviewCandidate, "frame" | "animals"> {
+  /** Its video's entry in the list of videos, as JSON. */
+  readonly entry: string;
+}
+
+/** Writes the project, replacing any file at `path`. */
+export async function writeReviewProject(
+  path: string,
+  suggested: readonly SuggestedFrame[],
+  { metadata, jobId }: Pick<ReviewSource, "metadata"> & { readonly jobId: string },
+): Promise<void> {
+  const videos = [...new Set(suggested.map(({ entry }) => entry))];
+  const tracks = [
+    ...new Set(suggested.flatMap(({ animals }) => animals.flatMap(({ track }) => track ?? []))),
+  ];
+  const frames: number[][] = [];
+  const instances: number[][] = [];
+  const points: number[][] = [];
+  // Frames without animals get a row too. sleap-io takes the numbers of videos for positions in the
+  // list only if every video has one.
+  for (const [id, { entry, frame, animals }] of suggested.entries()) {
+    const first = instances.length;
+    frames.push([id, videos.indexOf(entry), frame, first, first + animals.length]);
+    for (const { skeleton, track, score, points: found } of animals) {
+      const trackId = track === undefined ? -1 : tracks.indexOf(track);
+      const range = [points.length, points.length + found.length];
+      instances.push([
+        instances.length,
+        PREDICTED,
+        id,
+        skeleton,
+        trackId,
+        -1,
+        score,
+        ...range,
+        NaN,
+      ]);
+      for (const point of found) {
+        points.push(point ? [point[0], point[1], 1, 0, point[2]] : [NaN, NaN, 0, 0, 0]);
+      }
+    }
+  }
+  const json = asciiJson({
+    version: "2.0.0",
+    ...metadata,
+    videos: [],
+    tracks: [],
+    suggestions: [],
+    negative_anchors: {},
+    provenance: { made_by: REVIEW_MARK, job_id: jobId },
+  });
+  const suggestions = suggested.map(({ entry, frame }) =>
+    asciiJson({ video: String(videos.indexOf(entry)), frame_idx: frame, group: 0 })
+  );
+  await ready;
+  const file = new File(path, "w");
+  try {
+    const group = file.create_group("metadata");
+    group.create_attribute("format_id", FORMAT_ID);
+    group.create_attribute("json", json, null, `S${json.length}`);
+    writeTexts(file, "videos_json", videos);
+    writeTexts(file, "tracks_json", tracks.map((name) => asciiJson([0, name])));
+    writeTexts(file, "suggestions_json", suggestions);
+    writeTable(file, "frames", frames);
+    writeTable(file, "instances", instances);
+    writeTable(file, "points", []);
+    writeTable(file, "pred_points", points);
+  } finally {
+    file.close();
+  }
+}
+
+function writeTexts(file: File, name: string, data: string[]): void {
+  file.create_dataset({ name, data, shape: [data.length], dtype: "S" });
+}
+
+function writeTable(file: File, name: keyof typeof TABLES, rows: readonly number[][]): void {
+  const dtype = TABLES[name].map(([column, type]): [string, string] => [column, type]);
+  const data = new Map(dtype.map(([column], at) => [column, rows.map((row) => row[at])]));
+  file.create_dataset({ name, data, shape: [rows.length], dtype });
+}

@@ -1,0 +1,43 @@
+/** Defines what a review reads from a predictions file, and how its project is marked. */
+
+import { z } from "zod";
+import { reviewCandidateSchema } from "./core/frame_choice.ts";
+
+/** In the provenance of a review, which SLEAP keeps when it saves. */
+export const REVIEW_MARK = "sleap-rtc review";
+
+/** Matches the metadata of a review. */
+export const reviewMarkSchema = z.object({
+  provenance: z.object({ made_by: z.literal(REVIEW_MARK) }),
+});
+
+/** Frames that a quality flag covers. Both ends are included. */
+export interface FlaggedFrames {
+  /** The video's position in the file's list. */
+  readonly video: number;
+  readonly first: number;
+  readonly last: number;
+  readonly reason: string;
+  /** Set if the picture itself is faulty, so that labels on it would teach nothing. */
+  readonly isUnusable: boolean;
+}
+
+/** Asks for the worst frame in each of `sections` equal parts of `file`. */
+export interface ReviewQuery {
+  readonly file: string;
+  readonly sections: number;
+  readonly flags: readonly FlaggedFrames[];
+}
+
+/** The candidates of a predictions file, and all that is needed to write them to a project. */
+export const reviewSourceSchema = z.object({
+  candidates: z.array(reviewCandidateSchema),
+  /** The file's metadata on skeletons, unchanged, so that they equal those of the user's project. */
+  metadata: z.object({ skeletons: z.array(z.unknown()), nodes: z.array(z.unknown()) }),
+  /** The body parts of each skeleton. */
+  parts: z.array(z.array(z.string())),
+  /** The first file of each video, and its entry in the list as JSON. */
+  videos: z.array(z.object({ path: z.string(), entry: z.string() })),
+});
+
+export type ReviewSource = z.infer<typeof reviewSourceSchema>;
