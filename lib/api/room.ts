@@ -31,7 +31,7 @@ import type {
 import { publicStatus } from "./public/public_form.ts";
 import { describeJob } from "./public/public_options.ts";
 import type { JobDescription } from "./requests/job_description.ts";
-import { type JobPlan, type PlanContext, planJob } from "./requests/job_plan.ts";
+import { type BatchPlan, type JobPlan, type PlanContext, planJob } from "./requests/job_plan.ts";
 import type { TrainingModels } from "./requests/training_models.ts";
 import { findTrainingModels } from "./submit/awaited_training.ts";
 import { planOfRequest, type PreparedPlan, preparePlan } from "./submit/prepared_plan.ts";
@@ -41,6 +41,7 @@ import { watchedJobs } from "./tasks/job_watch.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
 import { resultOf } from "./view/job_end.ts";
 import type { JobView } from "./view/task_view.ts";
+import type { FolderWatchOptions } from "./watch/folder_watch.ts";
 
 /** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
 export type PlanSettings = Omit<PlanContext, "trainingModels">;
@@ -184,6 +185,16 @@ export class Room implements PublicRoom {
    */
   async run(request: JobRequest, observer: Observer): Promise<JobResult> {
     return resultOf(await this.newJob(planOfRequest(request)).follow(observer));
+  }
+
+  /**
+   * Tracks each video that appears in the plan's folders, until the room is closed.
+   *
+   * @throws {Failure} If the room refuses this member. Outages are waited out.
+   */
+  async watchFolders(plan: BatchPlan, options: FolderWatchOptions): Promise<never> {
+    const { FolderWatch } = await import("./watch/folder_watch.ts");
+    return await new FolderWatch(plan, this.options, options).run();
   }
 
   /** Returns an observer that adds batch losses and previews to the events of a training. */

@@ -3,6 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message, metavar } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
@@ -21,9 +22,12 @@ import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption, trainerVersionOption } from "./option/runner_option.ts";
 import { trackingOptions } from "./option/tracking_option.ts";
 import { batchSizeValue, requireValue, typedValue, wordValue } from "./option/typed_value.ts";
+import { checkWatchFlags, watchOptions } from "./option/watch_option.ts";
+import type { Io } from "./terminal/io.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
-const parser = merge(
+/** The options of `track`. */
+export const trackParser = merge(
   object("Predictions", {
     files: multiple(
       argument(path({ metavar: "FILE" }), {
@@ -77,7 +81,7 @@ const parser = merge(
     exports: multiple(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description:
-          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5) or Neurodata Without Borders (nwb); may be repeated`,
+          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated`,
       }),
     ),
     videoIndex: optional(option("--video-index", integer({ min: 0, max: 1_000, metavar: "N" }), {
@@ -96,6 +100,7 @@ const parser = merge(
     ...submissionOptions,
   }),
   object({ options: trackingOptions }),
+  watchOptions,
   unattendedOptions,
   roomOptions,
   legacyOption("client"),
@@ -109,6 +114,7 @@ export const trackCommand = defineCommand({
     "sleap-rtc track labels.slp --model centroid-run",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",
     "sleap-rtc track study --recursive --model run --output results",
+    "sleap-rtc track recordings --model run --watch",
     "sleap-rtc track clip.mp4 --model centroid-run --model centered-run --frames 0-999",
     "sleap-rtc track clip.mp4 --model run --tracking --max-instances 2 --max-tracks 2",
     "sleap-rtc track day1 --after job-abcdefghijkl --detach",
@@ -127,15 +133,22 @@ export const trackCommand = defineCommand({
     "protocol",
     "terminated",
   ],
-  parser,
-  run: withLegacy(unattended(async (typed, io) => {
-    const after = typed.after === undefined
-      ? undefined
-      : await resolveJobId({ ...typed, job: typed.after }, io);
-    const given = { ...typed, after, frames: selectedFrames(typed.frames, io.err) };
-    return await sendJob(describedJob("track", given), given, io);
-  })),
+  parser: trackParser,
+  run(typed, io) {
+    checkWatchFlags(typed);
+    return (typed.watch ? track : withLegacy(unattended(track)))(typed, io);
+  },
 });
+
+async function track(typed: InferValue<typeof trackParser>, io: Io): Promise<number> {
+  const after = typed.after === undefined
+    ? undefined
+    : await resolveJobId({ ...typed, job: typed.after }, io);
+  const given = { ...typed, after, frames: selectedFrames(typed.frames, io.err) };
+  const description = describedJob("track", given);
+  if (!given.watch) return await sendJob(description, given, io);
+  return await (await import("./folder_tracking.ts")).trackArrivals(description, given, io);
+}
 
 function parseShards(typed: string): Parsed<number | "off"> {
   if (typed.trim().toLowerCase() === "off") return { ok: true, value: "off" };

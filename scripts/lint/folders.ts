@@ -34,6 +34,8 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     page: [],
   },
   "lib/api": {
+    review: ["public"],
+    watch: ["submit", "follow", "tasks", "connection", "view", "requests"],
     public: ["view", "requests"],
     submit: ["follow", "tasks", "compat", "connection", "view", "requests"],
     follow: ["tasks", "compat", "connection", "view", "requests"],

@@ -14,7 +14,7 @@ import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import type { JobDescription, JobOptions } from "./job_description.ts";
-import { namedFiles, separateModels } from "./named_files.ts";
+import { namedFiles, separateModels, watchedFolders } from "./named_files.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import type { TrainingModels } from "./training_models.ts";
 
@@ -98,9 +98,25 @@ export async function planJob(
   }
 }
 
+/**
+ * Plans the batches of a watch. The plan's `files` are the folders, which may still be empty.
+ *
+ * @throws {UsageError} If a folder, model or option cannot be used.
+ */
+export async function planWatch(
+  description: JobDescription,
+  context: PlanContext,
+): Promise<BatchPlan> {
+  const plan = description.kind === "track" &&
+    await planTracking(description, context, watchedFolders);
+  if (plan && plan.isBatch) return plan;
+  throw new Error("A watch must be a prediction on folders");
+}
+
 async function planTracking(
   description: BatchPlan["description"],
   context: PlanContext,
+  expand = namedFiles,
 ): Promise<JobPlan> {
   const { runner, only, videoIndex, excludeUserLabeled, worker, failoverAfter } = description;
   const { modelFiles, readsVideos } = runnerCalled(runner) ?? {};
@@ -112,7 +128,7 @@ async function planTracking(
     const { prepareTracking } = await import("./tracking_request.ts");
     return await prepareTracking({ ...description, models, training, file }, context.maps);
   };
-  const { files, subfolders, isOne, notes } = await namedFiles(inputs, {
+  const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
     needsLabels: !readsVideos || (models.length === 0 && !training) || excludeUserLabeled ||
       (only ?? videoIndex) !== undefined,

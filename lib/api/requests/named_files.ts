@@ -6,6 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
+import { isRenderedVideo } from "../../sleap/runner/result_files.ts";
 import { FOLDER_VIDEO, readFolderContents } from "./folder_contents.ts";
 import {
   type FolderOptions,
@@ -99,8 +100,10 @@ export async function namedFiles(
   const roots = new Set<string>();
   let isOne = named.length === 1;
   for (const argument of named) {
-    // `predictions/*` also matches the records next to the predictions.
-    if (!isOne && argument.endsWith(".provenance.json")) continue;
+    // A wildcard also matches the records and rendered videos next to the predictions.
+    const isResult = argument.endsWith(".provenance.json") ||
+      isRenderedVideo(withSlashes(argument));
+    if (!isOne && isResult) continue;
     // A single job reports its missing input itself.
     if (!isOne && !existsSync(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
@@ -122,7 +125,9 @@ export async function namedFiles(
     }
   }
   if (files.size === 0) {
-    throw badInput("All arguments are provenance records. Name videos or labels.");
+    throw badInput(
+      "All arguments are provenance records or rendered videos. Name videos or labels.",
+    );
   }
   notes.push(...leftOutNotes(leftOut, new Set(files.keys())));
   const inputs = { files: [...files.values()], isOne, notes };
@@ -131,6 +136,25 @@ export async function namedFiles(
   const subfolders = inputs.files.map((file) => dirname(resolve(file)))
     .map((folder) => withSlashes(root === undefined ? folder : relative(root, folder)));
   return { ...inputs, subfolders };
+}
+
+/**
+ * Takes the place of {@linkcode namedFiles} for a watch, which lists its folders by itself.
+ *
+ * @throws {UsageError} If an argument is no folder, or the options do not work on videos.
+ */
+export function watchedFolders(
+  named: readonly string[],
+  { needsLabels }: FolderOptions = {},
+): Promise<NamedFiles> {
+  if (needsLabels) {
+    throw new UsageError(
+      "--watch tracks videos. Give --model, and remove the options that need labels, such as --only.",
+    );
+  }
+  const other = named.find((path) => !isFolder(path));
+  if (other !== undefined) throw badInput(`--watch needs a folder, which ${other} is not.`);
+  return Promise.resolve({ files: named, isOne: false, notes: [] });
 }
 
 /** Skips hidden files: macOS leaves `._trial1.mp4` next to each video on a share. */

@@ -78,7 +78,9 @@ export async function preparePlan(
   plan: JobPlan,
   connection: RoomConnection,
 ): Promise<PreparedPlan> {
-  if (plan.isBatch) return await prepareBatch(plan, connection);
+  if (plan.isBatch) {
+    return await prepareBatch(plan, await surveyBatch(plan, connection), connection);
+  }
   const { job, place, context, requestFor, description } = plan;
   for (const fact of [...job.facts, ...await lowSpaceWarning(place.outputFolder)]) {
     context.tell(fact);
@@ -90,9 +92,17 @@ export async function preparePlan(
   };
 }
 
-async function prepareBatch(plan: BatchPlan, connection: RoomConnection): Promise<PreparedPlan> {
+/**
+ * Prepares a batch whose videos are already surveyed.
+ *
+ * @throws {UsageError} If none of them can be used.
+ */
+export async function prepareBatch(
+  plan: BatchPlan,
+  videos: readonly BatchVideo[],
+  connection: RoomConnection,
+): Promise<PreparedPlan> {
   const { description, context, prepare } = plan;
-  const videos = await surveyBatch(plan, connection);
   const open = videos.filter(({ found }) => found === undefined);
   const first = await firstUsable(open, plan, connection.options.signal);
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);

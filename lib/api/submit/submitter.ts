@@ -50,7 +50,7 @@ import {
 import { keepTemporaryInputs, type SignedTask, signTask } from "./task_signing.ts";
 
 /** Failures that would recur for every further input. */
-const FATAL: readonly FailureKind[] = [
+export const FATAL_FOR_BATCH: readonly FailureKind[] = [
   "no_worker",
   "no_place",
   "room_full",
@@ -136,7 +136,7 @@ export class JobSubmitter {
           delivery.reject(input, error);
           if (isEnded) break;
           if (video !== undefined) this.#logRejection(video, error, parts.context);
-          if (error instanceof Failure && FATAL.includes(error.kind)) break;
+          if (error instanceof Failure && FATAL_FOR_BATCH.includes(error.kind)) break;
         }
       }
     } finally {

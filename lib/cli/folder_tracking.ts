@@ -1,0 +1,68 @@
+/** Implements `track --watch`: prints a line for each video that is submitted, saved or has failed. */
+
+import type { JobDescription } from "../api/requests/job_description.ts";
+import { planWatch } from "../api/requests/job_plan.ts";
+import type { FolderWatchEvent } from "../api/watch/folder_watch.ts";
+import { errorMessage } from "../base/error_message.ts";
+import { count } from "../base/text/amount.ts";
+import { formatDuration, SECOND_MS } from "../base/time.ts";
+import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
+import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
+import { withRoom } from "./job/job_session.ts";
+import { planContext, type SubmissionFlags } from "./job/job_submission.ts";
+import { SETTLE_DEFAULT_S, type WatchFlags } from "./option/watch_option.ts";
+import type { Io } from "./terminal/io.ts";
+
+/**
+ * Watches until it is interrupted.
+ *
+ * @throws {UsageError} If a folder, model or option cannot be used.
+ * @throws {Failure} If the room refuses this member.
+ */
+export async function trackArrivals(
+  description: JobDescription,
+  given: SubmissionFlags & WatchFlags,
+  io: Io,
+): Promise<never> {
+  await using plan = await planWatch(description, await planContext(given, io));
+  const settleMs = (given.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
+  return await withRoom(given, io, (room) => {
+    const folders = cleanText(plan.files.join(", "));
+    const rule = `A video is tracked once it has not changed for ${formatDuration(settleMs)}.`;
+    io.err(`Watching ${folders}. ${rule}`);
+    const report = (event: FolderWatchEvent) => printEvent(event, given.json, io);
+    return room.watchFolders(plan, { settleMs, report });
+  });
+}
+
+function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
+  const print = (facts: object, text: string) => io.out(isJson ? jsonText(facts) : cleanText(text));
+  switch (event.type) {
+    case "note":
+      return io.err(cleanText(event.note));
+    case "submitted": {
+      const { jobId, videos } = event;
+      const what = videos.length === 1 ? videos[0] : count(videos.length, "video");
+      return print({ event: "submitted", job_id: jobId, videos }, `Submitting ${what} as ${jobId}`);
+    }
+    case "predicted": {
+      const { predictions, found, warnings = [] } = event.video;
+      print(
+        predictedJson(event.video),
+        `Saved ${predictions}${found ? `: ${foundText(found)}` : ""}`,
+      );
+      for (const warning of isJson ? [] : [...warnings, ...found ? foundWarnings(found) : []]) {
+        io.err(`Warning: ${cleanText(warning)}`);
+      }
+      return;
+    }
+    case "failed": {
+      const { video } = event;
+      const facts = batchEventJson({ type: "failed", video: 0, error: video.error }, video);
+      return print(facts, `Failed: ${video.name}: ${errorMessage(video.error)}`);
+    }
+    default:
+      return event satisfies never;
+  }
+}

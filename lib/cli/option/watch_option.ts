@@ -1,0 +1,54 @@
+/** Defines `--watch` and `--settle` of `track`, and the options that they exclude. */
+
+import { object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { flag, option } from "@optique/core/primitives";
+import { UsageError } from "../../base/usage_error.ts";
+import { secondsValue } from "./duration_value.ts";
+
+/** Higher: results come later. Lower: a recorder that writes in bursts is taken to have finished. */
+export const SETTLE_DEFAULT_S = 60;
+
+/** `--watch` and `--settle SECONDS`. */
+export const watchOptions = object("Watching folders", {
+  watch: withDefault(
+    flag("--watch", {
+      description: message`Keep running, and track each new video in the folders`,
+    }),
+    false,
+  ),
+  settle: optional(option("--settle", secondsValue(1, 86_400), {
+    description: message`How long a watched video must stay unchanged (default: 60)`,
+  })),
+});
+
+/** The parsed {@linkcode watchOptions}. */
+export type WatchFlags = InferValue<typeof watchOptions>;
+
+/** @throws {UsageError} If an option needs `--watch`, or cannot be used with it. */
+export function checkWatchFlags(
+  given: WatchFlags & Record<"detach" | "dryRun" | "noWait" | "legacy", boolean> & {
+    readonly notify: readonly string[];
+  },
+): void {
+  if (!given.watch && given.settle !== undefined) {
+    throw new UsageError("--settle needs --watch. Add it, or remove --settle.");
+  }
+  if (!given.watch) return;
+  if (given.detach) {
+    throw new UsageError(
+      "--watch cannot be detached. To watch in the background, run `sleap-rtc service install track`.",
+    );
+  }
+  const [excluded] = Object.entries({
+    "--dry-run": given.dryRun,
+    "--no-wait": given.noWait,
+    "--notify": given.notify.length > 0,
+    "--legacy": given.legacy,
+  }).find(([, isGiven]) => isGiven) ?? [];
+  if (excluded !== undefined) {
+    throw new UsageError(`--watch and ${excluded} cannot be used together. Remove one of them.`);
+  }
+}
