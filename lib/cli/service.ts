@@ -9,11 +9,14 @@ import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
 import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
+import { planWatch } from "../api/requests/job_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { windowsAccount } from "../os/platform/windows_session.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
+import { planContext } from "./job/job_submission.ts";
 import { wordValue } from "./option/typed_value.ts";
+import { checkWatchFlags } from "./option/watch_option.ts";
 import {
   MANAGERS,
   renderService,
@@ -32,6 +35,7 @@ import { planService, prepareServiceTrainer, type ServiceRequest } from "./servi
 import { signalCommand } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { describeTracking, type TrackFlags, trackParser } from "./track.ts";
 import { upParser } from "./up.ts";
 import { shutdownPolicyOf, workerParser } from "./worker.ts";
 
@@ -78,6 +82,7 @@ const command = defineCommand({
     "sleap-rtc service install worker --gpu 0 --mount lab=/mnt/lab",
     "sudo sleap-rtc service install signal --port 9000",
     "sleap-rtc service install worker --print",
+    "sleap-rtc service install track recordings --model run",
     "sleap-rtc service uninstall worker",
   ],
   exits: [],
@@ -171,7 +176,7 @@ function identify(given: InferValue<typeof parser>, { uid }: Host): ServiceId {
 function parseOptions(
   kind: ServiceId["kind"],
   args: readonly string[],
-): Pick<ServiceRequest, "args" | "usage" | "worker" | "room"> {
+): Pick<ServiceRequest, "args" | "usage" | "worker" | "room" | "checkInputs"> {
   const parse = <T>(options: Parser<"sync", T, unknown>): T => {
     const result = parseSync(options, args);
     if (result.success) return result.value;
@@ -182,10 +187,27 @@ function parseOptions(
     parse(signalCommand.parser);
     return { args, usage: signalCommand.parser.usage };
   }
+  if (kind === "track") {
+    const watch = parse(trackParser);
+    return {
+      args,
+      usage: trackParser.usage,
+      room: watch,
+      checkInputs: (io) => checkWatch(watch, io),
+    };
+  }
   const room = kind === "worker" ? parse(workerParser) : undefined;
   const worker = room ?? parse(upParser);
   shutdownPolicyOf(worker);
   return room === undefined
     ? { args, usage: upParser.usage, worker }
     : { args, usage: workerParser.usage, worker, room };
+}
+
+/** Returns `--watch` unless it was typed. A wrong folder or model fails now, and not in the log. */
+async function checkWatch(given: TrackFlags, io: Io): Promise<string[]> {
+  checkWatchFlags({ ...given, watch: true });
+  const description = await describeTracking(given, io);
+  await using _plan = await planWatch(description, await planContext(given, io));
+  return given.watch ? [] : ["--watch"];
 }

@@ -7,6 +7,7 @@ import type { InferValue } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import type { JobDescription } from "../api/requests/job_description.ts";
 import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
@@ -107,6 +108,9 @@ export const trackParser = merge(
   logOptions,
 );
 
+/** The parsed {@linkcode trackParser}. */
+export type TrackFlags = InferValue<typeof trackParser>;
+
 export const trackCommand = defineCommand({
   name: "track",
   purpose: "Track animals in videos with a trained model",
@@ -140,14 +144,19 @@ export const trackCommand = defineCommand({
   },
 });
 
-async function track(typed: InferValue<typeof trackParser>, io: Io): Promise<number> {
+async function track(given: TrackFlags, io: Io): Promise<number> {
+  const description = await describeTracking(given, io);
+  if (!given.watch) return await sendJob(description, given, io);
+  return await (await import("./folder_tracking.ts")).trackArrivals(description, given, io);
+}
+
+/** @throws {UsageError} If the options contradict each other, or `--after` names no job. */
+export async function describeTracking(typed: TrackFlags, io: Io): Promise<JobDescription> {
   const after = typed.after === undefined
     ? undefined
     : await resolveJobId({ ...typed, job: typed.after }, io);
   const given = { ...typed, after, frames: selectedFrames(typed.frames, io.err) };
-  const description = describedJob("track", given);
-  if (!given.watch) return await sendJob(description, given, io);
-  return await (await import("./folder_tracking.ts")).trackArrivals(description, given, io);
+  return describedJob("track", given);
 }
 
 function parseShards(typed: string): Parsed<number | "off"> {

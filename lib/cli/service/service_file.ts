@@ -4,7 +4,7 @@ import { quote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 
 /** The commands that can run as a service. */
-export const SERVICE_KINDS = ["up", "worker", "signal"] as const;
+export const SERVICE_KINDS = ["up", "worker", "signal", "track"] as const;
 /** The supported service managers. */
 export const MANAGERS = ["systemd", "launchd", "windows"] as const;
 /** Marks the files that `service` may replace or remove. */
@@ -43,6 +43,7 @@ const DESCRIPTIONS = {
   up: "sleap-rtc server, room and worker",
   worker: "sleap-rtc worker",
   signal: "sleap-rtc signaling server",
+  track: "sleap-rtc watch of video folders",
 } as const;
 const OPEN_FILES = 16_384;
 
@@ -65,12 +66,20 @@ export function renderService(service: Service): string {
   return render[service.manager](service).join("\n");
 }
 
+function hasWorker(kind: Service["kind"]): boolean {
+  return kind === "up" || kind === "worker";
+}
+
+function hasServer(kind: Service["kind"]): boolean {
+  return kind === "up" || kind === "signal";
+}
+
 function stopSeconds({ kind, drainSeconds = 0 }: Service): number {
-  return kind === "signal" ? 30 : 60 + drainSeconds;
+  return hasWorker(kind) ? 60 + drainSeconds : 30;
 }
 
 function leavesJobs({ kind, drainSeconds }: Service): boolean {
-  return kind !== "signal" && drainSeconds === undefined;
+  return hasWorker(kind) && drainSeconds === undefined;
 }
 
 function when(condition: boolean, ...lines: string[]): string[] {
@@ -117,11 +126,11 @@ function systemdUnit(service: Service): string[] {
       "KillMode=mixed",
     ),
     ...when(
-      kind !== "signal",
+      hasWorker(kind),
       "# A job that runs out of memory must not stop the worker.",
       "OOMPolicy=continue",
     ),
-    ...when(kind !== "worker", "# The server accepts 10,000 sockets.", `LimitNOFILE=${OPEN_FILES}`),
+    ...when(hasServer(kind), "# The server accepts 10,000 sockets.", `LimitNOFILE=${OPEN_FILES}`),
     ...when(
       kind === "signal",
       "MemoryMax=1G",

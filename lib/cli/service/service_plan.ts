@@ -53,8 +53,10 @@ export interface ServiceRequest extends ServiceId {
     readonly leaveJobs: boolean;
     readonly drainTimeout: number | undefined;
   };
-  /** The parsed options of `worker`. */
+  /** The parsed options of a command that joins a room. */
   readonly room?: RoomFlags;
+  /** Checks the command's inputs as the service will see them, and returns the options to add. */
+  readonly checkInputs?: (io: Io) => Promise<string[]>;
 }
 
 /** A service, and the reasons why it would not start on this machine. */
@@ -102,20 +104,22 @@ export async function planService(
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
     if (kind === "up" && !args.includes("--no-invite")) args.push("--no-invite");
-    const env = serviceEnv(environment, host);
-    for (const check of [checkRoom, checkWorker]) {
-      try {
-        args.push(...await check(request, host, { ...io, env }));
-      } catch (error) {
-        const isKnown = error instanceof UsageError || error instanceof ConfigError ||
-          error instanceof TextFileError;
-        if (!isKnown) throw error;
-        problems.push(user === host.user ? error.message : `For user ${user}: ${error.message}`);
-      }
+  }
+  const env = serviceEnv(environment, host);
+  for (const check of [checkRoom, checkWorker, checkInputs]) {
+    try {
+      args.push(...await check(request, host, { ...io, env }));
+    } catch (error) {
+      const isKnown = error instanceof UsageError || error instanceof ConfigError ||
+        error instanceof TextFileError;
+      if (!isKnown) throw error;
+      problems.push(user === host.user ? error.message : `For user ${user}: ${error.message}`);
     }
   }
-  // Relative paths in a project's settings file depend on the working directory.
-  const needsCwd = "SLEAP_RTC_CONFIG" in environment || existsSync(join(host.cwd, LOCAL_CONFIG));
+  // Relative paths in a project's settings file depend on the working directory. So do the folders
+  // and model names of a watch.
+  const needsCwd = kind === "track" || "SLEAP_RTC_CONFIG" in environment ||
+    existsSync(join(host.cwd, LOCAL_CONFIG));
   const service = {
     ...baseService(request, args, { ...host, user, home }),
     environment,
@@ -200,8 +204,8 @@ function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
   return { service, problems };
 }
 
-/** Returns the options that pin a worker to its saved room, so `room use` does not move it. */
-async function checkRoom({ room }: ServiceRequest, host: Host, io: Io): Promise<string[]> {
+/** Returns the options that pin a service to its saved room, so `room use` does not move it. */
+async function checkRoom({ kind, room }: ServiceRequest, host: Host, io: Io): Promise<string[]> {
   if (room === undefined) return [];
   const variable = ROOM_SECRETS.find((name) => host.env(name));
   if (variable !== undefined && (room.inviteFile ?? room.roomId) === undefined) {
@@ -211,7 +215,7 @@ async function checkRoom({ room }: ServiceRequest, host: Host, io: Io): Promise<
   }
   const config = await loadConfig(await roomLayer(room, io), io.env, io.err);
   const { roomId } = roomAccessOf(config);
-  if (isSavedUser(config)) throw new UsageError(USER_CANNOT_WORK);
+  if (kind === "worker" && isSavedUser(config)) throw new UsageError(USER_CANNOT_WORK);
   return roomSetting(config) === undefined ? ["--room-id", roomId] : [];
 }
 
@@ -232,6 +236,10 @@ async function checkWorker(
   return manager === "windows" && found !== undefined && !isKnown ? ["--sleap-nn", found.path] : [];
 }
 
+async function checkInputs(request: ServiceRequest, _host: Host, io: Io): Promise<string[]> {
+  return await request.checkInputs?.(io) ?? [];
+}
+
 function warnOfOmissions(id: ServiceId, host: Host): void {
   const settings = [...FOLDER_VARIABLES, ...WORKER_VARIABLES, ...SERVER_VARIABLES]
     .filter((name) => id.manager === "windows" && name !== "PATH");
@@ -244,7 +252,9 @@ function warnOfOmissions(id: ServiceId, host: Host): void {
     }[id.manager];
     host.warn(`Not copied into the service: ${omitted.join(", ")}. Set what it needs ${how}.`);
   }
-  for (const kind of id.kind === "up" ? ["worker", "signal"] as const : ["up"] as const) {
+  const parts = ["worker", "signal"] as const;
+  const isPart = parts.some((kind) => kind === id.kind);
+  for (const kind of id.kind === "up" ? parts : isPart ? ["up"] as const : []) {
     if (!existsSync(servicePath({ ...id, kind }, host))) continue;
     host.warn(
       `The ${kind} service is also installed, and \`up\` includes a server and a worker. Uninstall one, or give them different ports, names and GPUs.`,

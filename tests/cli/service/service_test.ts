@@ -257,3 +257,26 @@ test("a service that could not start is not installed", async ({ run, calls }) =
   }
   deepEqual(calls(), []);
 });
+
+test("a watch is checked first, and keeps its folder and room", async ({ host, run, calls }) => {
+  const [videos, model] = [join(host.root, "videos"), join(host.root, "model")];
+  for (const folder of [videos, model]) await Deno.mkdir(folder);
+  await Deno.writeTextFile(join(model, "training_config.yaml"), "model_config: {}\n");
+  await Deno.writeTextFile(join(model, "best.ckpt"), "weights");
+  const invite = join(host.root, "ann.invite");
+  await Deno.writeTextFile(invite, encodeInvite(INVITE), { mode: 0o600 });
+  const options = `--model ${model} --invite-file ${invite}`;
+  const { out, err } = await run(`install track ${videos} ${options} --print`);
+  match(out, /^ExecStart=.* track \S+videos --model \S+model --invite-file \S+ --watch$/m, err);
+  ok(out.includes(`\nWorkingDirectory=${Deno.cwd()}\n`));
+  doesNotMatch(out, /KillMode|OOMPolicy|LimitNOFILE/);
+  for (
+    const [line, problem] of [
+      [`${videos} --model ${model}`, /room/],
+      [`${videos}/absent ${options}`, /needs a folder/],
+      [`${videos} --model ${videos} --invite-file ${invite}`, /model/],
+      [`${videos} ${options} --dry-run`, /--dry-run cannot be used/],
+    ] as const
+  ) match((await run(`install track ${line}`)).err, problem);
+  deepEqual(calls(), []);
+});
