@@ -6,4 +6,7 @@ from omegaconf import OmegaConf
 from sleap_nn.config.training_job_config import TrainingJobConfig
 
 source, target = sys.argv[1:]
-OmegaConf.save(TrainingJobConfig.load_sleap_config(source), target)
+config = OmegaConf.create(OmegaConf.to_yaml(TrainingJobConfig.load_sleap_config(source)))
+# SLEAP 1.4 has no such key, so its value is not the user's choice.
+config.data_config.pop("data_pipeline_fw", None)
+OmegaConf.save(config, target)

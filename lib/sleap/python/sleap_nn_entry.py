@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
+    from frame_cache import cache_frames_by_default  # noqa: TC004
     from live_progress import make_live  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
@@ -40,6 +41,7 @@ def main() -> None:
         make_stoppable(request)
     from sleap_nn.cli import cli
 
+    cache_frames_by_default()
     gc.freeze()
     gc.enable()
     sys.argv[0] = "sleap-nn"

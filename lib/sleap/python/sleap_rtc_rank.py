@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
+    from frame_cache import cache_frames_by_default  # noqa: TC004
     from live_progress import make_live  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
 
@@ -51,4 +52,5 @@ if __name__ == "__main__":
     make_live(Trainer)
     from sleap_nn.cli import cli
 
+    cache_frames_by_default()
     sys.exit(cli())

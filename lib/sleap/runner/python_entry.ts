@@ -1,6 +1,7 @@
 /** Assembles the Python programs that start sleap-nn, to train and to predict. */
 
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
+import FRAME_CACHE from "../python/frame_cache.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import LIVE_PROGRESS from "../python/live_progress.py" with { type: "text" };
 import PREDICTION from "../python/prediction_entry.py" with { type: "text" };
@@ -13,10 +14,14 @@ import RANK from "../python/sleap_rtc_rank.py" with { type: "text" };
 export const STOP_REQUEST_VARIABLE = "SLEAP_RTC_STOP_REQUEST";
 
 /** The program for `python -c` that trains. The arguments of sleap-nn follow it. */
-export const SLEAP_NN_ENTRY = IGNORE_CWD + QUICK_EXIT + RESUMABLE_FIT + LIVE_PROGRESS + ENTRY;
+export const SLEAP_NN_ENTRY = IGNORE_CWD + QUICK_EXIT + RESUMABLE_FIT + LIVE_PROGRESS +
+  FRAME_CACHE + ENTRY;
 
 /** The program for `python -c` that predicts. The arguments of sleap-nn follow it. */
 export const PREDICTION_ENTRY = IGNORE_CWD + QUICK_EXIT + EXACT_FRAMES + PREDICTION;
 
 /** The program for a training on several GPUs. Lightning imports it, so it must be a file of this name. */
-export const RANK_ENTRY = { name: "sleap_rtc_rank.py", text: RESUMABLE_FIT + LIVE_PROGRESS + RANK };
+export const RANK_ENTRY = {
+  name: "sleap_rtc_rank.py",
+  text: RESUMABLE_FIT + LIVE_PROGRESS + FRAME_CACHE + RANK,
+};

@@ -50,6 +50,8 @@ export interface Executables {
   readonly gpuUuids?: readonly string[];
   /** Whether jobs must stay off all GPUs. sleap-nn would take any that it sees. */
   readonly hidesGpus?: boolean;
+  /** The memory in which each process of a training may cache frames. */
+  readonly frameCacheBytes?: number;
   /** This program, and the arguments before its subcommand. */
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
 }

@@ -10,6 +10,7 @@ import { readTrainingConfig } from "../config/training_config.ts";
 import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
+import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { PREDICTION_ENTRY, RANK_ENTRY, SLEAP_NN_ENTRY } from "./python_entry.ts";
 import { resultObjection, resultStages } from "./result_stages.ts";
@@ -171,13 +172,19 @@ function trainingJob(spec: Training): RunnerJob {
       const entry = hasRanks
         ? [`${paths.texts}/${RANK_ENTRY.name}`]
         : ["-c", prelude + SLEAP_NN_ENTRY];
+      const cacheBytes = pythonOf(executables) === undefined
+        ? undefined
+        : executables.frameCacheBytes;
       const trainings = models.flatMap((
         model,
       ): Stage[] => [...conversionStages(model, paths, executables), {
         ...(models.length === 1
           ? { title: `Training ${model.name}` }
           : { title: trainingTitle(model.index, models.length, label(model)), model: model.index }),
-        command: commandOf(executables, trainingArgs(spec, paths, model), entry),
+        command: withFrameCache(
+          commandOf(executables, trainingArgs(spec, paths, model), entry),
+          cacheBytes,
+        ),
         ...(isAuto &&
           { retry: trainingRetry(batchSizeOf(model), `${paths.output}/${model.name}`) }),
       }]);

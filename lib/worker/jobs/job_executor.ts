@@ -10,6 +10,7 @@ import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { namesIn } from "../../os/folder_content.ts";
+import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { stayAwake } from "../../os/wake_lock.ts";
@@ -18,6 +19,7 @@ import { type JobEnding, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import { frameCacheBytes } from "../../sleap/runner/frame_cache.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
   boundVersion,
@@ -197,9 +199,12 @@ export class JobExecutor {
       if (from.type === "adopted") slot.hold();
       else slot.claim(mayFork ? { id: job, hasSiblings } : undefined);
     }
+    const share = { slots: this.#options.gpus?.length ?? 1, gpus: slots.length };
+    const cache = spec.kind === "train" &&
+      { frameCacheBytes: frameCacheBytes(readMemory(), share) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
-      executables: { ...withTrainer(executables, boundVersion(spec)), gpuUuids },
+      executables: { ...withTrainer(executables, boundVersion(spec)), gpuUuids, ...cache },
       sandbox,
       clock,
       from,

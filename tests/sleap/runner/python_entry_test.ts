@@ -3,6 +3,7 @@
 import { deepEqual } from "node:assert/strict";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
+import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import {
   RANK_ENTRY,
   SLEAP_NN_ENTRY,
@@ -13,7 +14,13 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
   for (const program of [SLEAP_NN_ENTRY, RANK_ENTRY.text]) {
     deepEqual(
       new Set(program.match(/SLEAP_RTC_\w+/g)),
-      new Set([CHECKPOINTS_VARIABLE, LIVE_VARIABLE, RESUME_VARIABLE, STOP_REQUEST_VARIABLE]),
+      new Set([
+        FRAME_CACHE_VARIABLE,
+        CHECKPOINTS_VARIABLE,
+        LIVE_VARIABLE,
+        RESUME_VARIABLE,
+        STOP_REQUEST_VARIABLE,
+      ]),
     );
   }
 });

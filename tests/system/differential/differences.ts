@@ -10,6 +10,7 @@ export const DIFFERENCES = [
   "Missing exports",
   "Provenance",
   "Worker settings",
+  "Frame cache",
   "Resumed trainings",
   "`track` in the drop-in",
   "Predictions in the drop-in",

@@ -36,6 +36,8 @@ WORKER_SETTINGS = re.compile(
     r"|resume_ckpt_path)\b"
     r"|^data_config\.(train_labels_path|val_labels_path|test_file_path|cache_img_path)\b"
 )
+# The difference "Frame cache". The weights must still be equal.
+FRAME_CACHE = re.compile(r"^(data_config\.data_pipeline_fw torch_dataset)_cache_img_memory$")
 
 
 def digest(values: Any) -> str:
@@ -110,7 +112,8 @@ def lines_of(path: Path) -> Iterator[str]:
         for row in csv.DictReader(path.read_text().splitlines()):
             yield from (f"{row['epoch']} {key} {row[key]}" for key in row if key.endswith("loss"))
     elif path.name == "training_config.yaml":
-        yield from flattened("", OmegaConf.to_container(OmegaConf.load(path)), WORKER_SETTINGS)
+        for line in flattened("", OmegaConf.to_container(OmegaConf.load(path)), WORKER_SETTINGS):
+            yield FRAME_CACHE.sub(r"\1", line)
     elif path.suffix == ".json":
         yield from flattened("", json.loads(path.read_text()), METRICS_PROVENANCE)
     elif path.suffix == ".ckpt":

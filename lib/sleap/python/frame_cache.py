@@ -1,0 +1,76 @@
+"""Makes a training keep its frames in memory, unless its configuration chooses a pipeline.
+
+By default sleap-nn decodes a frame at every step. Its own check of the memory ignores cgroups and
+other jobs, and falls back to JPEG files, which change the model. So the choice is made here, with
+a stricter limit, once the labels are loaded.
+"""
+
+import os
+import sys
+from typing import Any
+
+# The limit in bytes. It becomes "on" or "off" for the processes that Lightning starts for further
+# GPUs, because all of them must fill their caches together.
+CACHE_VARIABLE = "SLEAP_RTC_FRAME_CACHE"
+
+
+def cache_bytes(trainer: Any) -> float:
+    """Estimates the memory of one GPU's cache, with the copies that its data loaders make."""
+    from omegaconf import OmegaConf
+
+    total = 0
+    for labels in [*trainer.train_labels, *trainer.val_labels]:
+        used = {id(frame.video): frame.video for frame in labels}
+        shapes = {key: video.shape for key, video in used.items()}
+        for frame in labels:
+            _, height, width, channels = shapes[id(frame.video)]
+            total += height * width * channels
+    loaders = max(
+        OmegaConf.select(trainer.config, f"trainer_config.{name}.num_workers", default=0)
+        for name in ("train_data_loader", "val_data_loader")
+    )
+    return float(total * (1 + loaders * (0.25 if sys.platform == "linux" else 1)))
+
+
+def choose_cache(trainer: Any, allowed: float) -> bool:
+    """Returns whether to cache the frames, and says why."""
+    try:
+        import psutil
+
+        needed = cache_bytes(trainer)
+        # The worker measured the memory at the job's start, perhaps several models ago.
+        allowed = min(allowed, psutil.virtual_memory().available / 2)
+    except Exception as error:  # noqa: BLE001 - sleap-nn reports unreadable videos itself
+        print(f"Not caching the frames, because their size is unknown: {error!r}", flush=True)
+        return False
+    sizes = f"they need {needed / 1e6:,.0f} MB, and this job may use {allowed / 1e6:,.0f} MB"
+    verb = "Caching" if needed <= allowed else "Not caching"
+    print(f"{verb} the frames in memory: {sizes}", flush=True)
+    return needed <= allowed
+
+
+def cache_frames_by_default() -> None:
+    """Patches sleap-nn's `ModelTrainer`, if the worker has set a limit."""
+    allowed = os.environ.get(CACHE_VARIABLE)
+    if allowed is None:
+        return
+    try:
+        from sleap_nn.training.model_trainer import ModelTrainer
+    except ImportError:
+        return
+    from omegaconf import OmegaConf
+
+    plain_create = ModelTrainer.get_model_trainer_from_config
+
+    def create(config: Any, *args: Any, **options: Any) -> Any:
+        # sleap-nn fills in its defaults next.
+        chosen = OmegaConf.select(config, "data_config.data_pipeline_fw")
+        trainer = plain_create(config, *args, **options)
+        if chosen is None:
+            if allowed.isdigit():
+                os.environ[CACHE_VARIABLE] = "on" if choose_cache(trainer, int(allowed)) else "off"
+            if os.environ[CACHE_VARIABLE] == "on":
+                trainer.config.data_config.data_pipeline_fw = "torch_dataset_cache_img_memory"
+        return trainer
+
+    ModelTrainer.get_model_trainer_from_config = staticmethod(create)

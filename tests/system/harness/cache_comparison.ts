@@ -1,0 +1,79 @@
+/** Compares a training that leaves its pipeline to the worker with one that turns caching off. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { join } from "node:path";
+import { z } from "zod";
+import { median, rounded } from "../../support/statistics.ts";
+import type { SleapNnLab } from "./sleap_nn_lab.ts";
+
+const PROGRAM = join(import.meta.dirname ?? ".", "labelled_video.py");
+
+const modelSchema = z.object({
+  pipeline: z.string(),
+  weights: z.string(),
+  epoch_seconds: z.array(z.number()).min(1),
+});
+
+/** The length of both trainings, and the width and height of their video. */
+export interface CacheComparison {
+  readonly side: number;
+  readonly epochs: number;
+  readonly steps: number;
+}
+
+/**
+ * Trains both as jobs, with one seed, augmentation and shuffling. The step times are sleap-nn's own.
+ *
+ * @throws {AssertionError} Unless only the first is cached, and their weights are equal.
+ */
+export async function compareCaching(
+  lab: SleapNnLab,
+  folder: string,
+  { side, epochs, steps }: CacheComparison,
+): Promise<Record<string, number>> {
+  await Deno.mkdir(folder);
+  await lab.runPython(PROGRAM, "draw", folder, String(side));
+  const train = async (name: string, pipeline: object) => {
+    const config = join(folder, `${name}.yaml`);
+    const text = JSON.stringify({
+      data_config: {
+        ...pipeline,
+        preprocessing: { scale: Math.min(1, 256 / side) },
+        use_augmentations_train: true,
+        augmentation_config: { geometric: { rotation_min: -180, rotation_max: 180, affine_p: 1 } },
+      },
+      model_config: {
+        backbone_config: { unet: { filters: 4, max_stride: 8, output_stride: 4 } },
+        head_configs: { single_instance: { confmaps: { sigma: 2.5, output_stride: 4 } } },
+      },
+      trainer_config: {
+        seed: 1,
+        max_epochs: epochs,
+        min_train_steps_per_epoch: steps,
+        train_steps_per_epoch: steps,
+        train_data_loader: { batch_size: 4, shuffle: true },
+      },
+    });
+    await Deno.writeTextFile(config, text);
+    const options = ["--config", config, "--run-name", "model", "--output", join(folder, name)];
+    return await lab.remote("train", join(folder, "labels.slp"), ...options);
+  };
+  const uncachedMs = await train("uncached", { data_pipeline_fw: "torch_dataset" });
+  const cachedMs = await train("cached", {});
+  const models = ["uncached", "cached"].map((name) => join(folder, name, "model"));
+  const read = await lab.runPython(PROGRAM, "read", ...models);
+  const [uncached, cached] = z.tuple([modelSchema, modelSchema]).parse(JSON.parse(read));
+  deepEqual([uncached.pipeline, cached.pipeline], [
+    "torch_dataset",
+    "torch_dataset_cache_img_memory",
+  ]);
+  equal(cached.weights, uncached.weights, "The cache has changed the weights");
+  const stepMs = ({ epoch_seconds }: typeof cached) => 1000 * median(epoch_seconds) / steps;
+  return {
+    uncached_step_ms: rounded(stepMs(uncached)),
+    cached_step_ms: rounded(stepMs(cached)),
+    speedup: rounded(stepMs(uncached) / stepMs(cached)),
+    uncached_job_ms: rounded(uncachedMs),
+    cached_job_ms: rounded(cachedMs),
+  };
+}
