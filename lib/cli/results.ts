@@ -9,6 +9,8 @@ import type { JobResult } from "../client/job/following.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { foundFacts, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
+import { qualityFacts } from "../sleap/quality/quality_table.ts";
+import { listedFiles } from "../sleap/runner/result_files.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, outputOption, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
@@ -69,7 +71,7 @@ export const resultsCommand = defineCommand({
 
 /** Describes results that were downloaded, now or earlier, and their folder. */
 export function fetchedReport(
-  { jobId, worker, folder, files, metrics, missing, warnings }:
+  { jobId, worker, folder, files, metrics, missing, warnings, quality }:
     & Pick<JobResult, "jobId" | "worker" | "folder" | "files">
     & Measured,
   isJson: boolean,
@@ -86,12 +88,13 @@ export function fetchedReport(
       ...found && foundFacts(found),
       metrics,
       warnings,
-      files,
+      quality: quality?.map(qualityFacts),
+      files: listedFiles(files),
       ...missingFacts(missing),
     };
     return jsonText({ event: "done", ok: true, job });
   }
-  const what = `${count(files.length, "file")} of ${jobId}`;
+  const what = `${count(listedFiles(files).length, "file")} of ${jobId}`;
   const animals = found === undefined ? "" : `, ${foundText(found)}`;
   return `${isHomeAlready ? "Already downloaded" : "Downloaded"} ${what} from ${
     cleanText(workerName(worker))

@@ -88,6 +88,7 @@ Deno.test("e2e: shards give the file of one run, although frames were dropped an
       animals_per_frame: sizes[Math.floor(sizes.length / 2)],
       tracks: new Set(found.flat().map(({ track }) => track)).size,
       missing_parts: [],
+      quality: [{ video: "my clip.mp4", frames_read: 150, unmeasured: null }],
     });
     const facts = "import sleap_io as s, sys; l = s.load_slp(sys.argv[1]); " +
       "print(l.video.filename, [shard['frames'] for shard in l.provenance['shards']])";

@@ -22,6 +22,7 @@ import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/batch_event.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
+import { saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
 import type { TaskFollower } from "./task_follower.ts";
@@ -200,7 +201,9 @@ export class BatchDelivery implements Delivery {
       const warnings = video.state === "succeeded" && await this.#places[index]?.warnings() || [];
       videos.push(warnings.length === 0 ? video : { ...video, warnings });
     }
-    return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos };
+    const { log } = this.#context.options;
+    const quality = await saveBatchQuality(this.#id, videos, this.#places, log);
+    return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos, quality };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

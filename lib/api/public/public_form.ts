@@ -13,7 +13,7 @@ import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
+import { isPredictionsFile, listedFiles } from "../../sleap/runner/result_files.ts";
 import type { BatchEvent, BatchVideoView } from "../view/batch_event.ts";
 import { type JobEnd, resultOf } from "../view/job_end.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
@@ -144,7 +144,7 @@ export async function publicResults(
     throw new Failure("job_failed", `No predictions for ${what}. ${reason}`);
   }
   const result = resultOf(end);
-  const files = result.files.map(({ path }) => join(result.folder, path));
+  const files = listedFiles(result.files).map(({ path }) => join(result.folder, path));
   emit?.({ type: "saved", input: undefined, files });
   const { readModelMetrics } = await import("../../sleap/labels/model_metrics.ts");
   const metrics = await readModelMetrics(result, (reason) => log.write("warning", reason));

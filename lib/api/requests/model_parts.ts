@@ -11,6 +11,7 @@ import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
 import { modelsOf } from "../../sleap/runner/sleap_nn.ts";
 import { overriddenKeys } from "../../sleap/runner/sleap_nn_command.ts";
 import { type Training, trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
+import { TRAINED_FOLDER } from "../../sleap/runner/training_field.ts";
 import { checkedSpec } from "./input_option.ts";
 import type { JobPart } from "./job_part.ts";
 
@@ -131,7 +132,7 @@ function predictionPart(training: Training, models: readonly Training[]): JobPar
   const { models: given = [], ...options } = training.prediction ?? {};
   const folders = models.map((model, index) => ({
     from: `${model.run_name}/`,
-    to: `trained/${index + 1}/`,
+    to: `${TRAINED_FOLDER}/${index + 1}/`,
   }));
   const spec = checkedSpec({
     ...{ kind: "track", runner, package: training.package, run_name, batch_size, ...options },

@@ -1,6 +1,7 @@
 /** Ranks the runs of a sweep by their validation metrics, and writes the table for a spreadsheet. */
 
 import { join } from "node:path";
+import { csvCell } from "../../base/text/csv.ts";
 import type { SweepRow } from "../../client/job/sweep_row.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { readModelMetrics, type ResultFiles } from "../../sleap/labels/model_metrics.ts";
@@ -56,12 +57,8 @@ export async function rankSweep(
 
 /** Returns the table as CSV, with text escaped against formula injection. */
 export function sweepCsv(rows: readonly SweepRow[]): string {
-  const cell = (value: string | number | null) =>
-    typeof value === "string"
-      ? `"${value.replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`
-      : value ?? "";
-  return [COLUMNS, ...rows.map((row) => COLUMNS.map((name) => cell(row[name])))]
-    .map((cells) => `${cells.join(",")}\r\n`).join("");
+  return [COLUMNS, ...rows.map((row) => COLUMNS.map((name) => row[name]))]
+    .map((cells) => `${cells.map(csvCell).join(",")}\r\n`).join("");
 }
 
 async function leastLoss(

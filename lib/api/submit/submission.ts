@@ -8,6 +8,7 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
+import { saveBatchQuality } from "../follow/batch_quality.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import type { BatchVideoView } from "../view/batch_event.ts";
@@ -42,7 +43,11 @@ export async function submitAndFollow(
   options: FollowOptions,
 ): Promise<JobEnd> {
   const videos = finishedBatch(submitter, options);
-  if (videos !== undefined) return { type: "videos", jobId: undefined, videos };
+  if (videos !== undefined) {
+    const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
+    const quality = await saveBatchQuality(submitter.jobId, videos, places, connection.options.log);
+    return { type: "videos", jobId: undefined, videos, quality };
+  }
   let hasStarted = false;
   const watch = (event: SubmissionEvent) => {
     hasStarted ||= event.type === "started";

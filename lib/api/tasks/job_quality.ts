@@ -6,11 +6,15 @@ import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { parentJobId, type TaskState } from "../../protocol/job/task.ts";
-import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
-import { predictionsIn } from "../../sleap/labels/result_contents.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
+import {
+  downloadedQuality,
+  type ResultQuality,
+  RESULTS_GONE,
+  withoutResults,
+} from "../../sleap/quality/result_quality.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { LocalStore } from "../connection/local_store.ts";
@@ -18,29 +22,6 @@ import type { VideoPlace } from "../requests/video_place.ts";
 import { batchVideos, submittedVideos } from "./batch_videos.ts";
 import { findTasks, isBatch, stillQueued } from "./job_tasks.ts";
 import { RunPeek } from "./run_peek.ts";
-
-/** The part of a quality row that its results decide. */
-export type ResultQuality = Omit<QualityInput, "video" | "taskId">;
-
-const GONE = "its results are neither on this computer nor on a worker";
-
-/** Describes a video without results. `state` is absent if the room does not know its task. */
-export function withoutResults(state: Exclude<TaskState, "succeeded"> | undefined): ResultQuality {
-  const waiting = "it has not finished";
-  const reasons = {
-    queued: waiting,
-    running: waiting,
-    cancelled: "it was cancelled",
-    failed: "it has failed",
-  };
-  const unmeasured = state === undefined ? GONE : reasons[state];
-  return { predictions: undefined, record: { unmeasured }, hasFailed: state === "failed" };
-}
-
-/** Reads the record among downloaded results. */
-export async function downloadedQuality(results: ResultFiles): Promise<ResultQuality> {
-  return { predictions: predictionsIn(results)[0], record: await readQualityRecord(results) };
-}
 
 interface QualityOptions {
   /** The folder to which the results were downloaded, if that is not their default place. */
@@ -155,7 +136,7 @@ export class JobQuality {
     const peek = new RunPeek(id, context);
     try {
       const { results } = await peek.overview(signal);
-      if (results === undefined) return { unmeasured: GONE };
+      if (results === undefined) return { unmeasured: RESULTS_GONE };
       const record = await readQualityRecord({
         folder: id,
         files: results.map((path) => ({ path })),

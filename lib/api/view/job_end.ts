@@ -2,6 +2,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { JobResult } from "../../client/job/following.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { BatchVideoView } from "./batch_event.ts";
 import type { MissingModels } from "./job_models.ts";
 
@@ -14,6 +15,13 @@ export interface JobResults {
   readonly isFetchedOnly?: boolean;
 }
 
+/** The quality table of a batch. */
+export interface BatchQuality {
+  readonly rows: readonly VideoQuality[];
+  /** Where it is saved. Absent if no video was measured, or if it cannot be written. */
+  readonly file: string | undefined;
+}
+
 /** The end of a job that has usable results, or of any batch. */
 export type JobEnd =
   | JobResults
@@ -22,6 +30,8 @@ export type JobEnd =
     readonly type: "videos";
     readonly jobId: JobId | undefined;
     readonly videos: readonly BatchVideoView[];
+    /** Absent if the batch was not followed. */
+    readonly quality?: BatchQuality;
   }
   /** Another command has downloaded the results: to `folder`, if that is known here. */
   | { readonly type: "downloaded"; readonly folder: string | undefined };

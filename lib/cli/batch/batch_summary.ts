@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import type { BatchVideoView } from "../../api/view/batch_event.ts";
+import type { BatchQuality } from "../../api/view/job_end.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
@@ -14,8 +15,10 @@ import {
   foundWarnings,
   joinCounts,
 } from "../../sleap/labels/prediction_summary.ts";
+import { isAnyMeasured, qualityFacts } from "../../sleap/quality/quality_table.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import type { Io } from "../terminal/io.ts";
+import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
 import type { VideoProgress } from "./batch_progress.ts";
 
@@ -62,6 +65,14 @@ export function printBatchSummary(videos: readonly BatchVideoView[], io: Io): vo
   }
 }
 
+/** Names the flagged videos, or prints the `quality` event if any video was measured. */
+export function printBatchQuality({ rows, file }: BatchQuality, isJson: boolean, io: Io): void {
+  if (!isJson) qualityLines(rows, file).forEach((line) => io.err(line));
+  else if (isAnyMeasured(rows)) {
+    io.out(jsonText({ event: "quality", file: file ?? null, videos: rows.map(qualityFacts) }));
+  }
+}
+
 /** Returns the last line of a successful batch. */
 export function batchReport(videos: readonly BatchVideoView[], isJson: boolean): string {
   const found = joinCounts(videos.flatMap(({ found }) => found ?? []));
@@ -82,8 +93,11 @@ export function batchReport(videos: readonly BatchVideoView[], isJson: boolean):
 }
 
 /** Returns the last line together with the warnings about predictions, for a notification. */
-export function batchNotice(videos: readonly BatchVideoView[]): string {
-  const warnings = predictionWarnings(videos).join(" ");
+export function batchNotice(
+  videos: readonly BatchVideoView[],
+  rows: BatchQuality["rows"] = [],
+): string {
+  const warnings = [...flaggedLines(rows), ...predictionWarnings(videos)].join(" ");
   return batchReport(videos, false).replace(/\.?$/, (end) => warnings ? `. ${warnings}` : end);
 }
 

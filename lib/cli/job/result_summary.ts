@@ -7,10 +7,14 @@ import type { SavedResults } from "../../client/job/result_folder.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
+import { isAnyMeasured } from "../../sleap/quality/quality_table.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { shellWord } from "../command/room_hint.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { jobReport, type Measured } from "../view/job_report.ts";
 import { metricsLines } from "../view/metrics_text.ts";
+import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { viewingHints } from "./sleap_label.ts";
 
 /** Downloaded results. */
@@ -41,10 +45,17 @@ export async function printResults<Result extends LocalResults>(
     : foundWarnings(found).map((text) => cleanText(text));
   const warnings = [...await readWarnings(result), ...predictionWarnings];
   const measured = { ...metrics.length > 0 && { metrics }, ...warnings.length > 0 && { warnings } };
-  io.out(report({ ...result, ...measured }, found));
+  const quality = found === undefined ? [] : await resultQuality(result);
+  io.out(report({ ...result, ...measured, ...isAnyMeasured(quality) && { quality } }, found));
   for (const warning of warnings) io.err(warning);
   if (isJson) return;
-  for (const line of [...metricsLines(metrics), ...adviceLines(result, found)]) {
+  for (
+    const line of [
+      ...metricsLines(metrics),
+      ...qualityLines(quality),
+      ...adviceLines(result, found),
+    ]
+  ) {
     io.err(cleanText(line));
   }
 }
@@ -55,8 +66,9 @@ export function doneReporter(
   io: Io,
 ): ResultsReport {
   return (result, found) => {
-    const { jobId, folder, missing, warnings = [] } = result;
-    const lacks = [...missing ? [missingText(missing)] : [], ...warnings].join(" ");
+    const { jobId, folder, missing, warnings = [], quality = [] } = result;
+    const lacks = [...missing ? [missingText(missing)] : [], ...flaggedLines(quality), ...warnings]
+      .join(" ");
     const summary = jobReport(result, false, found) + (lacks && `. ${lacks}`);
     io.reached?.({ standing: "done", jobId, folder, summary });
     return jobReport(result, isJson, found);
@@ -78,6 +90,15 @@ async function countResultPredictions(
     io.err(cleanText(`Cannot count the animals in ${paths.join(", ")}: ${reason}`));
     return undefined;
   }
+}
+
+/** The predictions of a training are not measured. */
+async function resultQuality(results: LocalResults): Promise<VideoQuality[]> {
+  if (results.files.some(({ path }) => marksModelFolder(path))) return [];
+  const { downloadedQuality } = await import("../../sleap/quality/result_quality.ts");
+  const { assessQuality } = await import("../../sleap/quality/quality_rules.ts");
+  const found = await downloadedQuality(results);
+  return assessQuality([{ video: undefined, taskId: undefined, ...found }]);
 }
 
 function adviceLines(results: LocalResults, found: PredictionCount | undefined): string[] {

@@ -10,6 +10,7 @@ import {
   batchNotice,
   batchReport,
   batchStartError,
+  printBatchQuality,
   printBatchSummary,
 } from "../batch/batch_summary.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -68,14 +69,15 @@ export async function printJobEnd(
       );
       return EXIT.ok;
     case "videos": {
-      const { videos, jobId } = end;
+      const { videos, jobId, quality } = end;
       const reason = batchStartError(videos);
       if (reason !== undefined) throw reason;
       if (!json) printBatchSummary(videos, io);
+      if (quality !== undefined) printBatchQuality(quality, json, io);
       if (videos.some(({ state }) => state !== "succeeded")) throw batchFailure(videos, jobId);
       io.reached?.({
         standing: "done",
-        summary: batchNotice(videos),
+        summary: batchNotice(videos, quality?.rows),
         ...(jobId && { jobId }),
       });
       io.out(batchReport(videos, json));

@@ -10,7 +10,7 @@ import { localFiles } from "../../client/job/request_facts.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { readVideos } from "../../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
-import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
+import { QUALITY_NAME, WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 import { AnalysisNames } from "./analysis_names.ts";
 import type { TrainerCall } from "./trainer_call.ts";
@@ -34,7 +34,11 @@ export async function predictCall(command: string, args: readonly string[]): Pro
     { from: "", to: `${name}.` },
   ];
   const analysis = new AnalysisNames(stem, flags.exports.length > 0 ? await videoNames(flags) : []);
-  const replaced = [name, `${name}.${WARNINGS_NAME}`, ...analysis.possible];
+  const replaced = [
+    name,
+    ...[WARNINGS_NAME, QUALITY_NAME].map((file) => `${name}.${file}`),
+    ...analysis.possible,
+  ];
   return {
     prepare: (maps) => prepareTracking(flags, maps),
     place: (job) => {

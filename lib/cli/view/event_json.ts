@@ -3,6 +3,7 @@
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { waitingFacts } from "./queue_text.ts";
+import { listedFiles } from "../../sleap/runner/result_files.ts";
 
 export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unknown>> {
   switch (event.type) {
@@ -85,7 +86,7 @@ export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unkno
     case "trained":
       return { event: event.type, duration_ms: event.durationMs };
     case "saved":
-      return { event: event.type, folder: event.folder, files: event.files };
+      return { event: event.type, folder: event.folder, files: listedFiles(event.files) };
     default:
       return event satisfies never;
   }

@@ -11,6 +11,9 @@ import {
   foundText,
   type PredictionCount,
 } from "../../sleap/labels/prediction_summary.ts";
+import { qualityFacts } from "../../sleap/quality/quality_table.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { listedFiles } from "../../sleap/runner/result_files.ts";
 
 /** The metrics of a job's models, its missing models, and its warnings. */
 export interface Measured {
@@ -18,6 +21,8 @@ export interface Measured {
   readonly missing?: MissingModels | undefined;
   /** Reasons for missing output files, and likely mistakes in the predictions. */
   readonly warnings?: readonly string[];
+  /** The quality of its predictions, if it was measured. */
+  readonly quality?: readonly VideoQuality[];
 }
 
 /** Returns the JSON keys that name the models that a job lacks. */
@@ -62,7 +67,8 @@ export function jobReport(
         ...found && foundFacts(found),
         metrics,
         warnings,
-        files,
+        quality: result.quality?.map(qualityFacts),
+        files: listedFiles(files),
       },
     });
   }

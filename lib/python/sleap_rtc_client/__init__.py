@@ -9,6 +9,7 @@
 from .error import SleapRtcError
 from .job import Job
 from .model import Epoch, ModelProgress
+from .quality import QualityFlag, QualityTable, VideoQuality
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
 from .review import Review, ReviewFrame
@@ -24,12 +25,15 @@ __all__ = [
     "LogLine",
     "Metrics",
     "ModelProgress",
+    "QualityFlag",
+    "QualityTable",
     "Result",
     "Review",
     "ReviewFrame",
     "Room",
     "SleapRtcError",
     "TaskFailure",
+    "VideoQuality",
     "Worker",
     "WorkerTable",
 ]

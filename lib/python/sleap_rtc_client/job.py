@@ -14,6 +14,7 @@ from .curve import curve
 from .error import SleapRtcError
 from .model import Epoch, ModelProgress, apply_model_event
 from .program import Event, Program, Run
+from .quality import QualityTable, quality_table
 from .report import Explanation, LogLine, explain, read_log
 from .result import Result, metrics_of, missing_html, summary_of
 from .review import Review, write_review
@@ -63,6 +64,7 @@ class Job(_ResultFuture):
         self._is_in_room = job_id is not None
         self._has_started = False
         self._predictions: List[Path] = []
+        self._quality = QualityTable()
         self.set_running_or_notify_cancel()
         self._run = Run(program, arguments)
         threading.Thread(target=self._follow, daemon=True).start()
@@ -105,6 +107,16 @@ class Job(_ResultFuture):
         """Returns why it is queued or has failed."""
         return explain(self._program, self._known_id())
 
+    def quality(self, timeout: float | None = None) -> QualityTable:
+        """Waits for a prediction and returns its quality table, even if some videos have failed.
+
+        Raises:
+            SleapRtcError: If the job has failed, and no video was measured.
+        """
+        if self.exception(timeout) is not None and not self._quality:
+            self.result()
+        return self._quality
+
     def review(self, output: str | Path, *, frames: int | None = None) -> Review:
         """Waits for the prediction, and writes a new project with its worst frames, to correct."""
         self.exception()
@@ -146,6 +158,8 @@ class Job(_ResultFuture):
             self._is_detached |= kind == "detached" and not self._is_withdrawn
         if kind == "predicted":
             self._predictions.append(Path(event["file"]))
+        if kind == "quality":
+            self._quality = quality_table(event["videos"])
         if kind == "detached" and self._is_withdrawn:
             # It started just as it was cancelled.
             self._program.ask("cancel", event["job_id"])
@@ -156,6 +170,7 @@ class Job(_ResultFuture):
             self.models = apply_model_event(self.models, event)
         if kind == "done" and "job" in event:
             job = event["job"]
+            self._quality = quality_table(job.get("quality", []))
             self._missing_html = missing_html(job.get("missing_models") or [], job.get("train_missing"))
         if kind != "handed_over" or not self._has_started:
             self.status = _status_after(event) or self.status

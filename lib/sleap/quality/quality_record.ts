@@ -28,7 +28,7 @@ const measuresSchema = z.object({
   /** Whether the file is shorter than its container says. */
   is_file_cut: z.boolean(),
   animals_per_frame: amount,
-  /** Where each number of animals lasts. Omits flicker, and blank and frozen frames. */
+  /** Where each number of animals lasts. Omits rare flicker, and blank and frozen frames. */
   animal_counts: z.array(stretchesSchema.extend({ animals: amount })).max(32),
   missing_points: z.number().nullable(),
   score_mean: z.number().nullable(),
@@ -65,8 +65,7 @@ export type QualityRecord =
   | { readonly unmeasured: string };
 
 /** Why results may have no record. */
-export const NO_QUALITY_RECORD = "its worker is older, cannot use sleap-nn's Python, or failed " +
-  "to measure it";
+const NO_QUALITY_RECORD = "the worker is older, runs no standard sleap-nn, or could not measure it";
 
 /** Returns the record among a prediction's results. */
 export async function readQualityRecord(results: ResultFiles): Promise<QualityRecord> {

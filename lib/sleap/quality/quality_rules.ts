@@ -33,7 +33,9 @@ const AGREEING_SHARE_MIN = 0.66;
 const DEVIATIONS_MIN = 6;
 
 /** One predictions file of a job. */
-export interface QualityInput extends Pick<VideoQuality, "video" | "taskId" | "predictions"> {
+export interface QualityInput extends Pick<VideoQuality, "taskId" | "predictions"> {
+  /** The input as it was submitted. Defaults to the file names of its videos. */
+  readonly video: string | undefined;
   readonly record: QualityRecord;
   /** Set if its task has failed. */
   readonly hasFailed?: boolean;
@@ -44,18 +46,28 @@ export function assessQuality(inputs: readonly QualityInput[]): VideoQuality[] {
   const batch = describeBatch(
     inputs.flatMap(({ record }) => "videos" in record ? record.videos : []),
   );
-  return inputs.flatMap(({ record, hasFailed, ...input }): VideoQuality[] => {
+  return inputs.flatMap(({ record, hasFailed, video, ...input }): VideoQuality[] => {
     if ("unmeasured" in record) {
       const flags = hasFailed ? [flag("no_predictions", "it has no predictions")] : [];
       const { unmeasured } = record;
       const severity = severityOf(flags, 1);
-      return [{ ...input, videoIndex: 0, figures: undefined, unmeasured, flags, severity }];
+      return [{
+        ...input,
+        video: video ?? "",
+        videoIndex: 0,
+        figures: undefined,
+        unmeasured,
+        flags,
+        severity,
+      }];
     }
     return record.videos.map((measures) => {
       const flags = flagsOf(measures, batch);
       return {
         ...input,
-        video: record.videos.length === 1 ? input.video : `${input.video}: ${measures.name}`,
+        video: video === undefined || record.videos.length === 1
+          ? video ?? measures.name
+          : `${video}: ${measures.name}`,
         videoIndex: measures.index,
         figures: figuresOf(measures),
         unmeasured: undefined,

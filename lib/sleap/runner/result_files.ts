@@ -38,3 +38,10 @@ export const QUALITY_NAME = "sleap-rtc-quality.json";
 export function isQualityFile(path: string): boolean {
   return /(?:^|[/.])sleap-rtc-quality(?:\.job-[a-z0-9]+)?\.json$/.test(path);
 }
+
+/** Returns the results that programs are told about. Records of a job are not among them. */
+export function listedFiles<File extends { readonly path: string }>(
+  files: readonly File[],
+): File[] {
+  return files.filter(({ path }) => !isQualityFile(path));
+}

@@ -13,8 +13,8 @@ import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.t
 export interface OptionalStage {
   /** Describes the missing output, as the start of a sentence. */
   readonly loss: string;
-  /** The file among the results to which that is appended. */
-  readonly warnings: string;
+  /** The file among the results to which that is appended. Without it, it is only logged. */
+  readonly warnings?: string | undefined;
   /** The file or folder that holds its unfinished work. It is removed. */
   readonly scratch: string;
 }

@@ -13,6 +13,7 @@ import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { PREDICTION_ENTRY, RANK_ENTRY, SLEAP_NN_ENTRY } from "./python_entry.ts";
+import { isMeasured, QUALITY_PROGRAM, qualityStages } from "./quality_stage.ts";
 import { resultObjection, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import {
@@ -230,7 +231,10 @@ function trackingJob(spec: Tracking): RunnerJob {
       ...spec.models.map((path) => ({ path, what: "model" })),
       ...merged.map((path) => ({ path, what: "shard" })),
     ],
-    texts: predictionsOf(spec).flatMap(frameTexts),
+    texts: [
+      ...predictionsOf(spec).flatMap(frameTexts),
+      ...isMeasured(spec) ? [QUALITY_PROGRAM] : [],
+    ],
     logs: [],
     epochsMax: () => undefined,
     batchSize: () => spec.batch_size ?? DEFAULT_BATCH_SIZE,
@@ -240,16 +244,20 @@ function trackingJob(spec: Tracking): RunnerJob {
         resultObjection(spec, pythonOf(executables)),
     stages: (paths, executables) => {
       const python = pythonOf(executables);
+      const after = [
+        ...resultStages(spec, paths, python),
+        ...qualityStages(spec, paths, executables.programs[PROGRAM.name]),
+      ];
       if (shards !== undefined) {
         if (python === undefined) throw new Error(shardObjection(spec, executables));
         return [
           shardStage({ ...spec, shards, isOnCpu: executables.hidesGpus }, paths, python),
-          ...resultStages(spec, paths, python),
+          ...after,
         ];
       }
       const models = spec.models.map((model) => paths.inputOf(model));
       const predictions = predictionStages(spec, models, paths, executables);
-      return [...predictions, ...resultStages(spec, paths, python)];
+      return [...predictions, ...after];
     },
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };

@@ -15,3 +15,6 @@ export const trainingFields = {
   /** Whether to predict on the training labels afterwards. */
   predict: z.boolean().optional(),
 };
+
+/** The inputs in which the prediction of a split training finds its models, as `trained/1`. */
+export const TRAINED_FOLDER = "trained";

@@ -31,7 +31,8 @@ const planSchema = z.object({
     executable: z.string(),
     args: z.array(z.string()),
     is_cleanup: z.boolean().optional(),
-    optional: z.object({ loss: z.string(), warnings: z.string(), scratch: z.string() }).optional(),
+    optional: z.object({ loss: z.string(), warnings: z.string().optional(), scratch: z.string() })
+      .optional(),
     /** Set if the stage trains one of several models. */
     stop_files: modelStopFilesSchema.optional(),
     retry: z.object({
@@ -178,6 +179,7 @@ async function warn(
     : `failed with ${typeof end === "number" ? `exit code ${end}` : end}`;
   const line = `${loss}, because that step ${cause}. See \`sleap-rtc logs\`.`;
   out(line);
+  if (warnings === undefined) return;
   // A full disk must not cost the results either.
   await Deno.writeTextFile(warnings, `${line}\n`, { append: true })
     .catch((error: unknown) => out(`Cannot save this warning: ${errorMessage(error)}`));

@@ -1,12 +1,12 @@
 /** Tests passing long and oversized frame selections to sleap-nn. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { frameFields } from "../../../lib/sleap/runner/frame_selection.ts";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
-import { commandOf, EXECUTABLES, PATHS } from "./runner_scene.ts";
+import { EXECUTABLES, PATHS } from "./runner_scene.ts";
 
 function tracking(frames: string) {
   return {
@@ -55,8 +55,11 @@ Deno.test({
       const job = sleapNn.jobOf(spec);
       equal(job.objection(executables), undefined);
       for (const { name, text } of job.texts) await Deno.writeTextFile(join(folder, name), text);
-      const { executable, args } = commandOf(spec, { ...PATHS, texts: folder }, executables);
-      ok(args.join(" ").length < 32_000);
+      const commands = job.stages({ ...PATHS, texts: folder }, executables).map(({ command }) =>
+        command
+      );
+      ok(commands.every(({ args }) => args.join(" ").length < 32_000));
+      const [{ executable, args } = fail("The job has no stage")] = commands;
       const { stdout } = await new Deno.Command(executable, {
         args: [...args],
         env: { PYTHONPATH: folder },

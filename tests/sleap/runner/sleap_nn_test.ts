@@ -186,7 +186,10 @@ Deno.test("results on a package made for the job get their video paths back, usi
       { ...SLEAP_NN, ...wish, predict: true },
       /^Training [^,]+,Predicting[^,]*,Restoring the video paths$/,
     ],
-    [{ ...TRACK, ...wish, export: ["csv"] }, /^Predicting,Restoring the video paths,Writing csv$/],
+    [
+      { ...TRACK, ...wish, export: ["csv"] },
+      /^Predicting,Restoring the video paths,Writing csv,Measuring the quality$/,
+    ],
   ];
   for (const [spec, titles] of jobs) {
     const stages = stagesOf(runnerJobOf(spec), PATHS, executables);
@@ -202,7 +205,7 @@ Deno.test("results on a package made for the job get their video paths back, usi
   equal(runnerJobOf(other).objection(EXECUTABLES), undefined);
   equal(stagesOf(runnerJobOf(other), PATHS, EXECUTABLES).length, 1);
   equal(
-    stagesOf(runnerJobOf(other), PATHS, executables).at(-1)?.title,
+    stagesOf(runnerJobOf(other), PATHS, executables).at(1)?.title,
     "Restoring the video paths",
   );
 });
@@ -211,7 +214,7 @@ Deno.test("exports use sleap-nn's Python, and are refused without it", () => {
   const spec: JobSpec = { ...TRACK, export: ["csv", "nwb"] };
   const sleapNn = { path: "/opt/sleap/bin/sleap-nn", python: "/opt/sleap/bin/python" };
   const executables = { ...EXECUTABLES, programs: { "sleap-nn": sleapNn } };
-  const [, ...exports] = stagesOf(runnerJobOf(spec), PATHS, executables);
+  const exports = stagesOf(runnerJobOf(spec), PATHS, executables).slice(1, -1);
   deepEqual(
     exports.map(({ command }) => [command.executable, ...command.args.slice(2, 5)]),
     ["csv", "nwb"].map((

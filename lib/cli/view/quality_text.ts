@@ -1,0 +1,40 @@
+/** Names the videos that the quality table flags, and those that it lacks. */
+
+import { count } from "../../base/text/amount.ts";
+import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { flagsText } from "../../sleap/quality/quality_table.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+
+/** Maximum videos with a line of their own. The table lists them all. */
+const LISTED_MAX = 10;
+
+/** Returns a line for each of the worst videos. Those without predictions are reported elsewhere. */
+export function flaggedLines(rows: readonly VideoQuality[]): string[] {
+  const flagged = flaggedRows(rows);
+  const lines = flagged.slice(0, LISTED_MAX)
+    .map(({ video, flags }) => cleanText(`Check ${video}: ${flagsText(flags)}.`));
+  const more = flagged.length - lines.length;
+  return more === 0 ? lines : [...lines, `${count(more, "more video")} to check.`];
+}
+
+/** Returns the lines that end a summary. `file` is the saved table. */
+export function qualityLines(rows: readonly VideoQuality[], file?: string): string[] {
+  const predicted = rows.filter(({ predictions }) => predictions !== undefined);
+  const unmeasured = Map.groupBy(predicted.flatMap(({ unmeasured }) => unmeasured ?? []), String);
+  const measured = predicted.filter(({ figures }) => figures !== undefined).length;
+  const flagged = flaggedRows(rows).length;
+  const verdict = flagged === 0 ? "no flags" : `${flagged} of ${count(measured, "video")} flagged`;
+  const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
+  return [
+    ...flaggedLines(rows),
+    ...[...unmeasured].map(([reason, { length }]) =>
+      `Quality was not measured for ${count(length, "video")}: ${reason}.`
+    ),
+    ...hasVerdict ? [`Quality: ${verdict}${file === undefined ? "" : `, table in ${file}`}`] : [],
+  ];
+}
+
+function flaggedRows(rows: readonly VideoQuality[]): VideoQuality[] {
+  return rows.filter(({ figures, flags }) => figures !== undefined && flags.length > 0)
+    .toSorted((one, other) => other.severity - one.severity);
+}

@@ -1,0 +1,83 @@
+"""The quality of a job's predictions, with one row for each video."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+from pathlib import Path
+from typing import Any
+
+from .table import Table
+
+
+@dataclass(frozen=True)
+class QualityFlag:
+    """A reason to check a video. The rules are heuristics.
+
+    Attributes:
+        kind: The rule, such as ``blank`` or ``lost_animal``.
+        reason: A phrase for people.
+        ranges: The first and last frame of each affected stretch, worst first. Empty if it
+            concerns the whole video.
+    """
+
+    kind: str
+    reason: str
+    ranges: list[tuple[int, int]]
+
+
+@dataclass(frozen=True)
+class VideoQuality:
+    """One row of ``quality.csv``. A figure is ``None`` if it does not apply or was not measured.
+
+    Attributes:
+        video: The input.
+        file: Its predictions, if it has any.
+        flags: Most serious first.
+        unmeasured: Why it was not measured, if so.
+    """
+
+    video: str
+    file: Path | None
+    frames_expected: int | None
+    frames_read: int | None
+    animals_per_frame: int | None
+    missing_points: float | None
+    score_mean: float | None
+    score_p5: float | None
+    jumps: int | None
+    tracks: int | None
+    track_breaks: int | None
+    flags: list[QualityFlag]
+    unmeasured: str | None
+
+
+class QualityTable(Table[VideoQuality]):
+    """The videos of a job, in order. Empty if its workers measured none."""
+
+    @property
+    def flagged(self) -> QualityTable:
+        """The videos to check."""
+        return QualityTable(row for row in self if row.flags)
+
+    def rows(self) -> list[list[str]]:
+        def cells(row: VideoQuality) -> list[str]:
+            figures = (row.frames_read, row.animals_per_frame, row.score_mean)
+            reasons = "; ".join(flag.reason for flag in row.flags) or row.unmeasured or ""
+            return [row.video, *("-" if one is None else str(one) for one in figures), reasons]
+
+        return [["video", "frames", "animals", "score", "flags"], *map(cells, self)]
+
+
+def quality_table(rows: list[dict[str, Any]]) -> QualityTable:
+    """Converts the rows in the JSON output of a job."""
+    return QualityTable(map(_video_quality, rows))
+
+
+def _video_quality(row: dict[str, Any]) -> VideoQuality:
+    values = {each.name: row[each.name] for each in fields(VideoQuality)}
+    values["file"] = row["file"] and Path(row["file"])
+    values["flags"] = [
+        QualityFlag(flag["kind"], flag["reason"], [(first, last) for first, last in flag["ranges"]])
+        for flag in row["flags"]
+    ]
+    return VideoQuality(**values)

@@ -1,0 +1,381 @@
+"""Measures predictions and samples their videos. Arguments: JSON INPUT PREDICTIONS NAMES OUTPUT
+
+`quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault. JSON has
+`range`, the requested frames of a video file, or null if only the predictions say which frames were
+read, and `keeps_empty_frames`. NAMES lists the job's files. No other video is opened, because
+labels can name any file.
+
+Stretches are found by position among the predicted frames, which need not be consecutive.
+"""
+
+import json
+import os
+import struct
+import sys
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import h5py
+import numpy as np
+
+if TYPE_CHECKING:
+    # At run time, that file's text precedes this one.
+    from exact_frames import LAST_FRAME, open_exactly  # noqa: TC004
+
+BLOCK_ROWS = 20_000
+RANGES_MAX = 20
+COUNTS_MAX = 32
+# Predictions that stand in for poses, as those of segmentation and centroid models.
+OTHER_TABLES = ("masks", "bboxes", "centroids")
+# Counts and scores are median-filtered, and shorter stretches than this are flicker.
+LASTING_FRAMES = 9
+# Flicker counts after all if this share of the frames has an unusual number of animals.
+UNSTEADY_SHARE = 1 / 3
+# Jumps or track breaks that are at most this many frames apart form one stretch.
+CLUSTER_FRAMES = 30
+# Evenly spaced samples. Each may cost a seek, which decodes up to a few hundred frames.
+SAMPLES = 32
+# Stretches of still animals, and of an unusual count, that are sampled too.
+SUSPECTS = 6
+STILL_PX = 0.25
+THUMBNAIL_PX = 128
+# Gray levels. A blank thumbnail spans at most so many, and frozen ones differ by at most so many.
+BLANK_LEVELS, FROZEN_LEVELS = 10, 3
+# A clock on a black picture has edges, but leaves at most this share of the usual contrast.
+BLANK_CONTRAST = 0.15
+# The mean change between two frames of a frozen picture. Higher: a still scene, once compressed,
+# counts as frozen; lower: an encoder that still refines a frozen picture hides it.
+FROZEN_CHANGE = 0.005
+
+Runs = list[tuple[int, int]]
+
+
+class Animals(NamedTuple):
+    """One array entry for each predicted animal. What it lacks is NaN, or -1 for the track."""
+
+    video: Any
+    frame: Any
+    track: Any
+    x: Any
+    y: Any
+    size: Any
+    score: Any
+    missing: Any
+
+    def where(self, mask: Any) -> "Animals":
+        return Animals(*(column[mask] for column in self))
+
+
+class Sample(NamedTuple):
+    thumbnail: Any
+    sharpness: float
+    # The mean difference from the next frame.
+    change: float
+
+
+def describe_poses(instances: Any, table: Any) -> Any:
+    """Returns the x, y, size, score and missing share of some instances, as five rows."""
+    starts = instances["point_id_start"].astype(np.int64)
+    lengths = instances["point_id_end"].astype(np.int64) - starts
+    points = table[starts.min() : (starts + lengths).max()]
+    parts = np.arange(lengths.max())
+    rows = np.minimum((starts - starts.min())[:, None] + parts, len(points) - 1)
+    is_found = (parts < lengths[:, None]) & (points["visible"] & np.isfinite(points["x"]))[rows]
+    x, y, score = (np.where(is_found, points[name][rows], np.nan) for name in ("x", "y", "score"))
+    found = is_found.sum(axis=1)
+    means = [np.nansum(values, axis=1) / np.where(found, found, np.nan) for values in (x, y, score)]
+    spans = [np.fmax.reduce(values, axis=1) - np.fmin.reduce(values, axis=1) for values in (x, y)]
+    size = np.where(found > 1, np.hypot(*spans), np.nan)
+    return np.array([*means[:2], size, means[2], 1 - found / lengths], np.float32)
+
+
+def read_animals(file: Any, frames: Any) -> Animals:
+    """Reads the points in blocks, since a day of them would not fit in memory."""
+    blocks = []
+    for start in range(0, len(file["instances"]), BLOCK_ROWS):
+        rows = file["instances"][start : start + BLOCK_ROWS]
+        rows = rows[(rows["instance_type"] == 1) & (rows["point_id_end"] > rows["point_id_start"])]
+        if len(rows) > 0:
+            shown = frames[np.searchsorted(frames["frame_id"], rows["frame_id"])]
+            place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
+            blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file["pred_points"])))
+    if blocks:
+        return Animals(*map(np.concatenate, zip(*blocks)))
+    video = frame = track = np.zeros(0, np.int64)
+    for name in OTHER_TABLES:
+        if name in file and len(file[name]) > 0 and len(video) == 0:
+            video, frame, track = (file[name][key][:] for key in ("video", "frame_idx", "track"))
+    unknown = np.full(len(frame), np.nan)
+    return Animals(video, frame.astype(np.int64), track, *[unknown] * 5)
+
+
+def runs_of(mask: Any, least: int = 1) -> Runs:
+    """Returns the first and last position of each run of true values, longest first."""
+    edges = np.flatnonzero(np.diff(np.concatenate([[False], mask, [False]]))).reshape(-1, 2)
+    edges = edges[edges[:, 1] - edges[:, 0] >= least]
+    order = np.argsort(edges[:, 0] - edges[:, 1], kind="stable")
+    return [(int(start), int(stop) - 1) for start, stop in edges[order]]
+
+
+def stretches(runs: Runs, frames: Any) -> dict[str, Any]:
+    ranges = [[int(frames[first]), int(frames[last])] for first, last in runs[:RANGES_MAX]]
+    return {"frames": sum(last - first + 1 for first, last in runs), "ranges": ranges}
+
+
+def clusters(events: Any) -> dict[str, Any]:
+    """Groups the frames of events into stretches, those with the most events first."""
+    events = np.sort(events)
+    groups = np.split(events, np.flatnonzero(np.diff(events) > CLUSTER_FRAMES) + 1)
+    worst = sorted(filter(len, groups), key=len, reverse=True)[:RANGES_MAX]
+    return {"frames": len(events), "ranges": [[int(one[0]), int(one[-1])] for one in worst]}
+
+
+def is_mostly(mask: Any) -> Any:
+    """Applies a median filter, which removes flicker."""
+    padded = np.pad(mask.astype(np.int32), LASTING_FRAMES // 2, mode="symmetric")
+    return np.convolve(padded, np.ones(LASTING_FRAMES, np.int32), "valid") > LASTING_FRAMES // 2
+
+
+def usual_count(counts: Any) -> int:
+    """Returns the upper median of the frames that have animals."""
+    found = np.sort(counts[counts > 0])
+    return int(found[len(found) // 2]) if len(found) > 0 else 0
+
+
+def summary(values: Any, reduce: Callable[[Any], Any]) -> "float | None":
+    finite = values[np.isfinite(values)]
+    return round(float(reduce(finite)), 4) if len(finite) > 0 else None
+
+
+def is_file_cut(path: str) -> bool:
+    """Returns whether an MP4, AVI or Matroska file is shorter than its own structure says."""
+    length = os.path.getsize(path)
+    with open(path, "rb") as file:
+        head = file.read(256)
+        if head[:4] == b"RIFF":
+            (size,) = struct.unpack("<I", head[4:8])
+            return bool(length < size + 8 and size < 2**32 - 1)
+        if head[:4] == b"\x1a\x45\xdf\xa3":
+            # A finished segment has an 8-byte size. All ones mean that it is unknown.
+            at = head.find(b"\x18\x53\x80\x67\x01")
+            size = int.from_bytes(head[at + 5 : at + 12], "big")
+            return at >= 0 and length < at + 12 + size and size < 2**56 - 1
+        at = 0
+        while head[4:8] == b"ftyp" and at + 16 <= length:
+            file.seek(at)
+            size, kind, large = struct.unpack(">I4sQ", file.read(16))
+            size = large if size == 1 else size
+            if size < 8:
+                break
+            at += size
+            if at > length:
+                return kind in (b"mdat", b"moof")
+    return False
+
+
+def take_sample(read: Callable[[int], Any], frames: Any, at: int) -> "Sample | None":
+    import cv2
+
+    def gray(frame: int) -> Any:
+        image = read(frame)
+        if image is None or image.dtype != np.uint8:
+            return None
+        image = np.ascontiguousarray(image)
+        return cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) if image.shape[-1] == 3 else image[..., 0]
+
+    image = gray(int(frames[at]))
+    if image is None:
+        return None
+    following = gray(int(frames[at + 1])) if at + 1 < len(frames) else None
+    has_next = following is not None and following.shape == image.shape
+    change = cv2.mean(cv2.absdiff(image, following))[0] if has_next else np.inf
+    smooth = cv2.blur(image, (2, 2))
+    edges = cv2.morphologyEx(smooth, cv2.MORPH_GRADIENT, np.ones((3, 3), np.uint8))
+    size = [min(THUMBNAIL_PX, side) for side in image.shape[::-1]]
+    small = cv2.resize(image, size, interpolation=cv2.INTER_AREA).astype(np.float32)
+    sharpness = float(edges.max()) / max(1.0, float(np.ptp(smooth)))
+    return Sample(cv2.blur(small, (3, 3)), sharpness, change)
+
+
+def sample_positions(animals: Animals, positions: Any, counts: Any) -> list[int]:
+    """Adds the stretches in which a blank or frozen picture would show in the predictions."""
+    sums = [np.bincount(positions, np.nan_to_num(v), len(counts)) for v in (animals.x, animals.y)]
+    is_still = np.hypot(*np.diff(sums)) <= STILL_PX * counts[1:]
+    still = [(first, last + 1) for first, last in runs_of(is_still, 2)[:SUSPECTS]]
+    unusual = runs_of(counts != usual_count(counts), 3)[:SUSPECTS]
+    chosen = {at for first, last in still + unusual for at in (first, (first + last) // 2, last)}
+    return sorted(chosen | set(np.linspace(0, len(counts) - 1, SAMPLES).astype(int).tolist()))
+
+
+def inspect_picture(samples: dict[int, Sample], length: int) -> tuple[Any, Any, list[Sample]]:
+    """Returns which frames are blank, which are frozen, and the samples that show something."""
+    taken = list(samples.items())
+    usual = np.percentile([sample.thumbnail.std() for _, sample in taken], 75)
+    is_blank = np.array([
+        np.ptp(one.thumbnail) <= BLANK_LEVELS or one.thumbnail.std() < BLANK_CONTRAST * usual
+        for _, one in taken
+    ])
+    is_same = [
+        one.thumbnail.shape == other.thumbnail.shape
+        and np.abs(one.thumbnail - other.thumbnail).max() <= FROZEN_LEVELS
+        for (_, one), (_, other) in zip(taken, taken[1:])
+    ]
+    blank, frozen = np.zeros(length, bool), np.zeros(length, bool)
+    for first, last in runs_of(is_blank):
+        blank[taken[first][0] : taken[last][0] + 1] = True
+    for first, last in runs_of(np.array(is_same, bool) & ~is_blank[1:]):
+        start, end = taken[first][0], taken[last + 1][0]
+        changes = [one.change for _, one in taken[first : last + 1]]
+        if end - start >= LASTING_FRAMES and np.median(changes) <= FROZEN_CHANGE:
+            frozen[start : end + 1] = True
+    shown = [one for (_, one), lacks in zip(taken, is_blank) if not lacks]
+    return blank, frozen, shown or list(samples.values())
+
+
+def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[str, Any]:
+    """Returns the jumps and track breaks. A single animal needs no track to be followed."""
+    tracked = animals.where(animals.track >= 0)
+    _, starts, lengths = np.unique(tracked.track, return_index=True, return_counts=True)
+    breaks = jumps = None
+    if len(lengths) > 0:
+        covered = np.sort(lengths)[::-1][:usual].sum() / lengths.sum()
+        breaks = {**clusters(np.sort(tracked.frame[starts])[usual:]), "covered": float(covered)}
+    elif usual == 1:
+        _, firsts, numbers = np.unique(animals.frame, return_index=True, return_counts=True)
+        tracked = animals.where(firsts[numbers == 1])
+    tracked = tracked.where(np.lexsort((tracked.frame, tracked.track)))
+    is_step = (np.diff(tracked.frame) == 1) & (np.diff(tracked.track) == 0)
+    steps = np.hypot(np.diff(tracked.x), np.diff(tracked.y))[is_step]
+    typical = summary(steps, np.median)
+    if body and typical is not None:
+        # In a time-lapse recording, every step is longer than the animal.
+        is_jump = steps > max(body, 5 * typical)
+        jumps = {**clusters(tracked.frame[1:][is_step][is_jump]), "steps": len(steps)}
+    return {"jumps": jumps, "track_breaks": breaks}
+
+
+def measure_animals(animals: Animals, frames: Any, is_usable: Any) -> dict[str, Any]:
+    """Leaves out blank and frozen frames, on which a model can be confidently wrong."""
+    tracks = len(np.unique(animals.track[animals.track >= 0]))
+    is_usable = is_usable if is_usable.any() else ~is_usable
+    animals = animals.where(is_usable[np.searchsorted(frames, animals.frame)])
+    positions = np.searchsorted(frames, animals.frame)
+    counts = np.bincount(positions, minlength=len(frames))
+    usual = usual_count(counts)
+    unusual = np.sum(counts[is_usable] != usual)
+    is_unsteady = unusual >= max(LASTING_FRAMES, UNSTEADY_SHARE * is_usable.sum())
+    numbers = []
+    for number in np.argsort(-np.bincount(counts[is_usable]))[:COUNTS_MAX]:
+        mask = counts == number if is_unsteady else is_mostly(counts == number)
+        runs = runs_of(mask & is_usable, 1 if is_unsteady else LASTING_FRAMES)
+        numbers += [{"animals": int(number), **stretches(runs, frames)}] if runs else []
+    scores = np.bincount(positions, animals.score, len(frames)) / np.where(counts, counts, np.nan)
+    is_low = is_mostly(scores < (summary(scores, np.median) or 0) / 2)
+    body = summary(animals.size, np.median)
+    return {
+        "animals_per_frame": usual,
+        "animal_counts": numbers,
+        "missing_points": summary(animals.missing, np.mean),
+        "score_mean": summary(animals.score, np.mean),
+        "score_p5": summary(animals.score, lambda values: np.percentile(values, 5)),
+        "low_scores": stretches(runs_of(is_low & is_usable, LASTING_FRAMES), frames),
+        "body_px": body,
+        "tracks": tracks,
+        **measure_motion(animals, usual, body),
+    }
+
+
+def measure_video(video: Any, listed: Any, animals: Animals, order: Any) -> dict[str, Any]:
+    """`video` is None if it must not be opened. `listed` has the frames in the predictions."""
+    start, end = order["range"] or (0, int(listed[-1]))
+    end = LAST_FRAME if end is None else end
+    exact = None if video is None else open_exactly(video.filename)
+    if exact is not None:
+        exact.limit(end + 1)
+    frames, expected = listed, len(listed)
+    if order["range"] is not None:
+        claimed, readable = (len(video),) * 2 if exact is None else (exact.claimed, exact.stop)
+        expected = max(0, min(end + 1, claimed) - start)
+        # Only the prediction has decoded every frame, so only it knows about damaged ones.
+        if not order["keeps_empty_frames"] or len(listed) == 0:
+            frames = np.union1d(listed, np.arange(start, min(end + 1, readable)))
+    positions = np.searchsorted(frames, animals.frame)
+    is_usable, picture = np.ones(len(frames), bool), None
+    if video is not None:
+        read = video.__getitem__ if exact is None else exact.read
+        chosen = sample_positions(animals, positions, np.bincount(positions, minlength=len(frames)))
+        samples = {at: one for at in chosen if (one := take_sample(read, frames, at)) is not None}
+        if samples:
+            blank, frozen, shown = inspect_picture(samples, len(frames))
+            height, width = read(int(frames[max(samples)])).shape[:2]
+            is_usable = ~(blank | frozen)
+            picture = {
+                "width": width,
+                "height": height,
+                "brightness": round(float(np.median([one.thumbnail.mean() for one in shown])), 2),
+                "sharpness": round(float(np.median([one.sharpness for one in shown])), 4),
+                "blank": stretches(runs_of(blank), frames),
+                "frozen": stretches(runs_of(frozen), frames),
+            }
+    # A cut after the requested frames does not affect them.
+    is_cut = exact is not None and exact.stop <= end and is_file_cut(exact.path)
+    return {
+        "frames_expected": int(expected),
+        "frames_read": len(frames),
+        "stop": int(frames[-1]) + 1,
+        "is_file_cut": is_cut,
+        "picture": picture,
+        **measure_animals(animals, frames, is_usable),
+    }
+
+
+def video_ids(videos: list[Any], used: set[int]) -> list[int]:
+    """Frames refer to an embedded video by the number in its dataset's name."""
+    if used == set(range(len(videos))):
+        return list(range(len(videos)))
+    groups = [str(video.backend_metadata.get("dataset")).split("/")[0] for video in videos]
+    numbers = [group.removeprefix("video") for group in groups]
+    return [int(number) if number.isdigit() else at for at, number in enumerate(numbers)]
+
+
+def measure(text: str, source: str, predictions: str, names: str, output: str) -> None:
+    import sleap_io as sio
+    from sleap_io.io.slp import read_videos
+
+    order = json.loads(text)
+    with open(names, encoding="utf-8") as listing:
+        given = {os.path.realpath(here) for here, _ in json.load(listing)}
+    with h5py.File(predictions, "r") as file:
+        frames = file["frames"][:]
+        animals = read_animals(file, frames)
+    videos = read_videos(predictions, open_backend=False)
+    if order["range"] is not None:
+        # Predictions without frames may list no video.
+        videos = videos or [sio.Video(source, open_backend=False)]
+    used = set(frames["video"].tolist()) if len(frames) > 0 else set()
+    records = []
+    for index, (video, number) in enumerate(zip(videos, video_ids(videos, used))):
+        own = animals.where(animals.video == number)
+        shown = frames["frame_idx"][frames["video"] == number] if number in used else own.frame
+        listed = np.union1d(shown.astype(np.int64), own.frame)
+        if len(listed) == 0 and order["range"] is None:
+            continue
+        paths = video.filename if isinstance(video.filename, list) else [video.filename]
+        places = [os.path.realpath(path) for path in paths]
+        is_given = order["range"] is not None or all(
+            {place, os.path.dirname(place)} & given and os.path.isfile(place) for place in places
+        )
+        video.open_backend = True
+        name = paths[0].replace("\\", "/").split("/")[-1]
+        measures = measure_video(video if is_given else None, listed, own, order)
+        records.append({"name": name, "index": index, **measures})
+    if not records:
+        return print("There are no predicted frames to measure")
+    unfinished = output + ".unfinished"
+    with open(unfinished, "w", encoding="utf-8") as out:
+        json.dump({"format": 1, "videos": records}, out, allow_nan=False)
+    os.replace(unfinished, output)
+
+
+if __name__ == "__main__":
+    measure(*sys.argv[1:])

@@ -1,0 +1,66 @@
+/** Formats the quality table as CSV, as JSON and as sentences. */
+
+import { csvCell } from "../../base/text/csv.ts";
+import type { QualityFigures, QualityFlag, VideoQuality } from "./video_quality.ts";
+
+/** The table's name beside a batch's predictions. */
+export const QUALITY_TABLE = "quality.csv";
+
+const FIGURES = [
+  ["frames_expected", "framesExpected"],
+  ["frames_read", "framesRead"],
+  ["animals_per_frame", "animalsPerFrame"],
+  ["missing_points", "missingPoints"],
+  ["score_mean", "scoreMean"],
+  ["score_p5", "scoreP5"],
+  ["jumps", "jumps"],
+  ["tracks", "tracks"],
+  ["track_breaks", "trackBreaks"],
+] as const satisfies readonly (readonly [string, keyof QualityFigures])[];
+
+/** Returns each flag's reason and worst range, such as `the picture is blank … (frames 10-49)`. */
+export function flagsText(flags: readonly QualityFlag[]): string {
+  return flags.map(({ reason, ranges: [worst, ...others] }) =>
+    worst === undefined
+      ? reason
+      : `${reason} (${others.length > 0 ? "worst: " : ""}frames ${worst.join("-")})`
+  ).join("; ");
+}
+
+/** Returns the table as CSV. The worst range has two columns: spreadsheets read `1-12` as a date. */
+export function qualityCsv(rows: readonly VideoQuality[]): string {
+  const head = [
+    "video",
+    ...FIGURES.map(([name]) => name),
+    "flags",
+    "worst_first",
+    "worst_last",
+    "unmeasured",
+  ];
+  const body = rows.map(({ video, figures, flags, unmeasured }) =>
+    [
+      video,
+      ...FIGURES.map(([, key]) => figures?.[key] ?? null),
+      flagsText(flags) || null,
+      ...flags.flatMap(({ ranges }) => ranges)[0] ?? [null, null],
+      unmeasured ?? null,
+    ].map(csvCell)
+  );
+  return [head, ...body].map((cells) => `${cells.join(",")}\r\n`).join("");
+}
+
+/** Returns a row for JSON output. */
+export function qualityFacts(row: VideoQuality): Readonly<Record<string, unknown>> {
+  return {
+    video: row.video,
+    file: row.predictions ?? null,
+    ...Object.fromEntries(FIGURES.map(([name, key]) => [name, row.figures?.[key] ?? null])),
+    flags: row.flags,
+    unmeasured: row.unmeasured ?? null,
+  };
+}
+
+/** Returns whether any video was measured. Otherwise there is no table to show. */
+export function isAnyMeasured(rows: readonly VideoQuality[]): boolean {
+  return rows.some(({ figures }) => figures !== undefined);
+}

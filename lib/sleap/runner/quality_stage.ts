@@ -1,0 +1,57 @@
+/** The last stage of a prediction, which measures its quality. */
+
+import { frameRanges } from "../../base/frames.ts";
+import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
+import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
+import MEASURE_QUALITY from "../python/measure_quality.py" with { type: "text" };
+import { QUALITY_NAME } from "./result_files.ts";
+import type { Stage } from "./runner.ts";
+import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
+import type { Tracking } from "./sleap_nn_job.ts";
+import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
+import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
+
+/** The program. It is a file of the job, because it would not fit in a command line on Windows. */
+export const QUALITY_PROGRAM = { name: "measure_quality.py", text: EXACT_FRAMES + MEASURE_QUALITY };
+const RUN_FILE = `${IGNORE_CWD}
+import runpy, sys
+runpy.run_path(sys.argv.pop(1), run_name="__main__")
+`;
+
+/** Returns whether a job's results are to be measured. */
+export function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
+  // The client of a training would take the record for one of the model's files. Only SLEAP's
+  // window asks for several predictions at once, and it shows them itself.
+  return models[0] !== `${TRAINED_FOLDER}/1` && shard === undefined && next.length === 0;
+}
+
+/** Returns the stage, if the job is measured and the trainer's Python is known. */
+export function qualityStages(
+  spec: Tracking,
+  { inputOf, output, texts, names }: RunnerPaths,
+  { python, version = "" }: Pick<InstalledProgram, "python" | "version"> = {},
+): Stage[] {
+  if (python === undefined || !isMeasured(spec)) return [];
+  const [range, ...more] = spec.frames === undefined ? [] : frameRanges(spec.frames);
+  const isListed = spec.package.endsWith(".slp") || more.length > 0;
+  const order = {
+    range: isListed ? null : [range?.from ?? 0, range?.to ?? null],
+    keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
+      spec.options?.["no_empty_frames"] !== true,
+  };
+  const record = `${output}/${QUALITY_NAME}`;
+  const args = [inputOf(spec.package), `${output}/${PREDICTIONS_NAME}`, names, record];
+  return [{
+    title: "Measuring the quality",
+    command: pythonCommand(python, [
+      "-c",
+      RUN_FILE,
+      `${texts}/${QUALITY_PROGRAM.name}`,
+      JSON.stringify(order),
+      ...args,
+    ]),
+    isCpuOnly: true,
+    // The quality table itself says that a video was not measured.
+    optional: { loss: "The quality was not measured", scratch: `${record}.unfinished` },
+  }];
+}

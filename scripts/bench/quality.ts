@@ -1,0 +1,122 @@
+/** Measures how many planted faults the quality table finds, and how many clean videos it flags. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { z } from "zod";
+import { readQualityRecord } from "../../lib/sleap/quality/quality_record.ts";
+import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
+import { flagsText } from "../../lib/sleap/quality/quality_table.ts";
+import type { QualityFlagKind } from "../../lib/sleap/quality/video_quality.ts";
+import { QUALITY_PROGRAM } from "../../lib/sleap/runner/quality_stage.ts";
+import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
+import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
+import type { Bench } from "./bench.ts";
+
+const STUDIES = join(import.meta.dirname ?? ".", "quality_studies.py");
+/** The flag that names each planted fault. */
+const NAMED_BY: Readonly<Record<string, QualityFlagKind>> = {
+  truncated: "truncated",
+  blank: "blank",
+  frozen: "frozen",
+  dim: "unlike_batch",
+  blurred: "unlike_batch",
+  lost: "lost_animal",
+  extra: "extra_animal",
+  fragmented: "fragmented_tracks",
+};
+/** The model itself has failed on an unspoiled video if this share of frames is certainly wrong. */
+const WRONG_SHARE = 0.05;
+
+const videosSchema = z.array(z.object({
+  seed: z.int(),
+  fault: z.string().nullable(),
+  record: z.string(),
+  wrong: z.number(),
+}));
+
+/** A round is one study of five clean and three spoiled videos. Misjudged videos are listed. */
+export const bench: Bench = {
+  summary: "Faults that the quality table finds; needs SLEAP_PYTHON with sleap-nn",
+  rounds: 20,
+  options: {
+    source: { value: "NAME", summary: "generated (default), flies or robot" },
+    assets: { value: "FOLDER", summary: "sleap-nn's tests/assets, for flies and robot" },
+    seed: { value: "N", summary: "The first seed (default: 100). Tune only on lower ones" },
+    keep: { value: "FOLDER", summary: "Keeps videos and predictions for the next run" },
+  },
+  async *run({ rounds, options }) {
+    const python = z.string({ error: "Set SLEAP_PYTHON" }).parse(Deno.env.get("SLEAP_PYTHON"));
+    const source = z.enum(["generated", "flies", "robot"]).parse(
+      options.get("source") ?? "generated",
+    );
+    await using stack = new AsyncDisposableStack();
+    const folder = options.get("keep") ?? await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
+    if (!options.has("keep")) stack.defer(() => Deno.remove(folder, { recursive: true }));
+    await Deno.mkdir(folder, { recursive: true });
+    const [seed = "100", assets = ""] = [options.get("seed"), options.get("assets")];
+    await pythonOutput(
+      python,
+      STUDIES,
+      source,
+      seed,
+      `${rounds}`,
+      folder,
+      QUALITY_PROGRAM.text,
+      assets,
+    );
+    const all = videosSchema.parse(
+      JSON.parse(await Deno.readTextFile(join(folder, "studies.json"))),
+    );
+    const total = {
+      spoiled: 0,
+      found: 0,
+      named: 0,
+      clean: 0,
+      flagged: 0,
+      mispredicted: 0,
+      mispredicted_flagged: 0,
+    };
+    for (const videos of Map.groupBy(all, ({ seed }) => seed).values()) {
+      const inputs = await Promise.all(videos.map(async ({ record }) => {
+        const hasFailed = !existsSync(join(folder, record));
+        const files = hasFailed ? [] : [{ path: QUALITY_NAME }];
+        const readText = () => Deno.readTextFile(join(folder, record));
+        const read = await readQualityRecord({ folder, files, readText });
+        return {
+          video: record,
+          taskId: undefined,
+          predictions: undefined,
+          record: read,
+          hasFailed,
+        };
+      }));
+      const rows = assessQuality(inputs);
+      for (const [at, { fault, record, wrong }] of videos.entries()) {
+        const flags = rows[at]?.flags ?? [];
+        const isFlagged = Number(flags.length > 0);
+        const isNamed = flags.some(({ kind }) => kind === NAMED_BY[fault ?? ""]);
+        if (fault !== null) {
+          total.spoiled++;
+          total.found += isFlagged;
+          total.named += Number(isNamed);
+        } else if (wrong >= WRONG_SHARE) {
+          total.mispredicted++;
+          total.mispredicted_flagged += isFlagged;
+        } else {
+          total.clean++;
+          total.flagged += isFlagged;
+        }
+        if (fault === null ? isFlagged : !isNamed) {
+          const share = wrong.toFixed(2);
+          yield {
+            video: record,
+            fault: fault ?? "none",
+            wrong: share,
+            flags: flagsText(flags),
+          };
+        }
+      }
+    }
+    yield { source, ...total };
+  },
+};

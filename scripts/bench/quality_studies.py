@@ -1,0 +1,202 @@
+"""Writes studies with planted faults, predicts on them with sleap-nn, and measures them.
+
+Arguments: SOURCE FIRST_SEED COUNT FOLDER PROGRAM [ASSETS]
+
+SOURCE is `generated`, or `flies` or `robot`, which are clips of the recordings in ASSETS, the
+folder `tests/assets` of sleap-nn, predicted with its test models. PROGRAM is the worker's measuring
+program. Videos, models and predictions in FOLDER are reused. Writes FOLDER/studies.json.
+"""
+
+import contextlib
+import itertools
+import json
+import os
+import sys
+from pathlib import Path
+from typing import Any
+
+import av
+import cv2
+import numpy as np
+import sleap_io as sio
+
+sys.path.insert(0, str(Path(__file__).parents[2] / "lib/sleap/python"))
+from exact_frames import predict_exactly, run_sleap_nn
+
+CLEAN, SPOILED = 5, 3
+SIZE, FRAMES = 96, 120
+# Seeds from here on are for reporting. They use the second half of a recording.
+REPORTING_SEED = 100
+PICTURE_FAULTS = ["truncated", "blank", "frozen", "dim", "blurred"]
+FAULTS = [*PICTURE_FAULTS, "lost", "extra", "fragmented"]
+# The recording, its models, its animals, the frames of a clip, and an animal's radius.
+RECORDINGS = {
+    "flies": ("centered_pair_small", ["centroid", "centered_instance"], 2, 40, 62),
+    "robot": ("small_robot", ["single_instance"], 1, 40, 0),
+}
+CODECS = [("mp4", "libx264"), ("mp4", "libx264"), ("mkv", "libx264"), ("avi", "mpeg4")]
+CONFIG = """data_config: { train_labels_path: [LABELS] }
+model_config:
+  backbone_config: { unet: { filters: 8, max_stride: 8, output_stride: 2 } }
+  head_configs:
+    bottomup: { confmaps: { sigma: 2, output_stride: 2 }, pafs: { sigma: 4, output_stride: 4 } }
+trainer_config:
+  { max_epochs: 4, min_train_steps_per_epoch: 100, train_steps_per_epoch: 100, seed: 1,
+    optimizer: { lr: 0.003 }, save_ckpt: true, ckpt_dir: FOLDER, run_name: model }
+"""
+
+
+def walk(rng: Any, length: int) -> Any:
+    """Returns the head and tail of two animals that roam, meet, and rest with slight movements."""
+    place = np.array([[28.0, 30], [68, 66]]) + rng.uniform(-8, 8, (2, 2))
+    heading, poses = rng.uniform(0, 2 * np.pi, 2), []
+    is_resting = rng.random(2) < 0.3
+    for _ in range(length):
+        is_resting ^= rng.random(2) < 0.02
+        heading += rng.normal(0, np.where(is_resting, 0.015, 0.15))
+        direction = np.stack([np.cos(heading), np.sin(heading)], axis=1)
+        moved = place + direction * np.where(is_resting, 0, rng.uniform(0.5, 1.8, 2))[:, None]
+        is_free = (np.abs(moved - SIZE / 2) < SIZE / 2 - 12).all(axis=1)
+        is_free &= np.linalg.norm(moved - moved[::-1], axis=1) > 15
+        place = np.where(is_free[:, None], moved, place)
+        heading += np.where(is_free | is_resting, 0, 0.4)
+        poses.append(np.stack([place + 5 * direction, place - 5 * direction], axis=1))
+    return np.array(poses)
+
+
+def film(rng: Any, poses: Any) -> Any:
+    """Draws the poses on an uneven floor, with a camera's gain and noise."""
+    y, x = np.mgrid[:SIZE, :SIZE]
+    images = np.tile(30 + 8 * np.sin(x / 17 + rng.uniform(0, 6)) * np.cos(y / 23), (len(poses), 1, 1))
+    for image, animals in zip(images, poses):
+        for head, tail in animals:
+            for (column, row), level in ((head, 170), ((head + tail) / 2, 60), (tail, 80)):
+                image += level * np.exp(-((x - column) ** 2 + (y - row) ** 2) / 12)
+    noise = rng.normal(0, rng.uniform(0.5, 4), images.shape)
+    return (images * rng.uniform(0.88, 1.12) + noise).clip(0, 255).astype(np.uint8)[..., None]
+
+
+def encode(rng: Any, images: Any, stem: Path) -> Path:
+    extension, codec = CODECS[rng.integers(len(CODECS))]
+    path = stem.with_suffix(f".{extension}")
+    options = {"crf": str(rng.integers(16, 27)), "g": str(rng.choice([30, 250])), "qmax": "30"}
+    # Without this, a truncated MP4 cannot be opened, and the prediction fails.
+    with av.open(str(path), "w", options={"movflags": "faststart"}) as container:
+        stream = container.add_stream(codec, 30, options if codec == "libx264" else {"qmax": "3"})
+        stream.height, stream.width = images.shape[1:3]
+        for image in np.broadcast_to(images, (*images.shape[:3], 3)):
+            frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(image), format="rgb24")
+            container.mux(stream.encode(frame))
+        container.mux(stream.encode())
+    return path
+
+
+def train(folder: Path) -> Path:
+    if not (folder / "model/best.ckpt").exists():
+        rng = np.random.default_rng(0)
+        poses = walk(rng, 4_000)[::20]
+        images = np.concatenate([film(rng, part) for part in np.split(poses, 20)])
+        video = sio.load_video(str(encode(rng, images, folder / "training")))
+        skeleton = sio.Skeleton(["head", "tail"], edges=[("head", "tail")])
+        frames = [
+            sio.LabeledFrame(video, at, [sio.Instance.from_numpy(one, skeleton) for one in animals])
+            for at, animals in enumerate(poses)
+        ]
+        labels = folder / "training.pkg.slp"
+        sio.Labels(frames).save(str(labels), embed="user")
+        config = CONFIG.replace("LABELS", str(labels)).replace("FOLDER", str(folder))
+        (folder / "model.yaml").write_text(config)
+        run_sleap_nn(["train", "--config-name", "model.yaml", "--config-dir", str(folder)])
+    return folder / "model"
+
+
+def animal_mask(image: Any, radius: int, near: Any) -> tuple[Any, Any]:
+    """Returns a soft disc around a bright animal, preferring one at `near`, and its center."""
+    y, x = np.mgrid[: image.shape[0], : image.shape[1]]
+    glow = cv2.GaussianBlur(image[..., 0].astype(np.float32), (0, 0), radius / 4)
+    if near is not None:
+        glow *= np.hypot(y - near[0], x - near[1]) < radius / 2
+    center = np.array(np.unravel_index(glow.argmax(), glow.shape))
+    return ((radius - np.hypot(y - center[0], x - center[1])) / 3).clip(0, 1)[..., None], center
+
+
+def plant(rng: Any, fault: str, images: Any, radius: int) -> Any:
+    """Spoils a stretch of 15% to 60% of the frames, and at least 12, or else the whole video."""
+    length = max(12, int(len(images) * rng.uniform(0.15, 0.6)))
+    start = rng.integers(len(images) - length + 1)
+    part, images = slice(start, start + length), images.astype(np.float32)
+    if fault == "blank":
+        noise = rng.normal(0, rng.choice([0, 2]), images[part].shape)
+        images[part] = rng.choice([0, 16, 128, 255]) + noise
+    elif fault == "frozen":
+        images[part] = images[start]
+    elif fault == "dim":
+        images *= rng.uniform(0.3, 0.6)
+    elif fault == "blurred":
+        sigma = images.shape[1] * rng.uniform(0.015, 0.03) + 1
+        images = np.array([cv2.GaussianBlur(one, (0, 0), sigma) for one in images]).reshape(images.shape)
+    center, floor = None, np.median(images)
+    for at, image in enumerate(images if fault in ("lost", "extra", "fragmented") else []):
+        mask, center = animal_mask(image, radius, center)
+        is_inside = start <= at < start + length
+        # sleap-nn's tracker forgets an animal after five frames.
+        if (fault == "lost" and is_inside) or (fault == "fragmented" and at % 10 >= 4):
+            image += mask * (floor - image)
+        elif fault == "extra" and is_inside:
+            corner = np.array([radius, radius])
+            image += np.roll(mask * (image - floor), corner - center, axis=(0, 1))
+    return images.clip(0, 255).astype(np.uint8)
+
+
+def wrong_frames(labels: Any, animals: int) -> list[bool]:
+    """A frame is certainly wrong with another number of animals, or one that spans a third of it."""
+    longest = max(labels.video.shape[1:3]) / 3
+    return [
+        len(frame) != animals
+        or any(np.linalg.norm(np.ptp(one.numpy(), axis=0)) > longest for one in frame)
+        for frame in labels
+    ]
+
+
+def main(source: str, first: str, count: str, path: str, program: str, assets: str = "") -> None:
+    folder = Path(path).resolve()
+    if source == "generated":
+        models, animals, length, radius = [train(folder)], 2, FRAMES, 16
+    else:
+        name, heads, animals, length, radius = RECORDINGS[source]
+        models = [Path(assets, "model_ckpts", f"minimal_instance_{head}") for head in heads]
+        with av.open(f"{assets}/datasets/{name}.mp4") as container:
+            recording = np.array([one.to_ndarray(format="rgb24") for one in container.decode(video=0)])
+    faults = FAULTS if radius else PICTURE_FAULTS
+    options = [word for model in models for word in ("--model_paths", str(model))]
+    options += ["--tracking"] if animals > 1 else []
+    (folder / "names.json").write_text("[]")
+    order = json.dumps({"range": [0, None], "keeps_empty_frames": True})
+    videos = []
+    seeds = range(int(first), int(first) + int(count))
+    for seed, number in itertools.product(seeds, range(CLEAN + SPOILED)):
+        rng, stem = np.random.default_rng([seed, number]), folder / f"{source}-{seed}-{number}"
+        fault = faults[(seed * SPOILED + number) % len(faults)] if number < SPOILED else None
+        predictions, record = Path(f"{stem}.slp"), Path(f"{stem}.json")
+        if not predictions.exists():
+            if source == "generated":
+                images = film(rng, walk(rng, length + rng.integers(-5, 6)))
+            else:
+                half = np.array_split(recording, 2)[seed >= REPORTING_SEED]
+                images = half[(start := rng.integers(len(half) - length)) : start + length]
+            video = encode(rng, plant(rng, fault, images, radius) if fault else images, stem)
+            if fault == "truncated":
+                os.truncate(video, int(video.stat().st_size * rng.uniform(0.6, 0.95)))
+            # A video that cannot be opened has no predictions, which the table flags too.
+            with contextlib.suppress(Exception, SystemExit):
+                predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
+        wrong = [True]
+        if predictions.exists():
+            sys.argv = ["-c", order, "", str(predictions), str(folder / "names.json"), str(record)]
+            exec(program, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
+            wrong = wrong_frames(sio.load_slp(str(predictions), open_videos=False), animals)
+        videos.append({"seed": seed, "fault": fault, "record": record.name, "wrong": np.mean(wrong)})
+    (folder / "studies.json").write_text(json.dumps(videos))
+
+
+main(*sys.argv[1:])

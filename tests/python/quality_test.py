@@ -1,0 +1,43 @@
+"""The quality table of a job, from recorded events."""
+
+import json
+import sys
+import unittest
+from pathlib import Path
+
+from sleap_rtc_client import QualityFlag, Room, SleapRtcError
+
+FIGURES = "frames_expected frames_read animals_per_frame missing_points score_mean score_p5 jumps"
+GOOD = {
+    **dict.fromkeys([*FIGURES.split(), "tracks", "track_breaks"], 2),
+    "video": "a.mp4",
+    "file": "/p/a.slp",
+    "flags": [],
+    "unmeasured": None,
+}
+BLANK = {**GOOD, "video": "b.mp4", "flags": [{"kind": "blank", "reason": "black", "ranges": [[1, 5]]}]}
+FAILED = {"event": "error", "message": "c.mp4 failed", "error": "job_failed", "exit_code": 1}
+
+
+def quality_after(*events):
+    text = "\n".join(json.dumps(event) for event in events)
+    return Room(program=[sys.executable, "-c", f"print({text!r})"]).track("day1").quality(30)
+
+
+class QualityTest(unittest.TestCase):
+    def test_a_batch_with_a_failed_video_has_a_table(self):
+        table = quality_after({"event": "quality", "file": None, "videos": [GOOD, BLANK]}, FAILED)
+        (row,) = table.flagged
+        self.assertEqual((row.video, row.flags), ("b.mp4", [QualityFlag("blank", "black", [(1, 5)])]))
+        self.assertRegex(str(table), r"a\.mp4 +2 +2 +2\nb\.mp4 +2 +2 +2 +black")
+
+    def test_a_single_video_has_one_row_if_it_was_measured(self):
+        job = {"id": "job-1", "worker": "gpu", "folder": "/p", "files": [], "epochs": 0}
+        job["last_val_loss"] = None
+        (row,) = quality_after({"event": "done", "job": {**job, "quality": [GOOD]}})
+        self.assertEqual((row.file, row.frames_read), (Path("/p/a.slp"), 2))
+        self.assertEqual(quality_after({"event": "done", "job": job}), [])
+
+    def test_a_job_that_has_failed_as_a_whole_raises(self):
+        with self.assertRaisesRegex(SleapRtcError, "c.mp4 failed"):
+            quality_after(FAILED)

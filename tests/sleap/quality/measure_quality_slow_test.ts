@@ -1,0 +1,107 @@
+/** Tests the worker's measurements on videos with known faults. */
+
+import { deepEqual, equal, ok, partialDeepStrictEqual } from "node:assert/strict";
+import { join } from "node:path";
+import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
+import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
+import type { VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
+import { QUALITY_PROGRAM, qualityStages } from "../../../lib/sleap/runner/quality_stage.ts";
+import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import type { Tracking } from "../../../lib/sleap/runner/sleap_nn_job.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+import { PATHS } from "../runner/runner_scene.ts";
+import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
+
+const JOB: Tracking = {
+  kind: "track",
+  runner: "sleap-nn",
+  run_name: "run",
+  package: "video.mp4",
+  models: ["model"],
+};
+const TRAINER = { python: "python", version: "0.3.5" };
+const NO_TORCH = "\nassert 'torch' not in sys.modules";
+
+/** The job has been given only the file `video.mp4`. */
+async function measure(output: string, change: Partial<Tracking> = {}): Promise<VideoQuality[]> {
+  const names = join(output, "names.json");
+  await Deno.writeTextFile(names, JSON.stringify([[join(output, "video.mp4"), "/laptop/a.mp4"]]));
+  await Deno.writeTextFile(join(output, QUALITY_PROGRAM.name), QUALITY_PROGRAM.text);
+  const paths = { inputOf: (path: string) => join(output, path), output, texts: output, names };
+  const [stage] = qualityStages({ ...JOB, ...change }, paths, TRAINER);
+  const [, program = "", ...args] = stage?.command.args ?? [];
+  await sleapPython(program + NO_TORCH, ...args);
+  const record = await readQualityRecord({ folder: output, files: [{ path: QUALITY_NAME }] });
+  return assessQuality([{ video: undefined, taskId: undefined, predictions: undefined, record }]);
+}
+
+function worstRanges(row: VideoQuality | undefined): unknown {
+  return Object.fromEntries(row?.flags.map(({ kind, ranges }) => [kind, ranges[0]]) ?? []);
+}
+
+Deno.test(
+  "the worker finds each fault and its frames",
+  { ignore: lacks("sleap-io") },
+  (test) =>
+    withFolder(async (folder) => {
+      await sleapPython(SPOILED_VIDEOS, folder);
+
+      await test.step("blank and frozen frames between the even samples", async () => {
+        const [row] = await measure(join(folder, "picture"));
+        deepEqual(worstRanges(row), { blank: [103, 109], frozen: [200, 260] });
+        partialDeepStrictEqual(row?.figures, { framesRead: 400, jumps: null, trackBreaks: null });
+      });
+
+      await test.step("a lost animal, broken tracks and swapped identities", async () => {
+        const [row] = await measure(join(folder, "tracks"));
+        const flags = { lost_animal: [40, 99], fragmented_tracks: [100, 100], jumps: [301, 320] };
+        deepEqual(worstRanges(row), flags);
+        const figures = {
+          missingPoints: 0.027,
+          scoreMean: 0.8,
+          jumps: 40,
+          tracks: 5,
+          trackBreaks: 3,
+        };
+        partialDeepStrictEqual(row?.figures, figures);
+      });
+
+      for (const extension of ["mp4", "mkv", "avi"]) {
+        await test.step(`a truncated ${extension} file`, async () => {
+          const job: Partial<Tracking> = {
+            package: `video.${extension}`,
+            options: { no_empty_frames: true },
+          };
+          const [row] = await measure(join(folder, extension), job);
+          const { framesExpected, framesRead = 0 } = row?.figures ?? {};
+          equal(framesExpected, 400);
+          ok(framesRead > 200 && framesRead < 340, `${framesRead} frames`);
+          const reason = `the file is truncated: only ${framesRead} of 400 frames can be read`;
+          deepEqual(row?.flags[0], { kind: "truncated", reason, ranges: [[framesRead, 399]] });
+        });
+      }
+
+      await test.step("a cut after the requested frames is no fault", async () => {
+        const [row] = await measure(join(folder, "mp4"), { frames: "0-99" });
+        deepEqual([row?.figures?.framesExpected, row?.flags], [100, []]);
+      });
+
+      await test.step("of the videos that labels name, only the job's own are opened", async () => {
+        const rows = await measure(join(folder, "labels"), { package: "mice.slp" });
+        deepEqual(
+          rows.map((row) => [row.video, row.videoIndex, row.figures?.framesRead, worstRanges(row)]),
+          [["video.mp4", 1, 3, { blank: [2, 15] }], ["video.avi", 2, 3, {}]],
+        );
+      });
+    }),
+);
+
+Deno.test("shards, a training's prediction and a wrapped trainer are not measured", () => {
+  const count = (change: Partial<Tracking>) =>
+    qualityStages({ ...JOB, ...change }, PATHS, TRAINER).length;
+  const jobs = [{}, { shards: 2 }, { shards: 2, shard: 0 }, { models: ["trained/1"] }];
+  deepEqual(jobs.map(count), [1, 1, 0, 0]);
+  deepEqual(qualityStages(JOB, PATHS, { version: "0.3.5" }), []);
+});

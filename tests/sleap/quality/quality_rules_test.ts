@@ -1,0 +1,165 @@
+/** Tests which measurements flag a video, and how the flags are shown. */
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { qualityLines } from "../../../lib/cli/view/quality_text.ts";
+import {
+  readQualityRecord,
+  type VideoMeasures,
+} from "../../../lib/sleap/quality/quality_record.ts";
+import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
+import { flagsText, qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
+import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
+import { framesFrom, measured, PICTURE } from "./sample_measures.ts";
+
+type Case = readonly [name: string, change: Partial<VideoMeasures>, flags: string];
+
+const counted = (animals: number, first: number, last: number) => ({
+  animals,
+  ...framesFrom(first, last),
+});
+
+const ALONE: readonly Case[] = [
+  ["a faultless video", {}, ""],
+  ["a header that counts sound", { frames_expected: 1_050 }, ""],
+  [
+    "a cut file",
+    { frames_expected: 1_050, is_file_cut: true },
+    "the file is truncated: only 1000 of 1050 frames can be read (frames 1000-1049)",
+  ],
+  [
+    "many unreadable frames",
+    { frames_expected: 2_000 },
+    "the file may be truncated: only 1000 of 2000 frames can be read (frames 1000-1999)",
+  ],
+  ["a black first frame", { picture: { ...PICTURE, blank: framesFrom(0, 0) } }, ""],
+  [
+    "a frozen picture",
+    { picture: { ...PICTURE, frozen: framesFrom(10, 39) } },
+    "the picture is frozen in 30 frames (frames 10-39)",
+  ],
+  ["an empty arena", { animals_per_frame: 0, animal_counts: [] }, "no animal was found"],
+  ["a short occlusion", { animal_counts: [counted(2, 50, 999), counted(1, 0, 49)] }, ""],
+  [
+    "a lost animal",
+    { animal_counts: [counted(0, 0, 49), counted(1, 700, 799)] },
+    "fewer than 2 animals in 150 frames (worst: frames 700-799)",
+  ],
+  [
+    "an extra animal for half a minute of a long video",
+    { frames_expected: 1e5, frames_read: 1e5, animal_counts: [counted(3, 100, 999)] },
+    "more than 2 animals in 900 frames (frames 100-999)",
+  ],
+  [
+    "low scores",
+    { low_scores: framesFrom(0, 199) },
+    "unusually low scores in 200 frames (frames 0-199)",
+  ],
+  [
+    "stray detections with tracks of their own",
+    { tracks: 12, track_breaks: { ...framesFrom(0, 9), covered: 0.98 } },
+    "",
+  ],
+  [
+    "fragmented tracks",
+    { tracks: 12, track_breaks: { ...framesFrom(0, 9), covered: 0.4 } },
+    "the tracks are fragmented: 12 tracks for 2 animals (frames 0-9)",
+  ],
+  ["a few jumps", { jumps: { ...framesFrom(5, 10), steps: 1_998 } }, ""],
+  [
+    "many jumps",
+    { jumps: { ...framesFrom(5, 44), steps: 1_998 } },
+    "animals jump by more than their own size 40 times (frames 5-44)",
+  ],
+  ["a dark video", { picture: { ...PICTURE, brightness: 30 } }, ""],
+];
+
+const UNLIKE = "unlike the rest of the batch:";
+const IN_BATCH: readonly Case[] = [
+  ["a slightly darker video", { picture: { ...PICTURE, brightness: 80 } }, ""],
+  [
+    "a dark video",
+    { picture: { ...PICTURE, brightness: 30 } },
+    `${UNLIKE} brightness 30 instead of 100`,
+  ],
+  [
+    "a short video with poor predictions",
+    { frames_expected: 400, frames_read: 400, score_mean: 0.5, missing_points: 0.4 },
+    `${UNLIKE} frames 400 instead of 1000, mean score 0.50 instead of 0.90, missing points 40% instead of 5%`,
+  ],
+  [
+    "one animal throughout",
+    { animals_per_frame: 1, animal_counts: [counted(1, 0, 999)] },
+    `${UNLIKE} animals per frame 1 instead of 2`,
+  ],
+  [
+    "an animal that is lost for most of the video",
+    { animals_per_frame: 1, animal_counts: [counted(1, 300, 999), counted(2, 0, 299)] },
+    "fewer than 2 animals in 700 frames (frames 300-999)",
+  ],
+];
+
+for (const [cases, others] of [[ALONE, 0], [IN_BATCH, 2]] as const) {
+  for (const [name, change, flags] of cases) {
+    Deno.test(`quality among ${others} other videos: ${name}`, () => {
+      const rest = Array.from({ length: others }, (_, at) => measured(`${at}.mp4`));
+      const rows = assessQuality([measured("a.mp4", change), ...rest]);
+      deepEqual(rows.map((row) => flagsText(row.flags)), [flags, ...rest.map(() => "")]);
+      equal(rows[0]?.severity === 0, flags === "");
+    });
+  }
+}
+
+Deno.test("no video is odd in a batch whose videos all differ", () => {
+  const inputs = [200, 500, 1_000, 1_700, 3_000].map((frames, at) =>
+    measured(`${at}.mp4`, {
+      frames_expected: frames,
+      frames_read: frames,
+      animals_per_frame: at + 1,
+      animal_counts: [],
+    })
+  );
+  deepEqual(assessQuality(inputs).flatMap(({ flags }) => flags), []);
+});
+
+Deno.test("the table has a row for each video, and no name in it is a formula", () => {
+  const rows = assessQuality([
+    measured('=cmd("x").mp4', { picture: { ...PICTURE, blank: framesFrom(1, 12) } }),
+    measured("mice.slp", { jumps: null, track_breaks: null }, { name: "side.mp4", index: 3 }),
+    { video: "-b.mp4", taskId: undefined, ...withoutResults("failed") },
+  ]);
+  deepEqual(qualityCsv(rows).split("\r\n"), [
+    "video,frames_expected,frames_read,animals_per_frame,missing_points,score_mean,score_p5,jumps," +
+    "tracks,track_breaks,flags,worst_first,worst_last,unmeasured",
+    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,`,
+    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,',
+    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,',
+    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed"`,
+    "",
+  ]);
+  equal(rows[2]?.videoIndex, 3);
+});
+
+Deno.test("the summary names the worst video first, and says what was not measured", async () => {
+  const record = await readQualityRecord({ folder: "/out", files: [{ path: "predictions.slp" }] });
+  const rows = assessQuality([
+    measured("lost.mp4", { animal_counts: [counted(1, 0, 299)] }),
+    measured("\u001b[2Jblank.mp4", { picture: { ...PICTURE, blank: framesFrom(5, 9) } }),
+    measured("good.mp4"),
+    { ...measured("old.mp4"), record },
+  ]);
+  const [blank = "", lost = "", old = "", verdict] = qualityLines(rows, "/out/quality.csv");
+  match(blank, /^Check .*blank\.mp4: the picture is blank in 5 frames \(frames 5-9\)\.$/);
+  ok(!blank.includes("\u001b"));
+  match(lost, /^Check lost\.mp4: fewer than 2 animals/);
+  match(old, /^Quality was not measured for 1 video: the worker is older/);
+  equal(verdict, "Quality: 2 of 3 videos flagged, table in /out/quality.csv");
+});
+
+Deno.test("a record of another format is reported, and gives no figures", async () => {
+  const record = await readQualityRecord({
+    folder: "/out",
+    files: [{ path: "a.sleap-rtc-quality.json" }],
+    readText: () => Promise.resolve('{"format": 2}'),
+  });
+  match("unmeasured" in record ? record.unmeasured : "", /damaged or from a later release/);
+});

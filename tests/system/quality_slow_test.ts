@@ -1,0 +1,69 @@
+/** Tests the quality table of a batch that nobody follows, before and after its download. */
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { lacks } from "../requirements.ts";
+import { blankFrames } from "./harness/blank_frames.ts";
+import { STEP_MS } from "./harness/failover_scene.ts";
+import { installPacedSleapNn, pacedModel, pythonOutput } from "./harness/paced_sleap_nn.ts";
+import { endsWith, onStage } from "./harness/stage.ts";
+
+const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
+const source = (path: string) => fileURLToPath(new URL(path, import.meta.url));
+
+Deno.test("e2e: a batch has a quality table on its worker, and after a later download", {
+  ignore: lacks("sleap-io"),
+}, () =>
+  onStage("auto", async (stage) => {
+    const path = (name: string) => join(stage.folder, name);
+    const program = await installPacedSleapNn(stage.folder, PYTHON);
+    await stage.worker("gpu", ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"]);
+    await pythonOutput(PYTHON, source("harness/animals.py"), "clips", stage.folder, "2", "30");
+    await blankFrames(PYTHON, path("clip2.mp4"), 10, 19);
+    await Deno.writeTextFile(path("broken.mp4"), "no video");
+    const videos = ["clip1.mp4", "clip2.mp4", "broken.mp4"];
+
+    const deno = ["run", "--quiet", "-A", "--config", source("../../deno.json")];
+    const script = [source("harness/quality_program.ts"), await pacedModel(stage.folder, 1e9)];
+    const submitter = stage.lab.start(
+      [...deno, ...script, ...videos],
+      {},
+      undefined,
+      Deno.execPath(),
+    );
+    const { id, rows } = JSON.parse((await endsWith(submitter, 0, 2 * STEP_MS)).stdout);
+    const blank = { kind: "blank", ranges: [[10, 19]] };
+    assert.partialDeepStrictEqual(rows, [
+      { video: "clip1.mp4", taskId: `${id}t1`, figures: { framesExpected: 30, framesRead: 30 } },
+      { video: "clip2.mp4", flags: [blank] },
+      { video: "broken.mp4", flags: [{ kind: "no_predictions" }] },
+    ]);
+    assert.equal(rows[0].predictions, undefined);
+
+    const results = stage.lab.start(["results", id]);
+    assert.notEqual((await results.exited(STEP_MS)).code, 0);
+    const table = path("predictions/quality.csv");
+    assert.match(
+      results.text.stderr,
+      /^Check clip2\.mp4: the picture is blank in 10 frames \(frames 10-19\)/m,
+    );
+    assert.ok(results.text.stderr.includes(`table in ${table}`), results.text.stderr);
+    const lines = (await Deno.readTextFile(table)).trimEnd().split("\r\n");
+    assert.deepEqual(lines.map((line) => line.split(",")[0]), [
+      "video",
+      ...videos.map((name) => `"${name}"`),
+    ]);
+    assert.deepEqual(lines.map((line) => line.includes("blank")), [false, false, true, false]);
+
+    const again = stage.lab.start(["results", id, "--json"]);
+    await again.exited(STEP_MS);
+    assert.partialDeepStrictEqual(again.lines.find(({ event }) => event === "quality"), {
+      file: table,
+      videos: [{
+        video: "clip2.mp4",
+        file: path("predictions/clip2.predictions.slp"),
+        flags: [blank],
+      }],
+    });
+  }));
