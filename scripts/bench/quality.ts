@@ -37,7 +37,7 @@ const videosSchema = z.array(z.object({
 /** A round is one study of five clean and three spoiled videos. Misjudged videos are listed. */
 export const bench: Bench = {
   summary: "Faults that the quality table finds; needs SLEAP_PYTHON with sleap-nn",
-  rounds: 20,
+  rounds: 10,
   options: {
     source: { value: "NAME", summary: "generated (default), flies or robot" },
     assets: { value: "FOLDER", summary: "sleap-nn's tests/assets, for flies and robot" },
@@ -50,8 +50,9 @@ export const bench: Bench = {
       options.get("source") ?? "generated",
     );
     await using stack = new AsyncDisposableStack();
-    const folder = options.get("keep") ?? await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
-    if (!options.has("keep")) stack.defer(() => Deno.remove(folder, { recursive: true }));
+    const parent = options.get("keep") ?? await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
+    if (!options.has("keep")) stack.defer(() => Deno.remove(parent, { recursive: true }));
+    const folder = join(parent, source);
     await Deno.mkdir(folder, { recursive: true });
     const [seed = "100", assets = ""] = [options.get("seed"), options.get("assets")];
     await pythonOutput(

@@ -3,7 +3,8 @@
 Arguments: SOURCE FIRST_SEED COUNT FOLDER PROGRAM [ASSETS]
 
 SOURCE is `generated`, or `flies` or `robot`, which are clips of the recordings in ASSETS, the
-folder `tests/assets` of sleap-nn, predicted with its test models. PROGRAM is the worker's measuring
+folder `tests/assets` of sleap-nn. The robot is predicted with sleap-nn's test model. Its fly models
+saw one frame and miscount in every clip, so one is trained here. PROGRAM is the worker's measuring
 program. Videos, models and predictions in FOLDER are reused. Writes FOLDER/studies.json.
 """
 
@@ -29,19 +30,16 @@ SIZE, FRAMES = 96, 120
 REPORTING_SEED = 100
 PICTURE_FAULTS = ["truncated", "blank", "frozen", "dim", "blurred"]
 FAULTS = [*PICTURE_FAULTS, "lost", "extra", "fragmented"]
-# The recording, its models, its animals, the frames of a clip, and an animal's radius.
-RECORDINGS = {
-    "flies": ("centered_pair_small", ["centroid", "centered_instance"], 2, 40, 62),
-    "robot": ("small_robot", ["single_instance"], 1, 40, 0),
-}
+# The recording, its animals, the frames of a clip, and an animal's radius.
+RECORDINGS = {"flies": ("centered_pair_small", 2, 60, 62), "robot": ("small_robot", 1, 40, 0)}
 CODECS = [("mp4", "libx264"), ("mp4", "libx264"), ("mkv", "libx264"), ("avi", "mpeg4")]
-CONFIG = """data_config: { train_labels_path: [LABELS] }
+CONFIG = """data_config: { train_labels_path: [LABELS], preprocessing: { scale: SCALE } }
 model_config:
   backbone_config: { unet: { filters: 8, max_stride: 8, output_stride: 2 } }
   head_configs:
     bottomup: { confmaps: { sigma: 2, output_stride: 2 }, pafs: { sigma: 4, output_stride: 4 } }
 trainer_config:
-  { max_epochs: 4, min_train_steps_per_epoch: 100, train_steps_per_epoch: 100, seed: 1,
+  { max_epochs: EPOCHS, min_train_steps_per_epoch: 100, train_steps_per_epoch: 100, seed: 1,
     optimizer: { lr: 0.003 }, save_ckpt: true, ckpt_dir: FOLDER, run_name: model }
 """
 
@@ -91,11 +89,40 @@ def encode(rng: Any, images: Any, stem: Path) -> Path:
     return path
 
 
-def train(folder: Path) -> Path:
+def drawn_examples(rng: Any) -> tuple[Any, Any]:
+    poses = walk(rng, 4_000)[::20]
+    return np.concatenate([film(rng, part) for part in np.split(poses, 20)]), poses
+
+
+def fly_poses(image: Any) -> Any:
+    """Returns the ends of each bright body's long axis. The brighter end is the head."""
+    gray = cv2.GaussianBlur(image[..., 0], (0, 0), 4)
+    _, parts, stats, _ = cv2.connectedComponentsWithStats((gray > 100).astype(np.uint8))
+    poses = []
+    for part in np.flatnonzero(stats[1:, cv2.CC_STAT_AREA] > 300) + 1:
+        pixels = np.argwhere(parts == part)[:, ::-1]
+        center, axis = pixels.mean(axis=0), np.linalg.eigh(np.cov(pixels.T))[1][:, -1]
+        axis *= np.sign(((pixels - center) @ axis) @ gray[parts == part])
+        poses.append([center + 22 * axis, center - 22 * axis])
+    return np.array(poses)
+
+
+def fly_examples(rng: Any, recording: Any) -> tuple[Any, Any]:
+    """Returns turned frames in which both flies can be told apart, and their poses."""
+    size, examples = recording.shape[1], []
+    for image in recording[::2]:
+        turn = cv2.getRotationMatrix2D((size / 2, size / 2), rng.uniform(0, 360), 1)
+        turned = cv2.warpAffine(image, turn, (size, size))
+        examples += [(turned, poses)] if len(poses := fly_poses(turned)) == 2 else []
+    images, all_poses = zip(*examples)
+    return np.array(images), all_poses
+
+
+def train(folder: Path, recording: Any = None) -> Path:
+    """Trains a bottom-up model on drawn animals, or on the flies of `recording`."""
     if not (folder / "model/best.ckpt").exists():
         rng = np.random.default_rng(0)
-        poses = walk(rng, 4_000)[::20]
-        images = np.concatenate([film(rng, part) for part in np.split(poses, 20)])
+        images, poses = drawn_examples(rng) if recording is None else fly_examples(rng, recording)
         video = sio.load_video(str(encode(rng, images, folder / "training")))
         skeleton = sio.Skeleton(["head", "tail"], edges=[("head", "tail")])
         frames = [
@@ -104,7 +131,9 @@ def train(folder: Path) -> Path:
         ]
         labels = folder / "training.pkg.slp"
         sio.Labels(frames).save(str(labels), embed="user")
-        config = CONFIG.replace("LABELS", str(labels)).replace("FOLDER", str(folder))
+        config = CONFIG.replace("SCALE", str(SIZE / images.shape[1]))
+        config = config.replace("EPOCHS", "4" if recording is None else "8")
+        config = config.replace("LABELS", str(labels)).replace("FOLDER", str(folder))
         (folder / "model.yaml").write_text(config)
         run_sleap_nn(["train", "--config-name", "model.yaml", "--config-dir", str(folder)])
     return folder / "model"
@@ -161,15 +190,16 @@ def wrong_frames(labels: Any, animals: int) -> list[bool]:
 def main(source: str, first: str, count: str, path: str, program: str, assets: str = "") -> None:
     folder = Path(path).resolve()
     if source == "generated":
-        models, animals, length, radius = [train(folder)], 2, FRAMES, 16
+        model, animals, length, radius = train(folder), 2, FRAMES, 16
     else:
-        name, heads, animals, length, radius = RECORDINGS[source]
-        models = [Path(assets, "model_ckpts", f"minimal_instance_{head}") for head in heads]
+        name, animals, length, radius = RECORDINGS[source]
         with av.open(f"{assets}/datasets/{name}.mp4") as container:
             recording = np.array([one.to_ndarray(format="rgb24") for one in container.decode(video=0)])
+        halves = np.array_split(recording, 2)
+        test_model = Path(assets, "model_ckpts", "minimal_instance_single_instance")
+        model = train(folder, halves[0]) if source == "flies" else test_model
     faults = FAULTS if radius else PICTURE_FAULTS
-    options = [word for model in models for word in ("--model_paths", str(model))]
-    options += ["--tracking"] if animals > 1 else []
+    options = ["--model_paths", str(model), *(["--tracking"] if animals > 1 else [])]
     (folder / "names.json").write_text("[]")
     order = json.dumps({"range": [0, None], "keeps_empty_frames": True})
     videos = []
@@ -182,7 +212,7 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
             if source == "generated":
                 images = film(rng, walk(rng, length + rng.integers(-5, 6)))
             else:
-                half = np.array_split(recording, 2)[seed >= REPORTING_SEED]
+                half = halves[seed >= REPORTING_SEED]
                 images = half[(start := rng.integers(len(half) - length)) : start + length]
             video = encode(rng, plant(rng, fault, images, radius) if fault else images, stem)
             if fault == "truncated":

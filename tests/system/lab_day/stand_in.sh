@@ -111,7 +111,7 @@ case "$1 $2" in
   '{"index"'*) shard "$@" ;;
   '{"count"'*) merge "$@" ;;
   *" sleap_nn.cli") echo listening && exec sleep 86400 ;;
-  *" torch") exit 0 ;;
+  *" torch" | */measure_quality.py\ *) exit 0 ;;
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
 esac
 note finished

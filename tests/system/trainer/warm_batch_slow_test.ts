@@ -1,6 +1,6 @@
 /** Checks that a worker that keeps sleap-nn loaded predicts exactly as sleap-nn does. */
 
-import { doesNotMatch } from "node:assert/strict";
+import { doesNotMatch, match } from "node:assert/strict";
 import { lacks } from "../../requirements.ts";
 import { report, sized } from "../../support/test_size.ts";
 import { awaitStandby, compareBatch } from "../harness/batch_comparison.ts";
@@ -25,5 +25,6 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     await awaitStandby(worker, 1);
     report(await compareBatch(lab, { videos, models, folder: lab.path("batch"), loop: "shell" }));
     doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
+    match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip2\.mp4",40,40,1,/);
   });
 }
