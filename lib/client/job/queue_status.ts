@@ -75,7 +75,10 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
   };
 }
 
-/** Returns {@linkcode queueStatusOf} for many jobs. Those that `list` omits share a status if their needs are equal. */
+/**
+ * Returns {@linkcode queueStatusOf} for many jobs. Those that `list` omits share a status if their
+ * needs are equal.
+ */
 export function queueStatuses(list: WorkerList): (jobId: JobId, needs: Needs) => QueueStatus {
   const listed = new Set(
     [...list.waiting ?? [], ...list.workers.flatMap(jobsOf)].map(({ job_id }) => job_id),

@@ -1,7 +1,11 @@
 /** Tests a queued job's position, and the reason why each worker cannot take it. */
 
 import assert from "node:assert/strict";
-import { eligibleWorkers, queueStatusOf } from "../../../lib/client/job/queue_status.ts";
+import {
+  eligibleWorkers,
+  queueStatuses,
+  queueStatusOf,
+} from "../../../lib/client/job/queue_status.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
 import { metadataOf } from "../../mesh/peers.ts";
 import { ANY, jobOf, serving } from "../../mesh/queued.ts";
@@ -62,6 +66,20 @@ Deno.test("workers that refused a job are listed as unfit", () => {
     "busy: is running job-0000000z from laptop",
     "unfit: cannot run this job",
   ]);
+});
+
+Deno.test("statuses computed together equal those computed one by one", () => {
+  const room = list([
+    view("w1", { ...serving("reserved", "y"), ...LARGE_ONE }),
+    view("w2"),
+  ], [waiting("a"), waiting("b")]);
+  const statusOf = queueStatuses(room);
+  for (const needs of [ANY, LARGE]) {
+    for (const jobId of ["c", "a", "y", "b", "d"].map(jobOf)) {
+      assert.deepEqual(statusOf(jobId, needs), queueStatusOf(room, jobId, needs));
+    }
+  }
+  assert.equal(statusOf(jobOf("c"), ANY), statusOf(jobOf("d"), { ...ANY }));
 });
 
 const rooms: [string, readonly WorkerView[], boolean][] = [
