@@ -28,7 +28,7 @@ import { FailoverService } from "./failover_service.ts";
 import { reviewRun } from "./failure_review.ts";
 import { JobService } from "./jobs/job_service.ts";
 import { ProgressReports } from "./jobs/progress_reports.ts";
-import { noticeOf, shutdownMessage, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
+import { shutdownMessage, shutdownNotice, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
 import { MaintenanceNote } from "./maintenance_note.ts";
 import { Management } from "./management.ts";
 import { WorkerAccounting } from "./record/worker_accounting.ts";
@@ -293,7 +293,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const stop = () => {
     log.write("info", shutdownMessage(leaving, slots.jobIds));
     const limitMs = leaving.job === "ends" ? leaving.drainMs : 0;
-    jobService.drain(noticeOf(leaving), limitMs).then(over.resolve, over.reject);
+    jobService.drain(shutdownNotice(leaving), limitMs).then(over.resolve, over.reject);
   };
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();

@@ -39,7 +39,7 @@ import {
   toProgressEvent,
   unsupportedRequestFailure,
 } from "./message_translation.ts";
-import { nextQuestion } from "./next_question.ts";
+import { nextRequest } from "./next_request.ts";
 
 export interface ClientJobOptions {
   readonly jobId: JobId;
@@ -115,7 +115,7 @@ export class ClientJob {
   /** Sends the first request on a link, which depends on the job's stage. */
   #resume(stage: JobStage, now: Instant): void {
     const { aim, state } = this.#options;
-    const question = nextQuestion(stage, aim, state.heard.sequence);
+    const question = nextRequest(stage, aim, state.heard.sequence);
     if (question === undefined) this.#fetch();
     else this.#ask(question, now);
   }

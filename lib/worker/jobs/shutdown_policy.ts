@@ -12,32 +12,32 @@ export type ShutdownPolicy =
   | { readonly job: "stays" };
 
 /** Returns the notice for the job's followers. */
-export function noticeOf(leaving: ShutdownPolicy): string {
-  if (leaving.job === "stays") {
+export function shutdownNotice(policy: ShutdownPolicy): string {
+  if (policy.job === "stays") {
     return "The worker is stopping, but this job keeps running. " +
       "Follow it again after the worker restarts.";
   }
-  if (leaving.drainMs === Infinity) return "The worker will stop after this job finishes";
+  if (policy.drainMs === Infinity) return "The worker will stop after this job finishes";
   return `The worker is shutting down and will stop this job in ${
-    formatDuration(leaving.drainMs)
+    formatDuration(policy.drainMs)
   } ` +
     "if it has not finished";
 }
 
 /** Returns the message for the person who stops the worker. `jobIds` are its current jobs. */
-export function shutdownMessage(leaving: ShutdownPolicy, jobIds: readonly JobId[]): string {
+export function shutdownMessage(policy: ShutdownPolicy, jobIds: readonly JobId[]): string {
   if (jobIds.length === 0) return "The worker is leaving the room";
   const jobs = jobIds.join(", ");
   const [runs, it, itIs, job] = jobIds.length === 1
     ? ["runs", "it", "it is", "job"]
     : ["run", "them", "they are", "jobs"];
-  if (leaving.job === "stays") {
+  if (policy.job === "stays") {
     return `The worker is exiting while ${jobs} still ${runs}. Restart the worker to reattach to ${it}.`;
   }
-  if (leaving.drainMs === 0) return `The worker is exiting and stopping ${jobs}`;
-  const patience = leaving.drainMs === Infinity
+  if (policy.drainMs === 0) return `The worker is exiting and stopping ${jobs}`;
+  const limit = policy.drainMs === Infinity
     ? `until ${itIs} done`
-    : `for up to ${formatDuration(leaving.drainMs)}`;
-  return `The worker no longer accepts jobs and will wait for ${jobs} ${patience}. ` +
+    : `for up to ${formatDuration(policy.drainMs)}`;
+  return `The worker no longer accepts jobs and will wait for ${jobs} ${limit}. ` +
     `Press Ctrl-C again to stop the ${job} now.`;
 }

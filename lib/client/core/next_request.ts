@@ -10,7 +10,7 @@ import type { Question, WithoutIds } from "./job_question.ts";
  *
  * @param sequence The sequence number of the last event received.
  */
-export function nextQuestion(
+export function nextRequest(
   stage: JobStage,
   aim: JobOperation,
   sequence: number,
@@ -18,7 +18,7 @@ export function nextQuestion(
   switch (stage) {
     case "new":
     case "reserved":
-      return firstQuestion(aim, sequence);
+      return firstRequest(aim, sequence);
     case "starting":
     case "running":
       return { type: "job_follow", after_sequence: sequence };
@@ -29,7 +29,7 @@ export function nextQuestion(
   }
 }
 
-function firstQuestion(
+function firstRequest(
   aim: JobOperation,
   after_sequence: number,
 ): WithoutIds<Question> | undefined {
