@@ -9,6 +9,7 @@ from unittest import mock
 
 from model_test import ModelTest  # unittest.main() runs it with the tests below.
 from quality_test import QualityTest
+from review_test import ReviewTest
 from sleap_rtc_client import Result, Room, SleapRtcError, Worker, WorkerTable
 from sleap_rtc_client.curve import curve
 from sleap_rtc_client.option import options_of

@@ -16,7 +16,7 @@ from .result import Result
 from .review import Review, write_review
 from .worker import Worker, WorkerTable
 
-PathLike = Union[str, Path, Result]
+PathLike = Union[str, Path, Result, Review]
 Paths = Union[PathLike, Sequence[PathLike]]
 
 
