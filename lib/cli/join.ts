@@ -53,7 +53,8 @@ export const joinCommand = defineCommand({
     const identity = await loadIdentity(installationFolder(io.env));
     const { log, stop } = await openLog(given, io, "warning");
     using _log = { [Symbol.dispose]: stop };
-    const session = await Session.open({ room, identity, log, signal: io.interruption() });
+    const signal = io.interruption();
+    const session = await Session.open({ room, identity, log, signal, needsServer: true });
     await session.close();
 
     const { server, roomId, token, secret, authority } = room;

@@ -83,6 +83,7 @@ export class ServerListener {
       case "metadata_updated":
       case "peer_message":
       case "members_removed":
+      case "standalone_changed":
       case "link_relayed":
       case "query_workers":
       case "worker_list":

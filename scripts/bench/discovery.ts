@@ -50,7 +50,13 @@ async function* measure(
 ): AsyncGenerator<Measurement> {
   const { room, identity } = lab;
   const signal = new AbortController().signal;
-  const session = await Session.open({ room, identity, log: SILENT_LOG, signal });
+  const session = await Session.open({
+    room,
+    identity,
+    log: SILENT_LOG,
+    signal,
+    needsServer: true,
+  });
   // A worker allows one link per client, so the watch needs a session of its own.
   const watcher = await Session.open({ room, identity, log: SILENT_LOG, signal });
   const backend = await selectBackend(rtc, SILENT_LOG);

@@ -28,9 +28,9 @@ export const bench: Bench = {
     for (let round = 0; round < rounds; round++) {
       const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
       const server = new Program({
-        args: ["signal", "--json", "--host", "127.0.0.1", "--port", "0", "--data", "server"]
-          .concat("--log-level", "warning"),
-        env: { SLEAP_RTC_HOME: join(folder, "home"), NO_COLOR: "1", DENO_V8_FLAGS: V8_FLAGS },
+        script: join("scripts", "bench", "lab", "load_server.ts"),
+        args: [folder, String(rooms * workers)],
+        env: { DENO_V8_FLAGS: V8_FLAGS },
         cwd: folder,
       });
       try {

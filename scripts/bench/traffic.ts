@@ -7,7 +7,9 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { LinkedSession } from "../../lib/client/room/linked_session.ts";
 import { RoomWatch } from "../../lib/client/room/room_watch.ts";
 import { Lab } from "../../lib/demo/lab/lab.ts";
+import { KnownRoomFile } from "../../lib/net/room/known_room.ts";
 import type { WorkerList } from "../../lib/protocol/worker/query.ts";
+import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { type Traffic, TrafficMeter } from "./lab/traffic_meter.ts";
@@ -15,6 +17,15 @@ import { type Traffic, TrafficMeter } from "./lab/traffic_meter.ts";
 const WAIT_MS = 120_000;
 /** A status display that refreshes every second, for a minute. */
 const REFRESHES = 60;
+const PARTS = [
+  "start",
+  "first_command",
+  "discover",
+  "discover_after_pause",
+  "train",
+  "monitor",
+  "all",
+] as const;
 
 interface Workload {
   readonly workers: number;
@@ -32,7 +43,7 @@ export const bench: Bench = {
       .parse(options.get("workers") ?? "5");
     const off = await runWorkload({ workers, commands: rounds }, false);
     const on = await runWorkload({ workers, commands: rounds }, true);
-    for (const part of ["start", "discover", "train", "monitor", "all"] as const) {
+    for (const part of PARTS) {
       yield { part, ...compare(off[part], on[part]) };
     }
   },
@@ -56,14 +67,18 @@ async function runWorkload({ workers, commands }: Workload, hasRegistry: boolean
   const lab = await Lab.open(folder, "auto", undefined, { serverEnvironment });
   cleanup.defer(() => lab.close());
   const meter = cleanup.use(await TrafficMeter.open(lab.room.server));
-  const start = (line: string) => lab.start(line.split(" "), { SLEAP_RTC_SERVER: meter.url });
-  const repeat = (line: (round: number) => string) =>
+  const start = (line: string, env = {}) =>
+    lab.start(line.split(" "), { SLEAP_RTC_SERVER: meter.url, ...env });
+  // The laptop must not learn of the room from the workers' folder.
+  const laptop = join(folder, "laptop");
+  const run = async (line: string) => {
+    const program = start(line, { SLEAP_RTC_HOME: laptop });
+    const { success } = await program.exited(WAIT_MS);
+    if (!success) throw new Error(`\`${line}\` failed: ${program.text.stderr}`);
+  };
+  const repeat = (command: (round: number) => Promise<void>) =>
     meter.measure(async () => {
-      for (let round = 0; round < commands; round++) {
-        const program = start(line(round));
-        const { success } = await program.exited(WAIT_MS);
-        if (!success) throw new Error(`\`${line(round)}\` failed: ${program.text.stderr}`);
-      }
+      for (let round = 0; round < commands; round++) await command(round);
     });
   const sample = { frames: 4, seed: 1, width: 32, height: 32 };
   await writeSamplePackage(join(folder, "labels.pkg.slp"), sample);
@@ -77,9 +92,16 @@ async function runWorkload({ workers, commands }: Workload, hasRegistry: boolean
         await worker.line(({ event }) => event === done, done, WAIT_MS);
       }
     }),
-    discover: await repeat(() => "discover"),
-    train: await repeat((round) => `train labels.pkg.slp --runner demo --output run-${round}`),
-    monitor: await meter.measure(() => monitor(lab, meter.url, workers, hasRegistry)),
+    first_command: await meter.measure(() => run("discover")),
+    discover: await repeat(() => run("discover")),
+    discover_after_pause: await repeat(() => {
+      expireMemberCheck(lab, laptop);
+      return run("discover");
+    }),
+    train: await repeat((round) => run(`train labels.pkg.slp --runner demo --output run-${round}`)),
+    monitor: await meter.measure(() =>
+      monitor(lab, { server: meter.url, home: laptop, workers, hasRegistry })
+    ),
   };
   const sum = (unit: keyof Traffic) =>
     Object.values(parts).reduce((total, part) => total + part[unit], 0);
@@ -87,11 +109,26 @@ async function runWorkload({ workers, commands }: Workload, hasRegistry: boolean
   return { ...parts, all };
 }
 
+/** Makes the next command check for removed members, as the first one after ten minutes does. */
+function expireMemberCheck({ room }: Lab, home: string): void {
+  const file = new KnownRoomFile(home, room.roomId, SILENT_LOG);
+  const key = z.string().parse(file.read()?.room_key);
+  file.update(key, (known) => ({ ...known, checked_minute: undefined }));
+}
+
 /** With a registry, a client reads a replica, as `top` does. Without one, it has to poll the server. */
-async function monitor(lab: Lab, server: string, workers: number, hasRegistry: boolean) {
+async function monitor(
+  lab: Lab,
+  { server, home, workers, hasRegistry }: {
+    server: string;
+    home: string;
+    workers: number;
+    hasRegistry: boolean;
+  },
+) {
   const options = {
     room: { ...lab.room, server },
-    identity: lab.identity,
+    identity: await loadIdentity(home),
     rtc: "auto",
     iceServers: [],
     log: SILENT_LOG,

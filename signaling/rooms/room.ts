@@ -7,6 +7,7 @@ import type { PublicKey } from "../../lib/protocol/name/identity.ts";
 import type { Role } from "../../lib/protocol/name/name.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import type { FromServer, Presence } from "../../lib/protocol/signal/signal_message.ts";
+import { isCapable } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 import { AdminRole } from "./admin_role.ts";
 import { Expiry } from "./expiry.ts";
@@ -143,6 +144,9 @@ export class ServerRoom {
     this.#members.set(member.peer_id, member);
     effects.push(this.#welcome(member, stored, pingIntervalMs));
     effects.push(...this.#broadcast(member, { type: "peer_joined", peer: this.presence(member) }));
+    if ([member, old].some((one) => one && isStandalone(one))) {
+      effects.push(...this.#announceStandalone());
+    }
     const workers = this.workerCount;
     if (isCandidate(member)) this.#adminRole.onCandidateJoined(now);
     const isNewWorker = member.role === "worker" && old?.role !== "worker";
@@ -164,6 +168,7 @@ export class ServerRoom {
     this.#members.delete(member.peer_id);
     const { peer_id, role, incarnation } = member;
     const effects = this.#broadcast(member, { type: "peer_left", peer_id, role, incarnation });
+    if (isStandalone(member)) effects.push(...this.#announceStandalone());
     if (wasAdmin) this.#adminRole.vacate(now);
     if (!this.members.some(isCandidate)) this.#adminRole.onLastCandidateLeft();
     return wasAdmin ? [...effects, ...this.#announceAdmin()] : effects;
@@ -241,6 +246,7 @@ export class ServerRoom {
       max_workers,
       ping_interval_ms: pingIntervalMs,
       registry: this.keepsRegistry && member.usesRegistry,
+      has_standalone: this.members.some(isStandalone),
       version: SOFTWARE_VERSION,
       ...(name === this.id ? {} : { room_name: name }),
       ...(pass === undefined ? {} : { pass, room_key: roomKey }),
@@ -273,6 +279,14 @@ export class ServerRoom {
       term: this.term,
     };
     return this.members.filter((member) => !isStandalone(member))
+      .map(({ socket }) => ({ kind: "send", socket, message }));
+  }
+
+  /** The admin's list lacks standalone workers, so it must then send clients to the server. */
+  #announceStandalone(): RoomsEffect[] {
+    const has_standalone = this.members.some(isStandalone);
+    const message: FromServer = { type: "standalone_changed", has_standalone };
+    return this.members.filter((one) => isCandidate(one) && isCapable(one.metadata, "room_queries"))
       .map(({ socket }) => ({ kind: "send", socket, message }));
   }
 

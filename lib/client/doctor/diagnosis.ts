@@ -28,7 +28,7 @@ export async function* diagnose(
   }
   let linked: LinkedSession;
   try {
-    linked = await LinkedSession.open(options);
+    linked = await LinkedSession.open({ ...options, needsServer: true });
   } catch (error) {
     options.signal.throwIfAborted();
     if (!(error instanceof Failure)) throw error;

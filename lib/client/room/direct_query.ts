@@ -4,18 +4,14 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { HelloSelf } from "../../net/link/hello.ts";
-import { PeerLink } from "../../net/link/peer_link.ts";
-import { systemTimers } from "../../net/link/system_timers.ts";
 import { callPort } from "../../net/paths/direct_dial.ts";
 import type { RememberedWorker } from "../../net/room/known_room.ts";
-import { allowanceAt } from "../../net/room/link_pacing.ts";
-import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { RoomMemory } from "../../net/room/room_memory.ts";
-import { newLinkId, newRequestId } from "../../os/random_ids.ts";
-import { readFromWorker } from "../../protocol/link/link_message.ts";
+import { newLinkId } from "../../os/random_ids.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import { delay } from "./delay.ts";
+import { QueryLink } from "./query_link.ts";
 
 /** Head start of each worker over the next. Lower: more workers are asked in vain. */
 const STAGGER_MS = 150;
@@ -73,55 +69,17 @@ export async function queryDirectly(
 
 /** Settles once its link is closed. */
 async function ask(
-  worker: RememberedWorker,
+  port: RememberedWorker,
   filters: Filters,
   { self, memory: { membership }, signal }: DirectAsker,
 ): Promise<WorkerList> {
-  const id = newLinkId();
-  const failure = (reason: string) =>
-    new Failure("worker_lost", `${workerName(worker.peer_id)}: ${reason}`);
-  const path = await callPort(worker, id, signal);
-  if (path === undefined) throw failure(`no response on port ${worker.port}`);
-  const closed = Promise.withResolvers<string>();
-  let list: WorkerList | undefined;
-  const link: PeerLink = new PeerLink(path, {
-    id,
-    role: "offerer",
-    iceServers: [],
-    self,
-    expectedPeerId: worker.peer_id,
-    allowanceAt,
-    timers: systemTimers,
-    handlers: {
-      signal: () => {},
-      opened: () => {
-        // The worker may have been off when a member was removed.
-        const removals = [...membership.removals];
-        if (removals.length > 0) sendToPeer(link, { type: "members_removed", removals });
-        sendToPeer(link, { type: "query_workers", request_id: newRequestId(), filters });
-      },
-      message: (text) => {
-        const decoded = readFromWorker(text);
-        if (decoded.is !== "message") return;
-        if (decoded.message.type === "members_removed") membership.learn(decoded.message.removals);
-        if (decoded.message.type === "link_pause" && link.hello !== undefined) {
-          allowanceAt(link.hello, self)?.pause(decoded.message.duration_ms);
-        }
-        if (decoded.message.type !== "worker_list") return;
-        list = decoded.message.list;
-        link.close("The request is complete");
-      },
-      data: () => {},
-      closed: closed.resolve,
-    },
-  });
-  const abort = () => link.close("The connection is no longer needed");
-  const cancel = systemTimers.set(ANSWER_MS, () => link.close("The worker did not answer"));
-  signal.addEventListener("abort", abort, { once: true });
-  if (signal.aborted) abort();
-  const reason = await closed.promise;
-  signal.removeEventListener("abort", abort);
-  cancel();
-  if (list === undefined) throw failure(reason);
-  return list;
+  const [id, worker] = [newLinkId(), port.peer_id];
+  const path = await callPort(port, id, signal);
+  if (path === undefined) {
+    throw new Failure("worker_lost", `${workerName(worker)}: no response on port ${port.port}`);
+  }
+  await using link = new QueryLink(path, { id, worker, self, membership });
+  const answer = await link.ask({ type: "query_workers", filters }, { limitMs: ANSWER_MS, signal });
+  if (answer instanceof Failure) throw answer;
+  return answer.list;
 }

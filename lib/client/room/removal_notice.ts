@@ -16,7 +16,7 @@ export async function sendRemovals(
   removals: readonly Removal[],
   options: LinkedOptions,
 ): Promise<PeerId | undefined> {
-  await using linked = await LinkedSession.open(options);
+  await using linked = await LinkedSession.open({ ...options, needsServer: true });
   // Apply them locally first, so that the recipient cannot be a removed worker.
   linked.session.membership.learn(removals);
   return await withAnyWorker(linked, options, async (link) => {

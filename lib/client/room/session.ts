@@ -1,12 +1,14 @@
 /**
- * Keeps a client registered with the signaling server while a command runs. It discovers workers
- * through the admin, and carries the signaling messages of links. If the server is unreachable, it
- * queries the workers directly at their last known ports.
+ * Keeps a client in its room while a command runs. It starts at the workers' last known ports, and
+ * registers with the signaling server once those are not enough. It then discovers workers through
+ * the server, and carries the signaling messages of links. If the server is unreachable, any known
+ * worker may answer.
  */
 
 import { Failure } from "../../base/failure.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { serverSignalMessage } from "../../mesh/links/signal_router.ts";
 import type { HelloSelf } from "../../net/link/hello.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
@@ -20,18 +22,21 @@ import { SignalClient } from "../../net/room/signal_client.ts";
 import { systemClock } from "../../os/clock.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { type LinkSignal, signalOf } from "../../protocol/signal/link_signal.ts";
-import type { FromServer, Presence } from "../../protocol/signal/signal_message.ts";
+import type { FromServer, Presence, ToServer } from "../../protocol/signal/signal_message.ts";
 import type { PortAddress } from "../../protocol/worker/port.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import { AdminQueries } from "./admin_queries.ts";
 import { type DirectAnswer, queryDirectly } from "./direct_query.ts";
+import { DIRECT_LIMITS, type DirectLimits, DirectRoute } from "./direct_route.ts";
 import { fetchWorkers } from "./room_api.ts";
 import { warnIfSlow } from "./slow_server.ts";
 
 /** Workers whose failure is quoted in an error. */
 const REASONS_MAX = 3;
+/** How long the admin's list says who is in the room. Without the server, no arrival is announced. */
+const LISTED_MS = 5 * SECOND_MS;
 /** For each installation, the servers that this process is bypassing and has warned about. */
 const outages = new WeakMap<PeerIdentity, Set<string>>();
 
@@ -41,13 +46,17 @@ export interface SessionOptions {
   readonly identity: PeerIdentity;
   readonly log: Log;
   readonly signal: AbortSignal;
+  /** Whether to register with the server even if the workers could do without it. */
+  readonly needsServer?: boolean;
+  /** Overrides {@linkcode DIRECT_LIMITS}. */
+  readonly directLimits?: DirectLimits;
 }
 
 /** A worker list, and its source. */
 export type Discovery =
   & Answered
   & (
-    /** `admin`: relayed from the elected worker; `server`: the server's own copy, by HTTP. */
+    /** `admin`: from the elected worker; `server`: the server's own copy, by HTTP. */
     | { readonly via: "admin" | "server" }
     | { readonly via: "worker"; readonly worker: PeerId }
   );
@@ -76,7 +85,10 @@ export class Session {
   /** Our membership of the room, and the means to verify that of other peers. */
   readonly membership: RoomMembership;
   readonly #options: SessionOptions;
-  readonly #signaling: SignalClient;
+  /** Exactly one of these two is set, once the session is open. */
+  #direct: DirectRoute | undefined;
+  #signaling: SignalClient | undefined;
+  #directEnded: Promise<void> | undefined;
   readonly #memory: RoomMemory;
   /** The outcome of the first attempt to register: a failure if the server is unavailable. */
   readonly #registered = Promise.withResolvers<Failure | undefined>();
@@ -84,7 +96,7 @@ export class Session {
   readonly #closed = new AbortController();
   /** Why the server is unavailable. `undefined` while registered, and before the first outcome. */
   #outage: Failure | undefined;
-  readonly #questions = new AdminQueries((message) => this.#signaling.send(message));
+  readonly #questions = new AdminQueries((message) => this.#send(message));
   readonly #links = new Map<LinkId, LinkListener>();
   readonly #relay: ServerRelay;
   readonly #mark: string;
@@ -92,6 +104,7 @@ export class Session {
   readonly #near = new Set<PeerId>();
   /** The workers that are registered with the server. */
   readonly #workers = new Set<PeerId>();
+  #listedAt: Instant = -Infinity;
   /** Workers whose direct port this session has connected to. */
   readonly #reached = new Set<PeerId>();
   readonly #leaveListeners = new Set<(peerId: PeerId) => void>();
@@ -108,11 +121,21 @@ export class Session {
     this.#memory = new RoomMemory(room, identity.home, log);
     this.membership = this.#memory.membership;
     this.#roomName = this.#memory.settings.name;
-    this.#relay = new ServerRelay(room, (message) => this.#signaling.send(message));
+    this.#relay = new ServerRelay(room, (message) => this.#send(message));
     this.#mark = machineHash(room.roomId);
     // Each session has its own peer ID, so that two commands of one user do not replace each other.
     this.peerId = newPeerId(identity);
     this.incarnation = systemClock.wallMs();
+    // Nobody may be waiting when the server refuses. Later calls throw `#refusal`.
+    this.#registered.promise.catch((error) => log.write("debug", `Not registered: ${error}`));
+  }
+
+  /** Leaves the direct route for good, and starts to register with the server. */
+  register(): void {
+    if (this.#signaling !== undefined || this.#closed.signal.aborted) return;
+    const { room, identity, log } = this.#options;
+    this.#directEnded = this.#direct?.[Symbol.asyncDispose]();
+    this.#direct = undefined;
     this.#signaling = new SignalClient({
       server: room.server,
       authority: room.authority,
@@ -164,9 +187,24 @@ export class Session {
   }
 
   async #enter(): Promise<void> {
-    const { identity, room } = this.#options;
+    const { identity, room, log, signal, needsServer, directLimits } = this.#options;
     const registered = this.#registered.promise;
-    if (outages.get(identity)?.has(room.server)) {
+    const isBypassed = outages.get(identity)?.has(room.server) ?? false;
+    if (!isBypassed && needsServer !== true && room.registry !== false) {
+      this.#direct = new DirectRoute({
+        ticket: { ...room, machine: identity },
+        memory: this.#memory,
+        log,
+        signal,
+        limits: directLimits ?? DIRECT_LIMITS,
+        newSelf: () => ({ ...this.self, peerId: newPeerId(identity) }),
+        outdated: () => this.register(),
+      });
+      if (await this.#askAdmin({}) !== undefined) return;
+      signal.throwIfAborted();
+    }
+    this.register();
+    if (isBypassed) {
       // A server that drops packets would cost each session of this process the full timeout.
       const direct = this.#query({}).then((answer) => "list" in answer ? undefined : registered);
       if (await Promise.race([registered, direct]) === undefined) return;
@@ -193,16 +231,58 @@ export class Session {
     };
   }
 
+  /** Starts the link `id` at the port of `worker`, if this session is doing without the server. */
+  async callFirst(
+    worker: PeerId,
+    id: LinkId,
+    signal: AbortSignal,
+  ): Promise<LinkBackend | undefined> {
+    return await this.#direct?.call(worker, id, signal);
+  }
+
+  /**
+   * Registers with the server, unless that has been tried. Resolves even if it is unreachable.
+   *
+   * @throws {Failure} If the server refuses.
+   * @throws The signal's reason, if it is aborted.
+   */
+  async reachServer(signal: AbortSignal): Promise<void> {
+    const { identity, room } = this.#options;
+    this.register();
+    // A server that drops packets would cost each session of this process the full timeout.
+    if (outages.get(identity)?.has(room.server)) return;
+    const ended = AbortSignal.any([signal, this.#closed.signal]);
+    ended.throwIfAborted();
+    using _warning = warnIfSlow(this.#options);
+    const aborted = Promise.withResolvers<never>();
+    const abort = () => aborted.reject(ended.reason);
+    ended.addEventListener("abort", abort, { once: true });
+    try {
+      await Promise.race([this.#registered.promise, aborted.promise]);
+    } finally {
+      ended.removeEventListener("abort", abort);
+    }
+  }
+
+  get #isRegistered(): boolean {
+    return this.#signaling?.isRegistered ?? false;
+  }
+
+  #send(message: ToServer): boolean {
+    return this.#signaling?.send(message) ?? false;
+  }
+
   /** Returns the last known port of `worker`, but only while the server is unavailable. */
   directPort(worker: PeerId): PortAddress | undefined {
-    if (this.#signaling.isRegistered || this.#refusal !== undefined) return undefined;
+    if (this.#isRegistered || this.#refusal !== undefined) return undefined;
     return this.#memory.workers.find(({ peer_id }) => peer_id === worker);
   }
 
   /** Records whether this session could connect to the direct port of `worker`. */
   notePort(worker: PeerId, isReachable: boolean): void {
-    if (isReachable) this.#reached.add(worker);
-    else this.#reached.delete(worker);
+    if (isReachable) return void this.#reached.add(worker);
+    this.#reached.delete(worker);
+    this.#memory.noteCall(worker, false);
   }
 
   /** The port of `worker`, if this session has reached it and may start a link there. */
@@ -213,7 +293,7 @@ export class Session {
   /** The port that `worker` announces, if this session may start a link there. */
   callablePort(worker: PeerId): PortAddress | undefined {
     const caller = { pass: this.membership.pass, public_key: this.#options.identity.publicKey };
-    const mayCall = this.#signaling.isRegistered && this.#memory.admitsCaller(caller);
+    const mayCall = this.#isRegistered && this.#memory.admitsCaller(caller);
     return mayCall ? this.#memory.workers.find(({ peer_id }) => peer_id === worker) : undefined;
   }
 
@@ -233,8 +313,8 @@ export class Session {
   }
 
   /**
-   * Lists the workers. Asks the admin through the server, then the server's HTTP API if no admin
-   * answers, or a worker directly if the server is unavailable.
+   * Lists the workers. Asks the admin at its port or through the server, then the server's HTTP API
+   * if no admin answers, or any worker if the server is unavailable.
    *
    * @throws {Failure} If none answers, or this client has lost access to the room.
    * @throws The signal's reason, if it is aborted.
@@ -252,7 +332,10 @@ export class Session {
   async #ask(
     filters: Filters,
   ): Promise<{ list: WorkerList; via: "admin" | "server" } | DirectAnswer & { via: "worker" }> {
-    if (!this.#signaling.isRegistered) {
+    const list = await this.#askAdmin(filters);
+    if (list !== undefined) return { list, via: "admin" };
+    await this.reachServer(this.#options.signal);
+    if (!this.#isRegistered) {
       const answer = await this.#query(filters);
       if ("list" in answer) return { ...answer, via: "worker" };
     }
@@ -265,6 +348,22 @@ export class Session {
       this.probeServer();
       return { ...await this.#askWorkers(filters, error), via: "worker" };
     }
+  }
+
+  async #askAdmin(filters: Filters): Promise<WorkerList | undefined> {
+    const answer = await this.#direct?.ask(filters);
+    if (answer === undefined) return undefined;
+    const { list, report } = answer;
+    this.#roomName = report.room_name;
+    this.#serverVersion = report.server_version;
+    if (this.#direct !== undefined && Object.keys(filters).length === 0) {
+      const living = list.workers.filter(({ alive }) => alive);
+      this.#workers.clear();
+      for (const worker of living) this.#notePeer({ ...worker, role: "worker" });
+      this.#memory.addWorkers(living);
+      this.#listedAt = systemClock.now();
+    }
+    return list;
   }
 
   async #askServer(filters: Filters): Promise<{ list: WorkerList; via: "admin" | "server" }> {
@@ -314,7 +413,7 @@ export class Session {
 
   /** Sends a link's signaling message through the server. Returns false if it is not connected. */
   signal(worker: PeerId, linkId: LinkId, signal: LinkSignal): boolean {
-    return this.#signaling.send(serverSignalMessage(worker, linkId, signal));
+    return this.#send(serverSignalMessage(worker, linkId, signal));
   }
 
   /** The rate limit of the server's relay, or 0 if WebRTC links should not try it. */
@@ -334,7 +433,7 @@ export class Session {
 
   /** Probes the connection to the server, because the network may have changed. */
   probeServer(): void {
-    this.#signaling.doubt();
+    this.#signaling?.doubt();
   }
 
   /** Returns whether the worker reports being on this machine. */
@@ -342,9 +441,10 @@ export class Session {
     return this.#near.has(worker);
   }
 
-  /** Returns whether `worker` is the only one registered with the server. */
+  /** Returns whether `worker` is known to be the only one in the room. */
   isOnlyWorker(worker: PeerId): boolean {
-    return this.#signaling.isRegistered && this.#workers.size === 1 && this.#workers.has(worker);
+    const isCurrent = this.#isRegistered || systemClock.now() - this.#listedAt < LISTED_MS;
+    return isCurrent && this.#workers.size === 1 && this.#workers.has(worker);
   }
 
   /** Subscribes to the server's messages about a link. Returns a function that unsubscribes. */
@@ -369,7 +469,8 @@ export class Session {
     this.#closed.abort(new Failure("protocol", "The session ended before a response arrived"));
     this.#questions.close();
     await this.#relay.dispose();
-    await this.#signaling.stop();
+    await (this.#directEnded ??= this.#direct?.[Symbol.asyncDispose]());
+    await this.#signaling?.stop();
   }
 
   #onMessage(message: FromServer): void {
@@ -417,7 +518,7 @@ export class Session {
     }
   }
 
-  #notePeer({ peer_id, role, metadata }: Presence): void {
+  #notePeer({ peer_id, role, metadata }: Pick<Presence, "peer_id" | "role" | "metadata">): void {
     if (role === "worker") this.#workers.add(peer_id);
     if (isOnMachine(metadata, this.#mark)) this.#near.add(peer_id);
     else this.#near.delete(peer_id);

@@ -11,10 +11,12 @@ import { callPort, dialPort } from "../../net/paths/direct_dial.ts";
 import { RelaySwitch } from "../../net/paths/relay_switch.ts";
 import { allowanceAt } from "../../net/room/link_pacing.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
+import { NOT_ADMITTED } from "../../net/room/room_memory.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newLinkId } from "../../os/random_ids.ts";
 import { type FromWorker, readFromWorker } from "../../protocol/link/link_message.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
+import { INVITE_REVOKED } from "../../protocol/member/removal.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import { Keepalive } from "./keepalive.ts";
@@ -110,6 +112,7 @@ export class WorkerLink {
   ): Promise<WorkerLink> {
     const redialled = await WorkerLink.#redial(worker, session, handlers, options);
     if (redialled !== undefined) return redialled;
+    await session.reachServer(options.signal);
     const port = options.callsPort === true ? session.callablePort(worker) : undefined;
     if (port === undefined) {
       return await WorkerLink.#negotiate(worker, backend, session, handlers, options);
@@ -184,24 +187,27 @@ export class WorkerLink {
     this.#relaySwitch.expect(remainingBytes);
   }
 
-  /** Skips the WebRTC negotiation, which each task of a batch would otherwise repeat. */
+  /** Starts at a known port, which needs neither the server nor a WebRTC negotiation. */
   static async #redial(
     worker: PeerId,
     session: Session,
     handlers: WorkerLinkHandlers,
     options: WorkerLinkOptions,
   ): Promise<WorkerLink | undefined> {
-    const port = handlers.portOffered === undefined ? session.reachedPort(worker) : undefined;
-    if (port === undefined) return undefined;
+    if (handlers.portOffered !== undefined) return undefined;
+    const port = session.reachedPort(worker);
     const how = { ...options, limitMs: REDIAL_MS, isNear: false, id: newLinkId() };
     const limit = AbortSignal.any([options.signal, AbortSignal.timeout(REDIAL_MS)]);
     try {
-      const path = await callPort(port, how.id, limit);
+      const path = port === undefined
+        ? await session.callFirst(worker, how.id, options.signal)
+        : await callPort(port, how.id, limit);
       if (path !== undefined) return await WorkerLink.#dial(worker, path, session, handlers, how);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
     }
     options.signal.throwIfAborted();
+    if (port === undefined) return undefined;
     options.log.write("debug", `The direct port of ${worker} no longer answers`);
     session.notePort(worker, false);
     return undefined;
@@ -260,6 +266,10 @@ export class WorkerLink {
           session.askRelay(worker, id),
         closed: (reason) => {
           stopListening();
+          // Only the server can say whether this client is still a member.
+          if ([INVITE_REVOKED, NOT_ADMITTED].some((text) => reason.includes(text))) {
+            session.register();
+          }
           abortSignal.removeEventListener("abort", abort);
           const failure = new Failure("worker_lost", `Connection to ${worker} closed: ${reason}`);
           dialled.reject(failure);

@@ -16,6 +16,8 @@ const knownWorkerSchema = portAddressSchema.extend({
   peer_id: peerIdSchema,
   /** Days since 1970. A finer time would rewrite the file on every command. */
   seen_day: z.int(),
+  /** Consecutive calls that this port has not answered in time, and when the last one was. */
+  missed: z.object({ count: z.int().min(1), at_ms: z.number() }).optional(),
 });
 /** A worker's last known port. */
 export type RememberedWorker = z.infer<typeof knownWorkerSchema>;
@@ -32,6 +34,10 @@ const knownRoomSchema = z.object({
     pass: passSchema.optional(),
   })),
   workers: z.array(knownWorkerSchema),
+  /** The admin at the last registration, if it can answer in place of the server. */
+  admin: peerIdSchema.optional(),
+  /** When the server last listed the removals, in minutes since 1970. */
+  checked_minute: z.int().optional(),
   members: memberListSchema,
 });
 /** What this computer last knew of a room. */

@@ -24,6 +24,8 @@ const CHARACTERS_FOR_ONE = 16 * 1024;
  */
 const COSTS: Readonly<Partial<Record<LinkMessage["type"], number>>> = {
   query_workers: 50,
+  // Every command starts with one. This allows a machine the rate that the server allows an address.
+  query_room: 5,
   state_request: 50,
   watch: 50,
   hold_request: 50,

@@ -20,12 +20,14 @@ import { LinkStats } from "./link_stats.ts";
 import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import type { MeshRunner } from "./mesh_runner.ts";
 import { inputOf } from "./node_input.ts";
+import type { ServerStanding } from "./server_standing.ts";
 
 export interface LinkDispatchParts {
   readonly reader: LinkReader;
   readonly hub: LinkHub;
   readonly runner: MeshRunner;
   readonly handlers: MeshPeerHandlers;
+  readonly standing: ServerStanding;
   /** Handles removals that a peer has forwarded. */
   learn(removals: readonly Removal[]): void;
 }
@@ -68,6 +70,8 @@ export class LinkDispatch {
     if (message.type === "progress_query") return handlers.progress?.(link, message);
     if (message.type === "link_query") return this.#linkStats.answer(link);
     if (message.type === "link_pong") return this.#linkStats.ponged(link);
+    const report = message.type === "query_room" ? this.#parts.standing.report : undefined;
+    if (report !== undefined) sendToPeer(link, report);
     runner.push(inputOf(message, { linkId: link.id, hello }, systemClock.wallMs()));
   }
 }

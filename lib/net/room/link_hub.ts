@@ -29,6 +29,7 @@ import type { ServerRelay } from "../paths/server_relay.ts";
 import { WorkerRelay } from "../paths/worker_relay.ts";
 import { allowanceAt } from "./link_pacing.ts";
 import { sendToPeer } from "./link_sending.ts";
+import { NOT_ADMITTED } from "./room_memory.ts";
 
 /**
  * How long a worker still counts as busy after a client's last data frame. Lower: pauses in an
@@ -61,8 +62,6 @@ const TICKETS_MAX = 64;
 const CALLS_MAX = 64;
 /** The timeout for a call's handshake. */
 const CALL_MS = 10 * SECOND_MS;
-const NOT_ADMITTED =
-  "This worker has no record that the server admitted this computer with its invite";
 
 export class LinkHub {
   readonly #backend: LinkBackend;

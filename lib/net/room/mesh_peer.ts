@@ -37,6 +37,7 @@ import { outageFailure, registrationFailure } from "./registration.ts";
 import { propagateRemovals } from "./removal_propagation.ts";
 import type { RoomMembership } from "./room_membership.ts";
 import { RoomMemory } from "./room_memory.ts";
+import { ServerStanding } from "./server_standing.ts";
 import { SignalClient } from "./signal_client.ts";
 import { redialWorkers } from "./worker_redial.ts";
 
@@ -155,7 +156,9 @@ export class MeshPeer {
       superseded: (message) => this.#superseded(message),
       stepped: () => options.handlers.stepped?.(),
     });
+    const standing = new ServerStanding(peerId, () => this.#signaling.isRegistered);
     this.#dispatch = new LinkDispatch({
+      standing,
       reader: this.#reader,
       hub: this.#hub,
       runner: this.#runner,
@@ -178,6 +181,7 @@ export class MeshPeer {
       handlers: {
         received: (message) => {
           memory.hear(message);
+          standing.hear(message);
           if (message.type === "peer_joined") this.#memberSync.joined(message.peer.peer_id);
           if (message.type === "members_removed") return this.#learn(message.removals);
           if (message.type === "link_relayed") {

@@ -15,7 +15,16 @@ interface Sender {
 /** The client messages that concern the room. */
 type RoomRequest = Extract<
   FromClient,
-  { type: "query_workers" | "forget_workers" | "watch" | "unwatch" | "queue_join" | "queue_leave" }
+  {
+    type:
+      | "query_workers"
+      | "query_room"
+      | "forget_workers"
+      | "watch"
+      | "unwatch"
+      | "queue_join"
+      | "queue_leave";
+  }
 >;
 
 /**
@@ -27,6 +36,7 @@ export function inputOf(message: RoomRequest, { linkId, hello }: Sender, wallMs:
   const { peer_id: peerId } = hello;
   const pass = hello.pass && shownPass(hello.pass);
   switch (message.type) {
+    case "query_room":
     case "query_workers": {
       const { request_id: requestId, filters } = message;
       return { type: "asked", asker: { by: "link", peerId, linkId }, requestId, filters };

@@ -3,7 +3,7 @@
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import type { Log } from "../../base/log.ts";
-import { DAY_MS, SECOND_MS } from "../../base/time.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import { termsOf } from "../../protocol/member/invite_role.ts";
@@ -11,6 +11,7 @@ import { type MemberList, mergeMembers, signedMembers } from "../../protocol/mem
 import { roomKeyOf } from "../../protocol/member/room_key.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
 import type { FromServer } from "../../protocol/signal/signal_message.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
 import { ADDRESSES_MAX, portOf } from "../../protocol/worker/port.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import type { RoomAccess } from "../../settings/config.ts";
@@ -22,7 +23,22 @@ import { RoomMembership } from "./room_membership.ts";
 const ADMISSIONS_MAX = 8;
 /** Until an absent worker is forgotten. Higher: more addresses are dialed in vain. */
 const WORKER_DAYS = 30;
+/**
+ * How long a port is skipped after one and two missed calls; after more, for an hour. Lower: a laptop behind NAT waits
+ * for it more often; higher: a worker that was only busy sends its clients to the server for longer.
+ */
+const SKIP_MS = [30 * SECOND_MS, 5 * MINUTE_MS] as const;
+/**
+ * How long the remembered removals count as current. Higher: a removed worker can keep its clients
+ * for longer; lower: more requests to the server.
+ */
+const CHECK_MINUTES = 10;
 const LOOPBACK = "127.0.0.1";
+/** Why a worker closes a call that {@linkcode RoomMemory.admitsCaller} rejects. */
+export const NOT_ADMITTED =
+  "This worker has no record that the server admitted this computer with its invite";
+
+type Welcome = Extract<FromServer, { type: "registered_auth" }>;
 
 /** One peer's memory of its room. */
 export class RoomMemory {
@@ -36,6 +52,7 @@ export class RoomMemory {
   #wasAdmitted: boolean;
   /** The same for any server, because a room can be restored at another address. */
   #isMember: boolean;
+  #isRefused = false;
 
   /** @param home The installation folder. Without one, the memory ends with the process. */
   constructor(room: RoomAccess, home: string | undefined, log: Log) {
@@ -80,6 +97,45 @@ export class RoomMemory {
     return this.#wasAdmitted ? this.#known?.workers ?? [] : [];
   }
 
+  /** The admin's port, if it is worth calling before the server. */
+  get adminPort(): RememberedWorker | undefined {
+    const admin = this.#known?.admin;
+    return admin === undefined ? undefined : this.promptPort(admin);
+  }
+
+  /** The port of `worker`, unless it has recently missed a call. */
+  promptPort(worker: PeerId): RememberedWorker | undefined {
+    return this.workers.find((one) => one.peer_id === worker && !isSkipped(one));
+  }
+
+  /** Records whether the port of `worker` has answered a call in time. */
+  noteCall(worker: PeerId, isAnswered: boolean): void {
+    if (!this.#wasAdmitted) return;
+    const noted = (one: RememberedWorker): RememberedWorker => {
+      if (isAnswered) return { ...one, missed: undefined };
+      // Concurrent calls count once.
+      if (isSkipped(one)) return one;
+      const count = (one.missed?.count ?? 0) + 1;
+      return { ...one, missed: { count, at_ms: systemClock.wallMs() } };
+    };
+    this.#update((room) => ({
+      ...room,
+      workers: room.workers.map((one) => one.peer_id === worker ? noted(one) : one),
+    }));
+  }
+
+  /** Whether the server has listed the removals recently, to any process of this installation. */
+  get isChecked(): boolean {
+    const ageMinutes = currentMinute() - (this.#known?.checked_minute ?? -Infinity);
+    return ageMinutes >= 0 && ageMinutes < CHECK_MINUTES;
+  }
+
+  /** Adds the member list that the server has just sent. */
+  checked(list: MemberList): void {
+    this.addMembers(list);
+    this.#update((room) => ({ ...room, checked_minute: currentMinute() }));
+  }
+
   /** The invites, their machines and the removals, as far as this computer knows them. */
   get members(): MemberList {
     return this.#known?.members ?? { passes: [], removals: [] };
@@ -103,6 +159,7 @@ export class RoomMemory {
   /** Records that the server has permanently refused this invite. */
   refused(): void {
     this.#isMember = false;
+    this.#isRefused = true;
     if (!this.#wasAdmitted) return;
     this.#wasAdmitted = false;
     this.#update((room) => ({ ...room, admissions: this.#otherAdmissions(room) }));
@@ -123,7 +180,10 @@ export class RoomMemory {
         // This machine may lose its network, or get another address.
         const local = isOnMachine(metadata, this.#mark) ? [LOOPBACK] : [];
         const addresses = [...new Set([...local, ...port.addresses])].slice(0, ADDRESSES_MAX);
-        workers.set(peer_id, { ...port, addresses, peer_id, seen_day });
+        const before = workers.get(peer_id);
+        const isSame = before?.port === port.port && before.addresses.join() === addresses.join();
+        const missed = isSame ? before.missed : undefined;
+        workers.set(peer_id, { ...port, addresses, peer_id, seen_day, missed });
       }
       const recent = [...workers.values()].filter((one) => seen_day - one.seen_day <= WORKER_DAYS)
         .reverse().sort((one, other) => other.seen_day - one.seen_day);
@@ -144,6 +204,7 @@ export class RoomMemory {
    * a limited or expired invite works only on those that it is known to have admitted.
    */
   admitsCaller({ pass, public_key }: Pick<Hello, "pass" | "public_key">): boolean {
+    if (this.#isRefused) return false;
     if (pass === undefined) return true;
     const isCurrent = (termsOf(pass).expires_at ?? Infinity) * SECOND_MS > systemClock.wallMs();
     if (pass.uses === null && isCurrent) return true;
@@ -152,7 +213,8 @@ export class RoomMemory {
     );
   }
 
-  #admitted(message: Extract<FromServer, { type: "registered_auth" }>): void {
+  #admitted(message: Welcome): void {
+    this.#isRefused = false;
     this.membership.entered(message);
     if (!this.membership.isProven) return;
     this.#isMember = true;
@@ -162,6 +224,8 @@ export class RoomMemory {
       ...room,
       name: message.room_name,
       max_workers: message.max_workers,
+      admin: answeringAdmin(message),
+      checked_minute: currentMinute(),
       admissions: [admission, ...this.#otherAdmissions(room)].slice(0, ADMISSIONS_MAX),
     }));
     this.addWorkers(message.peers.filter(({ role }) => role === "worker"));
@@ -176,4 +240,20 @@ export class RoomMemory {
   #update(change: (room: KnownRoom) => KnownRoom): void {
     this.#file.update(this.membership.roomKey, change);
   }
+}
+
+function answeringAdmin({ peers, admin_peer_id, has_standalone }: Welcome): PeerId | undefined {
+  if (has_standalone !== false) return undefined;
+  const admin = peers.find(({ peer_id }) => peer_id === admin_peer_id);
+  return admin && isCapable(admin.metadata, "room_queries") ? admin.peer_id : undefined;
+}
+
+function isSkipped({ missed }: RememberedWorker): boolean {
+  if (missed === undefined) return false;
+  const ageMs = systemClock.wallMs() - missed.at_ms;
+  return ageMs >= 0 && ageMs < (SKIP_MS[missed.count - 1] ?? HOUR_MS);
+}
+
+function currentMinute(): number {
+  return Math.floor(systemClock.wallMs() / MINUTE_MS);
 }

@@ -22,7 +22,11 @@ import {
   type CopyFromWorker,
   copyFromWorkerSchema,
 } from "./copy_message.ts";
-import { workerListMessageSchema, workerQuerySchema } from "./directory_message.ts";
+import {
+  serverReportSchema,
+  workerListMessageSchema,
+  workerQuerySchema,
+} from "./directory_message.ts";
 import { diskQuerySchema, diskReportSchema } from "./disk_message.ts";
 import {
   jobAliveSchema,
@@ -73,6 +77,7 @@ export type FromClient = z.infer<typeof fromClientSchema>;
 /** From a worker to a client. */
 export const fromWorkerSchema = z.discriminatedUnion("type", [
   workerListMessageSchema,
+  serverReportSchema,
   recordFromWorkerSchema,
   watchFromWorkerSchema,
   progressReportSchema,
@@ -113,6 +118,7 @@ export const linkMessageSchema: z.ZodType<LinkMessage> = z.discriminatedUnion("t
   recordMessageSchema,
   workerQuerySchema,
   workerListMessageSchema,
+  serverReportSchema,
   watchFromClientSchema,
   watchFromWorkerSchema,
   progressQuerySchema,

@@ -169,6 +169,8 @@ export const fromServerSchema = z.discriminatedUnion("type", [
      * workers.
      */
     registry: z.boolean().optional(),
+    /** Whether a worker has opted out of the registry, so that only the server lists it. Older servers omit it. */
+    has_standalone: z.boolean().optional(),
     /** The room's display name, if it has one. */
     room_name: z.string().max(200).optional(),
     /** The pass of the peer's invite. Absent for the owner's invite. */
@@ -182,6 +184,8 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     /** The server's `SOFTWARE_VERSION`, for display only. Older servers omit it. */
     version: z.string().min(1).max(64).optional(),
   }),
+  /** Updates `has_standalone`. Sent only to workers with the capability `room_queries`. */
+  z.object({ type: z.literal("standalone_changed"), has_standalone: z.boolean() }),
   z.object({ type: z.literal("peer_joined"), peer: presenceSchema }),
   z.object({
     type: z.literal("peer_left"),

@@ -16,6 +16,7 @@ const CAPABILITIES = "capabilities";
  * - `copies`: runs movable jobs, keeps copies of others' jobs, and fetches files from other
  *   workers.
  * - `dial_back`: connects to a port that a client announces.
+ * - `room_queries`: answers `query_room`, and understands the server's `standalone_changed`.
  * - `snapshots`: drops a worker's history when that worker compacts it.
  * - `video_sources`: verifies the videos on its mounts by content or shape.
  * - `tasks`: keeps tasks from their submission, and lets keepers collect its runs.
@@ -31,6 +32,7 @@ export type Capability =
   | "progress"
   | "records"
   | "dial_back"
+  | "room_queries"
   | "copies"
   | "video_sources"
   | "tasks"
@@ -48,6 +50,7 @@ const KNOWN: readonly Capability[] = [
   "progress",
   "records",
   "dial_back",
+  "room_queries",
   "copies",
   "snapshots",
   "video_sources",

@@ -21,7 +21,7 @@ export class Process {
     name: string,
     incarnation: number,
     { disksAsked, ...more }:
-      & Partial<Pick<MeshPeerOptions, "doing" | "port" | "log">>
+      & Partial<Pick<MeshPeerOptions, "doing" | "port" | "log" | "metadata">>
       & Pick<MeshPeerHandlers, "disksAsked"> = {},
   ) {
     this.peer = new MeshPeer(backend, {
