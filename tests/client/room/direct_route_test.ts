@@ -57,9 +57,11 @@ class Scene {
     const metadata = { tags: [], properties: isCapable ? capabilityProperties() : {} };
     const identity = temporaryIdentity();
     const worker = new Process(room, this.backend, identity, name, 1, { port, metadata });
-    this.held.defer(() => worker.peer.leave());
+    let left: Promise<void> | undefined;
+    const leave = () => left ??= worker.peer.leave();
+    this.held.defer(leave);
     await until(name, () => worker.isRegistered);
-    return { peerId: identity.peerIdOf(name), leave: () => worker.peer.leave() };
+    return { peerId: identity.peerIdOf(name), leave };
   }
 
   async open(more: Partial<SessionOptions> = {}): Promise<Session> {
