@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { fixture } from "../fixtures/fixture.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { assertWhole, trained } from "./harness/training_outcome.ts";
@@ -28,7 +29,9 @@ Deno.test("e2e: a mesh mixes both backends, and serves a client of each", () =>
     const file = await stage.package();
     for (const [worker, rtc] of [[first, "werift"], [second, "auto"]] as const) {
       const args = ["--runner", "demo", "--rtc", rtc, "--worker", worker.peerId];
-      const job = trained(await endsWith(stage.train(file, args), 0));
+      // A computer that knows the worker's port would skip WebRTC.
+      const laptop = { SLEAP_RTC_HOME: join(stage.folder, `laptop-${rtc}`) };
+      const job = trained(await endsWith(stage.train(file, args, laptop), 0));
       assert.equal(job.worker, worker.peerId);
       await assertWhole(stage, job);
       await Deno.remove(stage.results, { recursive: true });

@@ -23,7 +23,8 @@ function becomes(stage: Stage, status: string): Promise<unknown> {
 
 Deno.test("e2e: Ctrl-C during the upload frees the worker", () =>
   onStage("werift", async (stage) => {
-    await stage.worker("gpu");
+    // Over TCP, the upload could end before the signal arrives.
+    await stage.worker("gpu", ["--runner", "demo", "--no-direct"]);
     const file = await stage.package();
     // HDF5 ignores the bytes after its last block, but they are still uploaded.
     await Deno.truncate(file, LARGE_BYTES);

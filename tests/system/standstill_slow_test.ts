@@ -1,6 +1,7 @@
 /** Tests that commands report which server or worker they are waiting for before they time out. */
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { endsWith, onStage } from "./harness/stage.ts";
 
 const PATIENCE_MS = 30_000;
@@ -11,7 +12,9 @@ Deno.test("e2e: a command names a paused server or worker, and continues when it
     const { server } = stage.lab;
     const labels = await stage.package();
     server.signal("SIGSTOP");
-    const client = stage.train(labels, ["--runner", "demo", "--epochs", "500"]);
+    // A computer that knows the worker would not need the server.
+    const laptop = { SLEAP_RTC_HOME: join(stage.folder, "laptop") };
+    const client = stage.train(labels, ["--runner", "demo", "--epochs", "500"], laptop);
     const told = (name: string) => client.line(({ event }) => event === name, name, PATIENCE_MS);
     const slow = await told("server_slow").finally(() => server.signal("SIGCONT"));
     assert.match(String(slow["message"]), /^No response from http.*sleap-rtc doctor/);

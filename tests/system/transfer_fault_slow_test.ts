@@ -87,7 +87,8 @@ for (const [victim, rtc, rtcThen] of cases) {
 
 Deno.test("e2e: a worker that is killed during an upload receives the rest after a restart", () =>
   onStage("werift", async (stage) => {
-    const worker = await stage.worker("gpu");
+    // Over TCP, the upload could end before the signal arrives.
+    const worker = await stage.worker("gpu", ["--runner", "demo", "--no-direct"]);
     const file = await stage.package();
     // HDF5 ignores the bytes after its last block, but they are still uploaded.
     await Deno.truncate(file, BYTES);

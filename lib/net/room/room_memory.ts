@@ -24,8 +24,9 @@ const ADMISSIONS_MAX = 8;
 /** Until an absent worker is forgotten. Higher: more addresses are dialed in vain. */
 const WORKER_DAYS = 30;
 /**
- * How long a port is skipped after one and two missed calls; after more, for an hour. Lower: a laptop behind NAT waits
- * for it more often; higher: a worker that was only busy sends its clients to the server for longer.
+ * How long a port is skipped after one and two missed calls; after more, for an hour. Lower: a
+ * laptop behind NAT waits for it more often; higher: a worker that was only busy sends its clients
+ * to the server for longer.
  */
 const SKIP_MS = [30 * SECOND_MS, 5 * MINUTE_MS] as const;
 /**

@@ -86,8 +86,12 @@ export class Stage implements AsyncDisposable {
   }
 
   /** Starts `train` with `--json` and the results in the folder `results`. */
-  train(file: string, args: readonly string[] = ["--runner", "demo"]): Program {
-    return this.lab.start(["train", file, "--json", "--output", this.results, ...args]);
+  train(
+    file: string,
+    args: readonly string[] = ["--runner", "demo"],
+    env: Readonly<Record<string, string>> = {},
+  ): Program {
+    return this.lab.start(["train", file, "--json", "--output", this.results, ...args], env);
   }
 
   /** Where {@linkcode Stage.train} puts results. */
