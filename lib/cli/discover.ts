@@ -46,7 +46,7 @@ const parser = merge(
   }),
   object({
     from: optional(option("--from", nameValue("WORKER"), {
-      description: message`Ask this worker directly (default: ask through the server)`,
+      description: message`Ask this worker directly (default: the one that coordinates the room)`,
     })),
     watch: withDefault(
       flag("-w", "--watch", { description: message`Show changes until Ctrl-C` }),

@@ -16,6 +16,9 @@ const SOON_MS = 30_000;
 const TAKEN_BACK = /was revoked|owner has revoked/;
 
 const invitedSchema = z.object({ invite: z.string() });
+const membersSchema = z.object({
+  members: z.array(z.object({ name: z.string(), here: z.array(z.string()) })),
+});
 const kickedSchema = z.object({ removed: z.array(z.string()), told: z.string().nullable() });
 
 /** Runs a command as the room's owner, and returns its decoded output. */
@@ -90,8 +93,13 @@ Deno.test("e2e: a kicked member loses their jobs and links, and cannot rejoin", 
     const [busy] = (await discover(stage)).workers;
     assert.equal(busy?.current_job?.pass?.name, "ann");
 
-    const { told } = await owner(stage, ["room", "kick", "ann"], kickedSchema);
+    // Only the worker knows of a client that has gone straight to it.
+    const { members } = await owner(stage, ["room", "members"], membersSchema);
+    assert.equal(members.find(({ name }) => name === "ann")?.here.length, 2);
+
+    const { told, removed } = await owner(stage, ["room", "kick", "ann"], kickedSchema);
     assert.equal(told, gpu.peerId);
+    assert.ok(removed.length >= 3, `Expected a worker and two commands, got ${removed}`);
     await next.line(started, "that it has its turn", SOON_MS);
     for (const program of [running, queued, server]) {
       assert.match(failed(await endsWith(program, 5)).message, TAKEN_BACK);

@@ -10,6 +10,7 @@ import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
 import { ownedRoomAccess, roomOwner } from "./owned_room.ts";
+import { findAttendance } from "./room_links.ts";
 import { notifiedText, type NotifiedWorker, notifyWorkersOfRemovals } from "./worker_notice.ts";
 
 /** Removes the named members. */
@@ -20,7 +21,9 @@ export async function kick(given: RoomActionFlags, io: Io): Promise<number> {
     );
   }
   const room = await ownedRoomAccess(given, io);
-  const { removals, peers, failure } = await (await roomOwner(room, io)).revokeMembers(given.names);
+  const owner = await roomOwner(room, io);
+  const { removals, peers, failure } = await owner
+    .revokeMembers(given.names, (members) => findAttendance(members, room, given, io));
   const notified = await notifyWorkersOfRemovals(removals, room, given, io);
   const names = given.names.map(cleanText).join(", ");
   if (failure !== undefined) throw partialRemovalError(names, failure, notified);

@@ -3,9 +3,10 @@
 import { SILENT_LOG } from "../../base/log.ts";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import type { Attendance, ConnectedPeer } from "../../client/room/linked_clients.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
-import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import { isRevoked } from "../../protocol/member/removal.ts";
+import { bindingIn } from "../../protocol/name/identity.ts";
 import { clientName, workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -13,6 +14,7 @@ import type { Io } from "../terminal/io.ts";
 import { tableLines } from "../view/table.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
 import { memberAccess } from "./owned_room.ts";
+import { findAttendance } from "./room_links.ts";
 
 /** Prints each invite with its connected computers, and returns the exit code. */
 export async function members(given: RoomActionFlags, io: Io): Promise<number> {
@@ -20,8 +22,9 @@ export async function members(given: RoomActionFlags, io: Io): Promise<number> {
   const { RoomMemory } = await import("../../net/room/room_memory.ts");
   const { installationFolder } = await import("../../settings/config.ts");
   const room = await memberAccess(given, io);
-  const found = await fetchMembers(room, io.interruption());
-  new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(found);
+  const listed = await fetchMembers(room, io.interruption());
+  new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(listed);
+  const found = await findAttendance(listed, room, given, io);
   if (given.json) io.out(jsonText({ members: memberFacts(found) }));
   else for (const line of memberLines(found, io)) io.out(line);
   return EXIT.ok;
@@ -40,17 +43,17 @@ interface MemberFacts {
 }
 
 /** Returns a row per invite with the peers that use it. Peers without an invite are the owner's. */
-function memberFacts({ passes, removals, present }: RoomMembers): readonly MemberFacts[] {
-  const nameOf = ({ peer_id, role }: RoomMembers["present"][number]) =>
+function memberFacts({ passes, removals, present }: Attendance): readonly MemberFacts[] {
+  const nameOf = ({ peer_id, role }: ConnectedPeer) =>
     role === "worker" ? workerName(peer_id) : clientName(peer_id);
   // Each running command is a separate peer, so names can repeat.
-  const namesOf = (peers: RoomMembers["present"]) => [...new Set(peers.map(nameOf))];
-  const invited = new Set(passes.map(({ pass }) => pass.key));
+  const namesOf = (peers: readonly ConnectedPeer[]) => [...new Set(peers.map(nameOf))];
+  const invited = new Set<string | undefined>(passes.map(({ pass }) => pass.key));
   const owners = present.filter(({ member_key }) => !invited.has(member_key));
   const owner = {
     name: "(the owner)",
     role: "owner" as const,
-    machines: new Set(owners.map(({ machine_key }) => machine_key)).size,
+    machines: new Set(owners.map(({ peer_id }) => bindingIn(peer_id))).size,
     machines_max: null,
     made_at: null,
     expires_at: null,
@@ -73,7 +76,7 @@ function memberFacts({ passes, removals, present }: RoomMembers): readonly Membe
 }
 
 /** Formats the members as a table, omitting revoked invites that have no members left. */
-function memberLines(found: RoomMembers, io: Io): readonly string[] {
+function memberLines(found: Attendance, io: Io): readonly string[] {
   const day = (seconds: number | null) =>
     seconds === null ? "-" : new Date(seconds * SECOND_MS).toISOString().slice(0, 10);
   const all = memberFacts(found);

@@ -1,6 +1,8 @@
 /** Sets up links to a room's workers for commands that do not involve a job. */
 
+import type { Attendance } from "../../client/room/linked_clients.ts";
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { linkSettings } from "../option/link_setting.ts";
 import { openLog } from "../option/log_option.ts";
@@ -32,4 +34,16 @@ export async function withRoomLinks<T>(
   } finally {
     stop();
   }
+}
+
+/** Completes the server's list of connected peers with the clients that only the workers know of. */
+export async function findAttendance(
+  members: RoomMembers,
+  room: RoomAccess,
+  given: RoomActionFlags,
+  io: Io,
+): Promise<Attendance> {
+  if (!members.present.some(({ role }) => role === "worker")) return members;
+  const { addLinkedClients } = await import("../../client/room/linked_clients.ts");
+  return await withRoomLinks(room, given, io, (options) => addLinkedClients(members, options));
 }

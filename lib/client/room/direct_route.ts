@@ -84,7 +84,10 @@ export class DirectRoute implements AsyncDisposable {
   /** Starts the link `id` at the port of `worker`, if that is known and answers promptly. */
   async call(worker: PeerId, id: LinkId, signal: AbortSignal): Promise<LinkBackend | undefined> {
     const port = this.#options.memory.promptPort(worker);
-    return port && await this.#call(port, id, signal);
+    if (port === undefined) return undefined;
+    // The admin would otherwise report this session as two clients.
+    if (worker === this.#link?.worker) await this.#inTurn(() => this.#closeLink());
+    return await this.#call(port, id, signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -72,6 +72,10 @@ export class QueryLink implements AsyncDisposable {
     });
   }
 
+  get worker(): PeerId {
+    return this.#options.worker;
+  }
+
   /** Whether the link is open, to a worker that is not known to be removed. */
   get isUsable(): boolean {
     const { hello } = this.#link;

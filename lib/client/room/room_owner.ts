@@ -15,13 +15,20 @@ import { encodeTerms, type InviteTerms } from "../../protocol/member/invite_role
 import { missingMembers, type RoomMembers } from "../../protocol/member/member_list.ts";
 import { type Pass, signPass } from "../../protocol/member/pass.ts";
 import { EVERYONE } from "../../protocol/member/person.ts";
-import { isRevoked, type Removal, signRemoval } from "../../protocol/member/removal.ts";
+import {
+  isPeerRevoked,
+  isRevoked,
+  type Removal,
+  signRemoval,
+} from "../../protocol/member/removal.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
+import { ownsPeerId } from "../../protocol/name/identity.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { newRoomSecret } from "../../settings/credentials.ts";
+import type { Attendance } from "./linked_clients.ts";
 import { restoreRoom } from "./room_api.ts";
 
 /** The name, use limit, role and expiry of an invite. */
@@ -145,17 +152,27 @@ export class RoomOwner {
    * Removes members by invite name, or single machines by peer name. Removing a machine also closes
    * its invite to new machines. Otherwise it could rejoin with a new key.
    *
+   * @param addClients Adds the connected peers that the server does not know of.
    * @throws {Failure} If a name is unknown, or the server does not return the members.
    */
-  async revokeMembers(names: readonly string[]): Promise<RemovalOutcome> {
-    const members = await this.members().catch((cause) => {
+  async revokeMembers(
+    names: readonly string[],
+    addClients?: (members: RoomMembers) => Promise<Attendance>,
+  ): Promise<RemovalOutcome> {
+    const registered = await this.members().catch((cause) => {
       if (!(cause instanceof Failure)) throw cause;
       throw new Failure(cause.kind, `Nobody was removed. ${cause.message}`, { cause });
     });
+    const members = await addClients?.(registered) ?? registered;
     // Resolve all names first, so that a typo changes nothing.
     const facts = names.flatMap((name) => removalsOf(name, members));
     const at = nowSeconds();
-    return await this.#remove(facts.map((each) => ({ ...each, at })));
+    const outcome = await this.#remove(facts.map((each) => ({ ...each, at })));
+    const removed = members.present.filter(({ peer_id: client_id, member_key }) => {
+      const pass = members.passes.find(({ pass }) => pass.key === member_key)?.pass;
+      return isPeerRevoked({ client_id, pass }, outcome.removals);
+    }).map(({ peer_id }) => peer_id);
+    return { ...outcome, peers: [...new Set([...outcome.peers, ...removed])] };
   }
 
   /**
@@ -199,7 +216,7 @@ export class RoomOwner {
 }
 
 /** Returns the invites for `name` that still admit any machine. */
-function invitesFor(name: string, { passes, removals }: RoomMembers): RoomMembers["passes"] {
+function invitesFor(name: string, { passes, removals }: Attendance): Attendance["passes"] {
   return passes.filter(({ pass, machines }) =>
     decodeNames(pass.name).normalize() === decodeNames(name).normalize() &&
     [pass.key, ...machines.map(({ key }) => key)].some((key) => !isRevoked(key, pass, removals))
@@ -209,7 +226,7 @@ function invitesFor(name: string, { passes, removals }: RoomMembers): RoomMember
 /** Returns the removals for `name`, which names either invites or a connected machine. */
 function removalsOf(
   name: string,
-  members: RoomMembers,
+  members: Attendance,
 ): readonly Pick<Removal, "key" | "staying">[] {
   const { passes, removals, present } = members;
   const invites = invitesFor(name, members);
@@ -233,7 +250,7 @@ function removalsOf(
     );
   }
   const staying = invite.machines.map(({ key }) => key)
-    .filter((key) => key !== machine.machine_key && !isRevoked(key, invite.pass, removals));
+    .filter((key) => !ownsPeerId(key, machine.peer_id) && !isRevoked(key, invite.pass, removals));
   return [{ key: invite.pass.key, staying }];
 }
 
