@@ -18,9 +18,13 @@ export type {
   PublicJobState as JobState,
   PublicLogLine as LogLine,
   PublicLogOptions as LogOptions,
+  PublicModel as Model,
+  PublicModelFilter as ModelFilter,
   PublicModelMetrics as ModelMetrics,
+  PublicModelState as ModelState,
   PublicPredictionSummary as PredictionSummary,
   PublicRoom as Room,
+  PublishOptions,
   QualityFigures,
   QualityFlag,
   QualityFlagKind,
@@ -34,6 +38,7 @@ export type {
   TrackOptions,
   TrainOptions,
   VideoQuality,
+  WriteConfigOptions,
 } from "./lib/api/public/contract.ts";
 export { Failure, type FailureKind, TrainerFailure } from "./lib/base/failure.ts";
 export { UsageError, type UsageErrorKind } from "./lib/base/usage_error.ts";

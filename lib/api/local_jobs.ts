@@ -5,6 +5,7 @@ import type { JobId } from "../base/id.ts";
 import type { JobRecord } from "../client/job/job_records.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
 import { LocalStore } from "./connection/local_store.ts";
+import type { LocalModels } from "./models/local_models.ts";
 import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
 
@@ -23,6 +24,12 @@ export class LocalJobs {
   /** Returns the jobs that were submitted or followed here, newest first. */
   list(onUnreadable: (reason: string) => void): Promise<NamedJob[]> {
     return localJobs(this.#store, onUnreadable);
+  }
+
+  /** Returns the models that were downloaded here, or lie in a project. */
+  async models(onUnreadable: (reason: string) => void): Promise<LocalModels> {
+    const { LocalModels } = await import("./models/local_models.ts");
+    return new LocalModels(this.#store, onUnreadable);
   }
 
   /** Returns the local record of a job's run. */

@@ -3,6 +3,7 @@
  * {@linkcode Job}.
  */
 
+import { resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
@@ -20,14 +21,21 @@ import {
   type RoomOptions,
 } from "./connection/job_context.ts";
 import { Job } from "./job.ts";
+import { LocalModels } from "./models/local_models.ts";
+import { listPublished, type PublishedModel } from "./models/published_models.ts";
 import type {
   JobStatus,
   PublicJobFilter,
+  PublicModel,
+  PublicModelFilter,
   PublicRoom,
+  PublishOptions,
   SubmittedJob,
   TrackOptions,
   TrainOptions,
+  WriteConfigOptions,
 } from "./public/contract.ts";
+import { localRow, publishedRow, publishedRows } from "./public/model_rows.ts";
 import { publicStatus } from "./public/public_form.ts";
 import { describeJob } from "./public/public_options.ts";
 import type { JobDescription } from "./requests/job_description.ts";
@@ -44,7 +52,7 @@ import type { JobView } from "./view/task_view.ts";
 import type { FolderWatchOptions } from "./watch/folder_watch.ts";
 
 /** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
-export type PlanSettings = Omit<PlanContext, "trainingModels">;
+export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels">;
 
 /** A room. It connects on first use. */
 export class Room implements PublicRoom {
@@ -52,6 +60,7 @@ export class Room implements PublicRoom {
   readonly #connection: RoomConnection;
   readonly #closed = new AbortController();
   readonly #settings: PlanSettings;
+  readonly #localModels: LocalModels;
   #closing: Promise<void> | undefined;
 
   /** @param settings By default, no path is mapped or mounted, and notes go to the log. */
@@ -65,6 +74,10 @@ export class Room implements PublicRoom {
       env: (name) => Deno.env.get(name),
       tell: (note) => options.log.write("info", note),
     };
+    this.#localModels = new LocalModels(
+      this.#connection.store,
+      (note) => options.log.write("warning", note),
+    );
   }
 
   get options(): RoomOptions {
@@ -87,6 +100,37 @@ export class Room implements PublicRoom {
 
   readonly jobs = async (filter: PublicJobFilter = {}): Promise<JobStatus[]> =>
     (await this.list(filter)).map(publicStatus);
+
+  readonly models = async ({ project }: PublicModelFilter = {}): Promise<PublicModel[]> => {
+    const published = publishedRows(await this.publishedModels());
+    return [...(await this.#localModels.list(project)).map(localRow), ...published]
+      .toSorted((one, other) => other.trainedAtMs - one.trainedAtMs);
+  };
+
+  readonly publishModel = async (
+    model: string | readonly string[],
+    { as: name, project = "." }: PublishOptions,
+  ): Promise<PublicModel> => {
+    const { publishModel, requireModelName } = await import("./models/publishing.ts");
+    const { requireLocalModel } = await import("./models/model_choice.ts");
+    const { tell } = this.#settings;
+    requireModelName(name);
+    const lookup = { local: this.#localModels, projects: [resolve(project)], tell };
+    const local = await requireLocalModel([model].flat(), lookup);
+    return publishedRow(await publishModel(local, name, await this.#open(), tell));
+  };
+
+  readonly withdrawModel = async (name: string): Promise<PublicModel> => {
+    const { withdrawModel } = await import("./models/publishing.ts");
+    return publishedRow(await withdrawModel(name, await this.#open()));
+  };
+
+  readonly writeConfig = async ({ folder, ...options }: WriteConfigOptions): Promise<string[]> => {
+    const { writeDefaultConfigs } = await import("./requests/config_export.ts");
+    // Checks the options as `train` does.
+    describeJob({ ...options, kind: "train" });
+    return await writeDefaultConfigs(options, resolve(folder));
+  };
 
   readonly close = (): Promise<void> => {
     this.#closed.abort(new Error("The room was closed"));
@@ -139,6 +183,15 @@ export class Room implements PublicRoom {
    */
   trainingModels(id: JobId, runner: string): Promise<TrainingModels> {
     return findTrainingModels(this.#connection, id, runner);
+  }
+
+  /**
+   * Returns the room's publications.
+   *
+   * @throws {Failure} If the room is unreachable.
+   */
+  async publishedModels(): Promise<PublishedModel[]> {
+    return await listPublished((await this.#open()).keeper);
   }
 
   /**
@@ -210,8 +263,15 @@ export class Room implements PublicRoom {
    */
   async submit(description: JobDescription): Promise<Job & SubmittedJob> {
     this.options.signal.throwIfAborted();
-    const trainingModels = this.trainingModels.bind(this);
-    await using plan = await planJob(description, { ...this.#settings, trainingModels });
+    await using plan = await planJob(description, {
+      ...this.#settings,
+      trainingModels: (id, runner) => this.trainingModels(id, runner),
+      chooseModels: async (names) => {
+        const { chooseModels } = await import("./models/model_choice.ts");
+        const lookup = { local: this.#localModels, tell: this.#settings.tell };
+        return await chooseModels(names, lookup, () => this.publishedModels());
+      },
+    });
     await using prepared = await this.prepare(plan);
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
       watch() {},

@@ -33,6 +33,7 @@ const LABELS: Readonly<Record<UsageKind, string>> = {
   unfetched: "Results not yet downloaded",
   live: "Active jobs",
   backups: "Failover backups",
+  models: "Published models",
   temporary: "Partial uploads",
   records: "Job records",
 };

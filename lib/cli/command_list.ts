@@ -19,6 +19,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "gui",
   "train",
   "track",
+  "models",
   "run",
   "jobs",
   "status",
@@ -86,6 +87,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
       "track",
       "Track animals in videos with a trained model",
       async () => (await import("./track.ts")).trackCommand,
+    ),
+    entry(
+      "models",
+      "List your project's and your lab's models, or publish one",
+      async () => (await import("./models.ts")).modelsCommand,
     ),
     entry(
       "review",

@@ -47,9 +47,9 @@ export const trackParser = merge(
       }),
       false,
     ),
-    models: multiple(option("--model", path({ metavar: "FOLDER" }), {
+    models: multiple(option("--model", path({ metavar: "FOLDER|NAME" }), {
       description:
-        message`Folder of a trained model; repeat for models that work together, such as centroid and centered instance`,
+        message`A model's folder, latest, a run name, a job or a published name; repeat for the two folders of a pair`,
     })),
     after: optional(option("--after", nameValue("JOB"), {
       description:
@@ -115,7 +115,7 @@ export const trackCommand = defineCommand({
   name: "track",
   purpose: "Track animals in videos with a trained model",
   examples: [
-    "sleap-rtc track labels.slp --model centroid-run",
+    "sleap-rtc track day1 --model latest",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",
     "sleap-rtc track study --recursive --model run --output results",
     "sleap-rtc track recordings --model run --watch",

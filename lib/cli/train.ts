@@ -3,10 +3,15 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { resolve } from "node:path";
 import { SLOTS_MAX } from "../base/limits.ts";
+import { UsageError } from "../base/usage_error.ts";
+import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { defineCommand } from "./command/command.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
@@ -14,7 +19,9 @@ import { legacyOption, withLegacy } from "./legacy/option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trainerVersionOption, trainRunnerOption } from "./option/runner_option.ts";
-import { batchSizeValue } from "./option/typed_value.ts";
+import { batchSizeValue, wordValue } from "./option/typed_value.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** Has its own error message, because the parser's would round the minimum to 0. */
@@ -39,6 +46,13 @@ const parser = merge(
     trainerVersion: trainerVersionOption,
     configs: multiple(option("--config", path({ metavar: "FILE", type: "file" }), {
       description: message`sleap-nn configuration (YAML or JSON); repeat to train several models`,
+    })),
+    type: optional(option("--type", wordValue(PIPELINE_TYPES, { metavar: "TYPE" }), {
+      description:
+        message`Train this pipeline with SLEAP's defaults (default: single for one animal per frame, otherwise topdown)`,
+    })),
+    writeConfig: optional(option("--write-config", path({ metavar: "FOLDER", type: "directory" }), {
+      description: message`Save the default configurations for editing, and do not train`,
     })),
     epochs: optional(option("--epochs", integer({ min: 1, max: 10_000, metavar: "N" }), {
       description: message`Maximum number of epochs`,
@@ -92,6 +106,8 @@ export const trainCommand = defineCommand({
   name: "train",
   purpose: "Train a model on a worker and download the results",
   examples: [
+    "sleap-rtc train labels.slp --type bottomup",
+    "sleap-rtc train labels.slp --write-config configs",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --config centered_instance.yaml",
     "sleap-rtc train labels.slp --config bottomup.yaml --map /home/ann/videos=lab:videos --dry-run",
@@ -112,5 +128,26 @@ export const trainCommand = defineCommand({
     "terminated",
   ],
   parser,
-  run: withLegacy(unattended((given, io) => sendJob(describedJob("train", given), given, io))),
+  run: (given, io) =>
+    given.writeConfig === undefined ? train(given, io) : saveConfigs(given.writeConfig, given, io),
 });
+
+type Given = InferValue<typeof parser>;
+
+const train = withLegacy<Given>(
+  unattended((given, io) => sendJob(describedJob("train", given), given, io)),
+);
+
+async function saveConfigs(folder: string, given: Given, io: Io): Promise<number> {
+  if (given.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
+  const { writeDefaultConfigs } = await import("../api/requests/config_export.ts");
+  const configs = await writeDefaultConfigs(given, folder);
+  const words = [given.file, ...given.moreFiles, ...configs.flatMap((file) => ["--config", file])];
+  const command = words.map((word) => /\s/.test(word) ? `"${word}"` : word).join(" ");
+  if (given.json) io.out(jsonText({ configs: configs.map((file) => resolve(file)) }));
+  else {
+    io.out(cleanText(`Saved ${configs.join(" and ")}. After editing, run:`));
+    io.out(cleanText(`  sleap-rtc train ${command}`));
+  }
+  return EXIT.ok;
+}

@@ -22,7 +22,7 @@ interface Connection {
   /** The tasks that the worker has sent over this link. */
   readonly heard: Set<JobId>;
   /** The jobs whose records were requested. The worker keeps them current, so once is enough. */
-  readonly asked: Set<JobId | "all">;
+  readonly asked: Set<JobId | "all" | "models">;
   link?: WorkerClient;
 }
 
@@ -46,19 +46,19 @@ export class KeeperLinks {
    */
   async sync(
     worker: PeerId,
-    jobs: readonly JobId[] | "all",
+    jobs: readonly JobId[] | "all" | "models",
     tasks: readonly Task[] = [],
   ): Promise<ReadonlySet<JobId>> {
     const connection = this.#connections.get(worker) ?? this.#connect(worker);
     const link = await connection.opened;
     this.tell(worker, tasks);
     const { asked } = connection;
-    const unasked = asked.has("all")
+    const unasked = asked.has(jobs === "models" ? jobs : "all")
       ? []
-      : jobs === "all"
+      : typeof jobs === "string"
       ? jobs
       : jobs.filter((id) => !asked.has(id));
-    for (const id of unasked === "all" ? [unasked] : unasked) asked.add(id);
+    for (const id of typeof unasked === "string" ? [unasked] : unasked) asked.add(id);
     await link.syncTasks(++this.#queries, unasked);
     return connection.heard;
   }

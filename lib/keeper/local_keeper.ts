@@ -15,6 +15,7 @@ import { MountTable } from "../files/mounts/mount_table.ts";
 import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
 import { pause } from "../os/pause.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type TaskRecord } from "../protocol/job/task.ts";
 import { type TaskNews, TASKS_PROPERTY } from "../protocol/link/task_message.ts";
@@ -179,7 +180,12 @@ export class LocalKeeper implements AsyncDisposable {
    */
   async attend(jobs: readonly JobId[] | "all", { drives = false } = {}): Promise<void> {
     this.#takesAll ||= jobs === "all";
-    const ids = jobs === "all" ? await this.store.jobIds() : jobs;
+    const named = jobs === "all" ? await this.store.jobIds() : jobs;
+    const ids = named.filter((id) => !isPublicationId(id));
+    if (named.some((id) => isPublicationId(id) && !this.scheduler.get(id))) {
+      await this.publications();
+    }
+    if (jobs !== "all" && ids.length === 0 && named.length > 0) return;
     const { workers } = await this.look();
     for (const id of ids) {
       this.#jobs.set(id, this.#jobs.get(id) ?? new Set());
@@ -213,6 +219,36 @@ export class LocalKeeper implements AsyncDisposable {
     for (const id of ids) await this.drive(id);
     const undriven = [...needed().difference(this.#driven)];
     if (undriven.length > 0) await this.attend(undriven, { drives });
+  }
+
+  /**
+   * Returns the publications that the reachable workers know, and follows their records from then on.
+   *
+   * @throws {Failure} If the room cannot be seen.
+   */
+  async publications(): Promise<KeptTask[]> {
+    const answers = (await this.look()).workers.filter(({ peer_id, metadata }) =>
+      this.scheduler.presence.keepsModels(peer_id) && metadata.properties[TASKS_PROPERTY] === true
+    ).map(({ peer_id }) => this.syncPublications(peer_id));
+    // Most workers know every publication, so a silent one is awaited only briefly once another has answered.
+    const all = Promise.allSettled(answers);
+    const isHeard = await withinOr(
+      Promise.any(answers).then(() => true, () => answers.length === 0),
+      UNKNOWN_ANSWER_MS,
+      false,
+    );
+    if (!isHeard) throw new Failure("no_worker", "No worker has answered. Run `sleap-rtc doctor`.");
+    await withinOr<unknown>(all, KNOWN_ANSWER_MS, undefined);
+    return [...this.scheduler.tasks].filter(({ info }) => info.model !== undefined);
+  }
+
+  /**
+   * Follows the publications of one worker.
+   *
+   * @throws {Failure} If the worker cannot be reached.
+   */
+  async syncPublications(worker: PeerId): Promise<void> {
+    await this.#links.sync(worker, "models");
   }
 
   /** Acts on a job from now on, or as soon as another process has let go of it. */
@@ -399,7 +435,8 @@ export class LocalKeeper implements AsyncDisposable {
   }
 
   #meet({ id, record, info, run_suffixes = "" }: TaskNews): void {
-    if (info?.id !== id || !(this.#takesAll || this.#jobs.has(parentJobId(id)))) return;
+    const isWanted = this.#takesAll || isPublicationId(id) || this.#jobs.has(parentJobId(id));
+    if (info?.id !== id || !isWanted) return;
     // Another process may have just submitted it.
     this.#read(parentJobId(id));
     this.borrow({ info, run_suffixes, room_id: this.#options.room.roomId }, record);
@@ -419,6 +456,7 @@ export class LocalKeeper implements AsyncDisposable {
         return;
       }
     }
+    if (isPublicationId(id)) return this.#keeper.push({ type: "task", task, ...holding });
     this.#jobs.set(parentJobId(id), (this.#jobs.get(parentJobId(id)) ?? new Set()).add(id));
     this.#keeper.push({ type: "task", task, ...holding });
     if (!isKnown) this.#listeners.forEach((hear) => hear(task));

@@ -14,7 +14,8 @@ import { type ProvenJob, TaskRefused, type WorkerClient } from "../client/room/w
 import type { JobVerdict } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { mandateProof } from "../protocol/job/mandate.ts";
-import type { FileEntry } from "../protocol/job/manifest.ts";
+import type { FileEntry, Manifest } from "../protocol/job/manifest.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import { runIdOf, trainerVersionSchema } from "../protocol/job/run.ts";
 import type { Run, RunOutcome, TaskInfo, TaskRecord } from "../protocol/job/task.ts";
 import type { JobEvent } from "../protocol/link/job_message.ts";
@@ -77,6 +78,13 @@ export interface OperationParts {
   watch(id: JobId, event: SubmissionEvent): void;
 }
 
+/** The files that a dependency provides, and the version of the trainer that wrote them. */
+interface DependencyFiles {
+  readonly manifest: Manifest;
+  readonly folder: string;
+  readonly writer: string | undefined;
+}
+
 /** One operation in progress. */
 export class RunningOperation {
   readonly #parts: OperationParts;
@@ -106,7 +114,7 @@ export class RunningOperation {
       case "end":
         return this.#end(operation.run, operation.how);
       case "replicate":
-        return this.#replicate(operation.to);
+        return this.#replicate(operation.to, operation.isRecordOnly === true);
       default:
         return operation satisfies never;
     }
@@ -228,32 +236,28 @@ export class RunningOperation {
   async #inputs(
     copy: JobCopy,
   ): Promise<{ files: SentInputs; origins: Sha256[]; writer: string | undefined }> {
-    const { scheduler, store, results, self } = this.#parts;
     const { manifest, pathOf } = copy.files;
-    const runs = originRuns(scheduler.dependenciesOf(this.#task), self) ?? [];
     const { isNeeded = () => true, isModel = () => true } =
       runnerCalled(copy.facts.spec.runner)?.modelFiles ?? {};
     const added: { entry: FileEntry; local: string }[] = [];
     const origins: Sha256[] = [];
     let writer: string | undefined;
-    for (const [index, { task, folders }] of (copy.mandate.after ?? []).entries()) {
-      const [run, info] = [runs[index], scheduler.get(task)?.info];
-      const found = run && info && await results?.find(store.runId(task, run), info);
-      if (found?.verdict.type !== "job_done") {
-        throw this.#loseInputs(`It needs the results of ${task}, which were deleted`);
-      }
-      origins.push(resultsDigest(found.verdict.results));
-      writer ??= found.verdict.trainer_version;
+    for (const { task, folders } of copy.mandate.after ?? []) {
+      const found = isPublicationId(task)
+        ? await this.#model(task, "size")
+        : await this.#result(task);
+      origins.push(resultsDigest(found.manifest));
+      writer ??= found.writer;
       for (const { from, to, files: wanted } of folders) {
         const names: string[] = [];
-        for (const file of found.verdict.results.files) {
+        for (const file of found.manifest.files) {
           const name = file.path.slice(from.length);
           const isWanted = wanted?.includes(name) ?? isNeeded(name);
           if (!file.path.startsWith(from) || name.includes("/") || !isWanted) continue;
           names.push(name);
           added.push({
             entry: { ...file, path: to + name },
-            local: join(found.folder.output, file.path),
+            local: join(found.folder, file.path),
           });
         }
         // A training of two models may have been stopped during the first.
@@ -272,6 +276,33 @@ export class RunningOperation {
     };
   }
 
+  async #result(id: JobId): Promise<DependencyFiles> {
+    const { scheduler, store, results, self } = this.#parts;
+    const task = scheduler.get(id);
+    const [run] = originRuns([task], self) ?? [];
+    const found = run && task && await results?.find(store.runId(id, run), task.info);
+    if (found?.verdict.type !== "job_done") {
+      throw this.#loseInputs(`It needs the results of ${id}, which were deleted`);
+    }
+    const { results: manifest, trainer_version: writer } = found.verdict;
+    return { manifest, folder: found.folder.output, writer };
+  }
+
+  /** Reports a damaged copy as lost, so that the model's other keeper replaces it. */
+  async #model(id: JobId, by: "size" | "content"): Promise<DependencyFiles> {
+    const { scheduler, store, inputs, push } = this.#parts;
+    try {
+      const copy = await store.copy(id);
+      if (copy === undefined) throw new ChangedInput(DELETED_INPUTS);
+      await inputs.require(copy, by, this.#signal);
+      const writer = scheduler.get(id)?.info.model?.trainer_version;
+      return { manifest: copy.facts.inputs, folder: copy.placeOf("inputs").folder, writer };
+    } catch (error) {
+      if (error instanceof ChangedInput) push({ type: "inputs_lost", id, reason: error.message });
+      throw error;
+    }
+  }
+
   /** Records what delays the task's start, for `why` and for followers. */
   #reportTrouble(text: string): void {
     const reason = text.slice(0, REASON_MAX);
@@ -286,7 +317,14 @@ export class RunningOperation {
     const isUnrelated = [RefusedByWorkers, LastingRefusal, UnsavedRecord]
       .some((kind) => error instanceof kind) ||
       (error instanceof Failure && error.kind !== "job_refused");
-    if (!isUnrelated) await this.#requireInputs(copy, "content");
+    if (isUnrelated) return;
+    await this.#requireInputs(copy, "content");
+    const models = this.#parts.self === undefined
+      ? []
+      : this.#task.info.after.filter(isPublicationId);
+    for (const id of models) {
+      if (this.#parts.scheduler.get(id)?.hasInputs) await this.#model(id, "content");
+    }
   }
 
   async #usableCopy(): Promise<JobCopy> {
@@ -422,11 +460,11 @@ export class RunningOperation {
     });
   }
 
-  async #replicate(to: PeerId): Promise<void> {
+  async #replicate(to: PeerId, isRecordOnly: boolean): Promise<void> {
     const { scheduler, store, sessions, push, watch } = this.#parts;
     const id = this.#taskId;
     const hasFailed = taskState(this.#task) === "failed";
-    const hasInputs = scheduler.get(id)?.hasInputs === true && !hasFailed;
+    const hasInputs = scheduler.get(id)?.hasInputs === true && !hasFailed && !isRecordOnly;
     const copy = hasInputs ? await this.#usableCopy() : await store.copy(id);
     if (copy === undefined) throw new Error("The task's order is missing");
     let isAnnounced = false;

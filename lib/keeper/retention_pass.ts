@@ -13,6 +13,7 @@ import { dueForRemoval, expiryMs, type Retained } from "../files/core/retention.
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { systemClock } from "../os/clock.ts";
 import { datedEntries, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
 import { taskExpiryMs } from "./core/task_expiry.ts";
 import {
@@ -32,6 +33,7 @@ export type UsageKind =
   | "unfetched"
   | "live"
   | "backups"
+  | "models"
   | "temporary"
   | "records";
 
@@ -254,6 +256,6 @@ function keptItem({ id, path, sinceMs, isCopy }: TaskFile, { tasks }: TaskIndex)
   const task = id && tasks.get(id);
   const openKind = task && isFinished(taskState(task)) ? "unfetched" : "live";
   const copyKind = task === undefined || isClosedTask(task) ? "backups" : openKind;
-  const kind = isCopy ? copyKind : "records";
+  const kind = !isCopy ? "records" : task && isPublicationId(task.info.id) ? "models" : copyKind;
   return { path, sinceMs, kind, retention: "live", isDue: false, remove: () => removeTree(path) };
 }

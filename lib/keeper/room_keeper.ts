@@ -17,16 +17,19 @@ import { BackgroundTasks } from "../os/background_tasks.ts";
 import { Claims } from "../os/claims.ts";
 import { systemClock } from "../os/clock.ts";
 import { pause } from "../os/pause.ts";
-import { isMandated } from "../protocol/job/mandate.ts";
+import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type Run, type TaskRecord, TASKS_MAX } from "../protocol/job/task.ts";
 import type { CopyFromClient } from "../protocol/link/copy_message.ts";
+import { personOf } from "../protocol/member/person.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { SeenWorker } from "./core/presence.ts";
+import { publicationRefusal } from "./core/publication_decision.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,
@@ -49,7 +52,7 @@ import { RunResults } from "./run_results.ts";
 import { SessionPool, type SessionPoolOptions } from "./session_pool.ts";
 import { TaskExchange } from "./task_exchange.ts";
 import { TaskIntake } from "./task_intake.ts";
-import { headerOf, type MandatedSpec } from "./task_order.ts";
+import { headerOf, isValidPublication, type MandatedSpec } from "./task_order.ts";
 import { type TaskHeader, TaskStore } from "./task_store.ts";
 
 /** Tasks that one worker remembers. Higher: more memory, and a slower start. */
@@ -240,6 +243,9 @@ export class RoomKeeper implements KeptTasks {
       return await accepting;
     }
     const task = this.#task(id);
+    if (task?.info.model && request.type === "copy_wish" && request.wish === "cancel") {
+      return this.#withdraw(link, task);
+    }
     if (!task || link.hello === undefined || this.exchange.access(link.hello, task) !== "full") {
       throw new Failure("job_refused", "The worker does not keep this job for this client");
     }
@@ -256,7 +262,7 @@ export class RoomKeeper implements KeptTasks {
   adopt(spec: MandatedSpec, folder: JobFolder): void {
     const { self, room } = this.#options;
     const { number, mandate: { job_id: id }, is_kept } = spec.run;
-    if (is_kept === true) return;
+    if (is_kept === true || isPublicationId(id)) return;
     const at_ms = systemClock.wallMs();
     const adopting = this.#arrivals.released([id]).then(async () => {
       const header = headerOf(spec, room.roomId, at_ms);
@@ -366,20 +372,37 @@ export class RoomKeeper implements KeptTasks {
     const refuse = (reason: string) =>
       void sendToPeer(link, { type: "task_refused", job_id: id, reason });
     const spec = run && { ...rest, run: { ...run, number: 1 } };
-    if (!spec || !this.#mesh || !isMandated(id, { spec, inputs }, this.#mesh.membership)) {
+    const isPublication = isPublicationId(id);
+    const isPassedOn = isPublication && this.#isFromHolder(link, offer.record);
+    if (!spec || !isMandated(id, { spec, inputs }, this.#members(isPassedOn))) {
       return refuse("The job is not signed by a member of the room");
+    }
+    if (isPublication && !isValidPublication(spec, inputs)) {
+      return refuse("The model does not match its ID");
     }
     if (!this.#fits(spec)) {
       return refuse("The job ID is in use, or the worker keeps too many tasks");
     }
     const header = headerOf(spec, this.#options.room.roomId, systemClock.wallMs());
-    const refusal = this.exchange.dependencyRefusal(header.info);
-    if (refusal !== undefined) return refuse(refusal);
     const known = this.#task(id);
+    // A name that two people have got at once must spread with both contents, so that everybody sees it.
+    const nameRefusal = () =>
+      isPublication && !isPassedOn && known === undefined
+        ? publicationRefusal(header.info, this.exchange.publications)
+        : undefined;
+    const refusal = this.exchange.dependencyRefusal(header.info) ?? nameRefusal();
+    if (refusal !== undefined) return refuse(refusal);
     const isNeeded = known === undefined ||
       (has_inputs && !known.hasInputs && !isClosedTask(known));
     if (isNeeded) await this.intake.receive(link, offer, spec, known && await this.#readCopy(id));
-    this.#hold(header, offer.record, isNeeded && has_inputs);
+    // The name may have been taken during the upload.
+    const lateRefusal = nameRefusal();
+    if (lateRefusal !== undefined) {
+      await this.#store.discard(id);
+      return refuse(lateRefusal);
+    }
+    const record = isPublication && !isPassedOn ? EMPTY_RECORD : offer.record;
+    this.#hold(header, record, isNeeded && has_inputs);
     this.#store.flush();
     const fields = { event: "job_kept", job_id: id };
     this.#options.log.write(header.info.count > 1 ? "debug" : "info", "Keeping a job", fields);
@@ -388,6 +411,32 @@ export class RoomKeeper implements KeptTasks {
       job_id: id,
       record: this.#task(id)?.record ?? offer.record,
     });
+  }
+
+  /** Returns whether a worker that the record lists has opened this link. */
+  #isFromHolder({ hello }: PeerLink, { holders }: TaskRecord): boolean {
+    return holders.some(({ worker }) =>
+      hello !== undefined && this.#mesh?.entries.has(worker) && haveOneKey(worker, hello.peer_id)
+    );
+  }
+
+  /** A published model outlasts its owner's membership, so workers keep copying it. */
+  #members(includesRemoved: boolean): MemberCheck {
+    const membership = this.#mesh?.membership;
+    if (membership !== undefined && !includesRemoved) return membership;
+    return { admits: (_machine, ...signed) => membership?.isSignedByInvite(...signed) ?? false };
+  }
+
+  /** @throws {Failure} Unless the client owns the model or the room. */
+  #withdraw(link: PeerLink, task: Task): void {
+    const { id, run_name, owner } = task.info;
+    if (link.hello === undefined || this.exchange.access(link.hello, task) === "none") {
+      const allowed = `Only ${personOf(owner)} or the room's owner can withdraw ${run_name}`;
+      throw new Failure("job_refused", allowed);
+    }
+    this.#keeper.push({ type: "news", id, record: { request: "cancel" } });
+    this.#store.flush();
+    sendToPeer(link, { type: "copy_done", job_id: id });
   }
 
   /** Nobody may replace a task, or add one to somebody else's job. */
@@ -447,7 +496,7 @@ export class RoomKeeper implements KeptTasks {
 
   #isFinished(jobId: JobId): boolean {
     const job = this.#jobs.get(jobId);
-    return job !== undefined && job.unfinished.size === 0 &&
+    return job !== undefined && !isPublicationId(jobId) && job.unfinished.size === 0 &&
       job.all.size + job.withdrawn >= job.size;
   }
 

@@ -5,6 +5,7 @@ import type { JobId, PeerId, RoomId } from "../base/id.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { isMandateProof, mandateProof } from "../protocol/job/mandate.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import type { TaskInfo } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import {
@@ -46,6 +47,8 @@ export class TaskExchange {
   readonly #workers = new Map<PeerId, PeerLink>();
   /** With the queries of each that are not fully answered, the oldest first. */
   readonly #subscribers = new Map<PeerLink, TaskQuery[]>();
+  /** The subscribers that have asked for publications. */
+  readonly #modelReaders = new WeakSet<PeerLink>();
   /** For each worker, the latest query and the tasks that it has not answered for. */
   readonly #queries = new Map<PeerId, { query: number; unknown: Set<JobId> }>();
 
@@ -103,7 +106,7 @@ export class TaskExchange {
   dependencyRefusal({ owner, after }: TaskInfo): string | undefined {
     const foreign = after.find((id) => {
       const info = this.#parts.store.header(id)?.info;
-      return info !== undefined && this.#access(owner, info) !== "full";
+      return info !== undefined && !this.#isPublished(id) && this.#access(owner, info) !== "full";
     });
     return foreign && `It needs the results of ${foreign}, which belong to someone else`;
   }
@@ -136,6 +139,16 @@ export class TaskExchange {
     }
   }
 
+  /** The publications of this room, withdrawn ones included. */
+  get publications(): Task[] {
+    return [...this.#parts.scheduler.tasks].filter(({ info }) => this.#isPublished(info.id));
+  }
+
+  /** Every member of its room may see and use a publication. */
+  #isPublished(id: JobId): boolean {
+    return isPublicationId(id) && this.#parts.store.header(id)?.room_id === this.#parts.roomId;
+  }
+
   #access(requester: JobParty, { id, owner }: TaskInfo): JobAccess {
     const { store, roomId, isRemoved } = this.#parts;
     const room = store.header(id)?.room_id === roomId ? undefined : "other";
@@ -165,8 +178,9 @@ export class TaskExchange {
     const { scheduler, tasksOf } = this.#parts;
     for (let next = pending[0]; next !== undefined; pending.shift(), next = pending[0]) {
       const { jobs = [], query } = next;
-      const ids = jobs === "all"
-        ? Array.from(scheduler.tasks, ({ info }) => info.id)
+      if (jobs === "models") this.#modelReaders.add(link);
+      const ids = typeof jobs === "string"
+        ? Array.from(jobs === "all" ? scheduler.tasks : this.publications, ({ info }) => info.id)
         : [...new Set(jobs)].flatMap((job) => [...tasksOf(job)]);
       for (let at = 0; at < ids.length; at += PAGE_TASKS) {
         if (at > 0) await link.drainedTo(BUFFERED_BYTES);
@@ -187,7 +201,11 @@ export class TaskExchange {
   #show(link: PeerLink, tasks: readonly Task[]): void {
     const { hello } = link;
     if (hello === undefined) return;
-    const news = tasks.filter((task) => this.access(hello, task) !== "none")
+    const isShown = (task: Task) =>
+      isPublicationId(task.info.id)
+        ? this.#modelReaders.has(link) && this.#isPublished(task.info.id)
+        : this.access(hello, task) !== "none";
+    const news = tasks.filter(isShown)
       .map(({ info, record }) => {
         const run_suffixes = this.#parts.store.header(info.id)?.run_suffixes ?? "";
         return { id: info.id, record, info, run_suffixes };
@@ -204,6 +222,8 @@ export class TaskExchange {
       this.#queries.get(hello.peer_id)?.unknown.delete(id);
       return { type: "news", id, record, from: hello.peer_id };
     }
+    // A withdrawal is a request of its own, so that it gets an answer.
+    if (isPublicationId(id)) return undefined;
     const access = this.access(hello, task);
     if (access === "full") return { type: "news", id, record };
     const isCancel = access === "supervise" && record.request === "cancel";

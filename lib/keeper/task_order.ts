@@ -6,6 +6,7 @@ import type { JobVerdict } from "../files/core/job_record.ts";
 import { sha256OfBytes } from "../files/transfer/file_digest.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { Manifest } from "../protocol/job/manifest.ts";
+import { isPublicationId, publicationId, publicationSchema } from "../protocol/job/publication.ts";
 import { type RunOrder, RUNS_MAX, runSuffixes, type TaskTerms } from "../protocol/job/run.ts";
 import { type RunClaim, tagOf } from "../protocol/job/run_claim.ts";
 import type { RunOutcome, TaskRecord } from "../protocol/job/task.ts";
@@ -27,13 +28,25 @@ export function headerOf(spec: MandatedSpec, roomId: RoomId, submittedAtMs: numb
   const { job_id: id, client_id, pass, grace_ms, after = [], signature } = run.mandate;
   const terms = taskTermsOf(spec, submittedAtMs);
   const owner = { client_id, ...(pass && { pass: shownPass(pass) }) };
+  const model = isPublicationId(id) ? publicationSchema.safeParse(spec["model"]).data : undefined;
+  const info = { ...terms, id, owner, kind, run_name, grace_ms };
   return {
-    info: { ...terms, id, owner, kind, run_name, grace_ms, after: after.map(({ task }) => task) },
+    info: { ...info, after: after.map(({ task }) => task), ...(model && { model }) },
     room_id: roomId,
     run_suffixes: runSuffixes(run.mandate),
     signature,
     ...(run.terms === undefined && { is_claimed: true }),
   };
+}
+
+/** Returns whether an order is the publication that its ID stands for, with exactly these files. */
+export function isValidPublication(spec: MandatedSpec, inputs: Manifest): boolean {
+  const { job_id, public_key, after } = spec.run.mandate;
+  const model = publicationSchema.safeParse(spec["model"]).data;
+  return model !== undefined && job_id === publicationId(public_key, model) &&
+    model.name === spec.run_name && model.digest === resultsDigest(inputs) && after === undefined &&
+    // A file on a mount is stored as a link, and could change.
+    inputs.files.every(({ shared }) => shared === undefined);
 }
 
 /** Returns an order's terms. Orders of earlier releases get those that their failover implied. */

@@ -36,10 +36,11 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "lib/api": {
     review: ["public"],
     watch: ["submit", "follow", "tasks", "connection", "view", "requests"],
-    public: ["view", "requests"],
-    submit: ["follow", "tasks", "compat", "connection", "view", "requests"],
+    public: ["models", "view", "requests"],
+    submit: ["models", "follow", "tasks", "compat", "connection", "view", "requests"],
     follow: ["tasks", "compat", "connection", "view", "requests"],
     tasks: ["compat", "connection", "view", "requests"],
+    models: ["connection", "requests"],
     compat: ["connection", "view"],
     connection: ["view"],
     view: [],

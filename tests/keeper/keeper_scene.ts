@@ -4,7 +4,7 @@ import type { JobId } from "../../lib/base/id.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
-import { type KeeperMesh, RoomKeeper } from "../../lib/keeper/room_keeper.ts";
+import { type KeeperMesh, RoomKeeper, type TaskRequest } from "../../lib/keeper/room_keeper.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { RoomMembership } from "../../lib/net/room/room_membership.ts";
 import { Claims } from "../../lib/os/claims.ts";
@@ -98,22 +98,34 @@ export class KeeperScene implements AsyncDisposable {
     const keys = { machine: owner, invite: membership };
     const mandate = signMandate(terms, { spec: SPEC, inputs }, keys);
     const spec = { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
-    const { client, worker } = await linkedPeers(owner);
+    const task = { job_id, spec, inputs, record, has_inputs: true, checkpoints: [], epochs: 0 };
+    return await this.ask(owner, { type: "task_offer", ...task });
+  }
+
+  /** Sends a request whose task has no files to upload. Returns the reason if an offer is refused. */
+  async ask(sender: HelloSelf, request: TaskRequest): Promise<string | undefined> {
+    const { client, worker } = await linkedPeers(sender);
     client.onMessage = ({ type }) => {
       if (type !== "task_wanted") return;
-      const upload = { type: "transfer_offer", job_id, purpose: "copy", manifest: inputs } as const;
-      this.keeper.intake.hear(worker.link, upload);
+      const upload = { job_id: request.job_id, purpose: "copy" } as const;
+      this.keeper.intake.hear(worker.link, {
+        type: "transfer_offer",
+        ...upload,
+        manifest: { files: [] },
+      });
     };
     try {
-      const task = { job_id, spec, inputs, record, has_inputs: true, checkpoints: [], epochs: 0 };
-      await this.keeper.answer(worker.link, { type: "task_offer", ...task });
+      await this.keeper.answer(worker.link, request);
       const answer = await eventually(
         "the keeper's answer",
-        () => client.heard.find(({ type }) => type === "task_held" || type === "task_refused"),
+        () =>
+          client.heard.find(({ type }) =>
+            ["task_held", "task_refused", "copy_done"].includes(type)
+          ),
       );
       return answer.type === "task_refused" ? answer.reason : undefined;
     } finally {
-      client.link.close("The offer has ended");
+      client.link.close("The request has ended");
     }
   }
 

@@ -41,6 +41,14 @@ class RoomTest(unittest.TestCase):
         self.assertEqual([result.predictions[0].name[0] for result in results], ["b", "a"])
         summaries = [(one.animals_per_frame, one.tracks, one.missing_parts) for one in results]
         self.assertEqual(summaries, [(1, 0, [])] * 2)
+        published = self.room.publish_model(model, "animal-v1")
+        self.assertEqual((published.published.copies, published.type), (1, "demo"))
+        self.assertIn(published, self.room.models())
+        self.assertIn(job.id, [one.id for one in self.room.models(local=True)])
+        self.assertTrue(self.room.track(LABELS, model=published, runner="demo").result(timeout=60).predictions)
+        self.assertEqual(self.room.withdraw_model("animal-v1").published.state, "withdrawn")
+        [config] = self.room.write_config(LABELS, "configs", type="single")
+        self.assertIn("single_instance", config.read_text())
 
     def test_a_job_is_let_go_of_and_cancelled(self):
         job = self.begun(lambda hear: self.room.train(LABELS, runner="demo", epochs=9_000, on_event=hear))

@@ -46,6 +46,28 @@ export interface PublicRoom extends AsyncDisposable {
   job(id: string): Promise<PublicJob>;
   /** Lists running, queued and finished jobs, in that order. A batch is one job. */
   jobs(filter?: PublicJobFilter): Promise<JobStatus[]>;
+  /** Lists the models on this computer and the published ones, newest first. A pair is one model. */
+  models(filter?: PublicModelFilter): Promise<PublicModel[]>;
+  /**
+   * Shares a model with the room: `latest`, a run name, a job, or the folders of a model or pair.
+   *
+   * @throws {UsageError} If the model is not on this computer, or the name belongs to other files.
+   * @throws {Failure} If no worker takes it.
+   */
+  publishModel(model: string | readonly string[], options: PublishOptions): Promise<PublicModel>;
+  /**
+   * Deletes a published model from the workers, by its name or ID.
+   *
+   * @throws {UsageError} If there is no such model, or the name is ambiguous.
+   * @throws {Failure} If you own neither the model nor the room.
+   */
+  withdrawModel(name: string): Promise<PublicModel>;
+  /**
+   * Saves the default configurations for editing, and returns their paths for `configs`.
+   *
+   * @throws {UsageError} If the labels do not suit the type, or one of the files exists.
+   */
+  writeConfig(options: WriteConfigOptions): Promise<string[]>;
   /**
    * Aborts the operations in progress and leaves the room. Jobs that were handed over keep running.
    */
@@ -85,6 +107,8 @@ export interface TrainOptions extends PublicJobOptions {
   readonly moreFiles?: readonly string[];
   /** One sleap-nn configuration for each model. */
   readonly configs?: readonly string[];
+  /** The pipeline to train with SLEAP's defaults, in place of `configs`. */
+  readonly type?: "single" | "topdown" | "bottomup" | "topdown-id" | "bottomup-id";
   /** Labels for validation. */
   readonly valLabels?: readonly string[];
   /** The maximum number of epochs. */
@@ -103,13 +127,66 @@ export interface TrainOptions extends PublicJobOptions {
   readonly sweep?: readonly string[];
 }
 
+/** Which default configurations to save. */
+export interface WriteConfigOptions
+  extends Pick<TrainOptions, "file" | "type" | "epochs" | "batchSize" | "learningRate"> {
+  /** Where to save them. */
+  readonly folder: string;
+}
+
+/** Which models to list. */
+export interface PublicModelFilter {
+  /** The project's folder. The default is every project that this computer has downloaded to. */
+  readonly project?: string | undefined;
+}
+
+/** How a model is published. */
+export interface PublishOptions {
+  /** The name, which always means these files from then on. */
+  readonly as: string;
+  /** Where `latest` and run names are looked up. The default is the current folder. */
+  readonly project?: string;
+}
+
+/** `offline`: no worker with the files is online. `ambiguous`: two models have the name; use an ID. */
+export type PublicModelState = "available" | "offline" | "ambiguous" | "withdrawn";
+
+/** A trained model, or a pair. */
+export interface PublicModel {
+  /** Its published name, or else that of its folder or run. */
+  readonly name: string;
+  /** The ID of its training job or publication. */
+  readonly id: string | undefined;
+  /** The run name of its training. */
+  readonly runName: string | undefined;
+  /** Its pipeline, such as `topdown`. */
+  readonly type: string;
+  /** When its training was submitted, in ms since 1970. */
+  readonly trainedAtMs: number;
+  /** The number of frames that it was trained on. */
+  readonly labelledFrames: number | undefined;
+  /** Its median error on the validation frames. */
+  readonly errorMedianPx: number | undefined;
+  /** Its folders on this computer. A published model has none. */
+  readonly folders: readonly string[];
+  /** Who has published it and when, and how many online workers have it. */
+  readonly published:
+    | {
+      readonly by: string;
+      readonly atMs: number;
+      readonly copies: number;
+      readonly state: PublicModelState;
+    }
+    | undefined;
+}
+
 /** What to predict. */
 export interface TrackOptions extends PublicJobOptions {
   /** Videos, labels, folders of videos or lists. Anything but one video or labels file is a batch. */
   readonly files: readonly string[];
   /** Whether folders include the videos in their subfolders, whose structure is kept in `output`. */
   readonly recursive?: boolean;
-  /** The folders of trained models. */
+  /** The folders of trained models, or `latest`, a run name, a job or a published name. */
   readonly models?: readonly string[];
   /** The ID or run name of a training whose models to use, in place of `models`. */
   readonly after?: string;

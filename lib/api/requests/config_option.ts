@@ -8,12 +8,16 @@ import { z } from "zod";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { SENT_KEYS, type SentKey, type UploadedKey } from "../../sleap/config/config_files.ts";
-import { defaultConfigs } from "../../sleap/config/default_config.ts";
+import { type DefaultConfig, defaultConfigs } from "../../sleap/config/default_config.ts";
+import type { PipelineType } from "../../sleap/config/model_pipeline.ts";
 import { compareModels, readTrainingConfig } from "../../sleap/config/training_config.ts";
 import { withoutKey } from "../../sleap/config/wandb.ts";
 import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
 import type { InputBundle, InputFile } from "../../sleap/labels/input_bundle.ts";
 import type { PackageFacts } from "../../sleap/labels/training_package.ts";
+import { findCrowdedFrame } from "../../sleap/labels/training_package/crowded_frame.ts";
+import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
+import { hasTracks, skeletonEdges } from "../../sleap/labels/training_package/skeleton_list.ts";
 import { transferName } from "../../sleap/labels/transfer_name.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../../sleap/runner/sleap_nn_job.ts";
 
@@ -56,6 +60,8 @@ interface ConfigContext {
   /** Replaces the text of the only configuration. */
   readonly text?: string | undefined;
   readonly hasValidation: boolean;
+  /** Asks for the defaults of this pipeline, whatever the folder or archive contains. */
+  readonly type?: PipelineType | undefined;
   readonly resumed: readonly ResumedModel[];
 }
 
@@ -76,6 +82,12 @@ export async function configsOf(
       `One job trains at most ${MODELS_MAX} models. Give fewer --config or --resume options.`,
     );
   }
+  if (given.type !== undefined) {
+    if (given.configs.length + given.resumed.length === 0) {
+      return await defaultSources(facts, given.type);
+    }
+    throw new UsageError("--config and --resume set the type of model themselves. Remove --type.");
+  }
   const sources = given.configs.length > 0
     ? given.configs.map((local) => ({ path: local, local }))
     : await configsAmong(bundle);
@@ -95,8 +107,40 @@ export async function configsOf(
   if (found.length > 0) {
     return found.toSorted((one, other) => compareModels(one.modelType, other.modelType));
   }
+  return await defaultSources(facts, undefined);
+}
+
+/**
+ * Returns SLEAP's default configurations for a pipeline, or for the one that suits the labels.
+ *
+ * @throws {UsageError} If the labels lack something that the pipeline learns from.
+ */
+export async function defaultsFor(
+  facts: PackageFacts,
+  type: PipelineType | undefined,
+): Promise<readonly DefaultConfig[]> {
+  const fault = type && await withLabelsFile(facts.path, "r", (file) => {
+    const crowded = type === "single" ? findCrowdedFrame(file) : undefined;
+    if (crowded !== undefined) {
+      return `one animal per frame, but frame index ${crowded.frame} has ${crowded.animals}. Use --type topdown`;
+    }
+    if (type === "bottomup" && !skeletonEdges(file)[0]?.length) {
+      return "a skeleton with edges. Add them in SLEAP, or use --type topdown";
+    }
+    return type.endsWith("-id") && !hasTracks(file)
+      ? `animals with tracks. Assign them in SLEAP, or use --type ${type.replace("-id", "")}`
+      : undefined;
+  });
+  if (fault) throw new UsageError(`--type ${type} needs ${fault}.`, { kind: "bad_input" });
   const animals = Math.ceil(facts.instances / facts.labelledFrames);
-  return defaultConfigs({ animals, nodes: facts.nodes.length }).map(({ modelType, text }) => ({
+  return defaultConfigs({ animals, nodes: facts.nodes.length }, type);
+}
+
+async function defaultSources(
+  facts: PackageFacts,
+  type: PipelineType | undefined,
+): Promise<ConfigSource[]> {
+  return (await defaultsFor(facts, type)).map(({ modelType, text }) => ({
     file: "from SLEAP's defaults (no --config was given)",
     text,
     modelType,

@@ -5,6 +5,7 @@ import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
+import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
 import { decode } from "../../protocol/name/decode.ts";
 import { ArchiveRefused } from "../../sleap/labels/archive/refusal.ts";
@@ -42,6 +43,8 @@ export interface PreparedJob extends SentJob, Partial<JobVideos>, AsyncDisposabl
   readonly models?: TrainedModels;
   /** The training job that its models are from, if the user has named one. */
   readonly modelJob?: JobId | undefined;
+  /** Set if `modelJob` is a publication. */
+  readonly published?: Publication | undefined;
   /** Results of other tasks that are among its inputs. */
   readonly after?: readonly Dependency[] | undefined;
   /** The archive that these files were extracted from, if any. */

@@ -6,6 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { prioritySchema } from "../../protocol/worker/shares.ts";
+import { PIPELINE_TYPES } from "../../sleap/config/model_pipeline.ts";
 import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 
 const path = z.string().min(1);
@@ -39,6 +40,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     runner: z.string().default("sleap-nn"),
     trainerVersion: trainerVersionSchema.optional(),
     configs: paths.default([]),
+    type: z.enum(PIPELINE_TYPES).optional(),
     epochs: z.int().min(1).optional(),
     gpus: z.int().min(1).optional(),
     batchSize: batchSize.optional(),

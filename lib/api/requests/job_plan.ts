@@ -14,9 +14,9 @@ import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import type { JobDescription, JobOptions } from "./job_description.ts";
-import { namedFiles, separateModels, watchedFolders } from "./named_files.ts";
+import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
-import type { TrainingModels } from "./training_models.ts";
+import type { ChosenModels, ModelNames, TrainingModels } from "./training_models.ts";
 
 /**
  * Default of `--failover-after`. Higher: a dead machine costs more time. Lower: restarting a worker
@@ -35,6 +35,8 @@ export interface PlanContext {
   tell(note: string): void;
   /** Returns the models of a training job, for a prediction by that runner. */
   trainingModels(jobId: JobId, runner: string): Promise<TrainingModels>;
+  /** Resolves the models that are named, and not given as folders. */
+  chooseModels(names: ModelNames): Promise<ChosenModels>;
 }
 
 /** A job of one task. Disposing of it removes any extracted files. */
@@ -92,7 +94,7 @@ export async function planJob(
         },
       });
     case "track":
-      return await planTracking(description, context);
+      return await planTracking(await withChosenModels(description, context), context);
     default:
       return description satisfies never;
   }
@@ -108,9 +110,18 @@ export async function planWatch(
   context: PlanContext,
 ): Promise<BatchPlan> {
   const plan = description.kind === "track" &&
-    await planTracking(description, context, watchedFolders);
+    await planTracking(await withChosenModels(description, context), context, watchedFolders);
   if (plan && plan.isBatch) return plan;
   throw new Error("A watch must be a prediction on folders");
+}
+
+/** Replaces model names with what they mean now, so that a rerun uses the same models. */
+async function withChosenModels(
+  description: BatchPlan["description"],
+  context: PlanContext,
+): Promise<BatchPlan["description"]> {
+  if (description.after !== undefined || !description.models.some(isModelName)) return description;
+  return { ...description, ...await context.chooseModels(description) };
 }
 
 async function planTracking(
@@ -195,7 +206,7 @@ async function trainingOf(
     throw new UsageError("--after and --model cannot be combined. Remove one of them.");
   }
   const training = await context.trainingModels(after, runner);
-  if (training.isDownloaded || !noWait) return training;
+  if (training.isDownloaded || training.published || !noWait) return training;
   throw new UsageError(`The job has to wait for the model of ${after}. Remove --no-wait.`);
 }
 

@@ -1,7 +1,7 @@
 /** Expands the arguments of `track` into input files and model folders. */
 
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { dirname, relative, resolve } from "node:path";
+import { basename, dirname, relative, resolve } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
@@ -36,6 +36,11 @@ export interface NamedFiles {
   readonly notes: readonly string[];
   /** With `recursive`, each file's folder within the folder that holds all arguments. */
   readonly subfolders?: readonly string[];
+}
+
+/** Returns whether a value of `--model` has to be looked up. An existing path always wins. */
+export function isModelName(text: string): boolean {
+  return !existsSync(text) && basename(text) === text;
 }
 
 /**

@@ -104,7 +104,7 @@ export async function lowSpaceWarning(folder: string): Promise<readonly string[]
  * Returns the folder of `file` or its parent, whichever is writable and has a SLEAP project. The
  * parent counts because SLEAP also exports packages into `models`. Defaults to the current folder.
  */
-async function projectFolderOf(file: string): Promise<string> {
+export async function projectFolderOf(file: string): Promise<string> {
   const given = resolve(file);
   const folder = (await Deno.stat(given)).isDirectory ? given : dirname(given);
   for (const candidate of [folder, dirname(folder)]) {

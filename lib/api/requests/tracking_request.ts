@@ -105,6 +105,7 @@ export async function prepareTracking(
         packagePath: local,
         others: models.files,
         after: models.after,
+        published: training?.published,
       });
     }
     const uses = [{ input: bundle.labels, selection: predictionSelection(spec) }];
@@ -118,6 +119,7 @@ export async function prepareTracking(
       packagePath: local,
       others: [...bundle.images, ...models.files],
       modelJob: training?.jobId,
+      published: training?.published,
       after: models.after,
       facts: [
         `Predicting on ${labelsName(flags.file, bundle)} with ${

@@ -6,8 +6,9 @@ import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
+import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
-import { areSameStage } from "../../sleap/config/model_pipeline.ts";
+import { areSameStage, pipelineName } from "../../sleap/config/model_pipeline.ts";
 import type { InputFile } from "../../sleap/labels/input_bundle.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
@@ -21,6 +22,21 @@ export interface TrainingModels {
   readonly folders: readonly string[];
   /** The models of each task, if the job is split. */
   readonly parts?: readonly TrainingModels[];
+  /** Set if the job is a publication, with the person who made it. */
+  readonly published?: Publication & { readonly by: string };
+}
+
+/** The options of a prediction that determine what its model names mean. */
+export interface ModelNames {
+  readonly models: readonly string[];
+  readonly files: readonly string[];
+  readonly runner: string;
+}
+
+/** The models of a prediction: folders, or the training or publication that provides them. */
+export interface ChosenModels {
+  readonly models: readonly string[];
+  readonly after: JobId | undefined;
 }
 
 /** The models of a prediction, as they are sent. */
@@ -118,7 +134,7 @@ export async function downloadedModels(
  * @throws {InputRefused} If downloaded models cannot be used.
  */
 export async function trainingModelInputs(
-  { jobId, isDownloaded, folders, parts }: TrainingModels,
+  { jobId, isDownloaded, folders, parts, published }: TrainingModels,
   modelFiles: ModelFiles,
 ): Promise<ModelInputs> {
   if (parts !== undefined) {
@@ -138,7 +154,13 @@ export async function trainingModelInputs(
       paths: folders.map((_, index) => pathOf(index)),
       files: [],
       after: [{ task: jobId, folders: moves }],
-      facts: [`Starting when the training ${jobId} has finished`],
+      facts: [
+        published
+          ? `Model ${published.name} (${
+            pipelineName(published.types)
+          }), published by ${published.by}`
+          : `Starting when the training ${jobId} has finished`,
+      ],
     };
   }
   const found = await selectModels(folders, modelFiles);

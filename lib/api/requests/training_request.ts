@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { count, formatBytes } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
+import type { PipelineType } from "../../sleap/config/model_pipeline.ts";
 import { isReported } from "../../sleap/config/wandb.ts";
 import { inspectPackage, type PackageFacts } from "../../sleap/labels/training_package.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
@@ -33,6 +34,8 @@ export interface TrainingOptions {
   /** The only version of sleap-nn that may run it. */
   readonly trainerVersion?: string | undefined;
   readonly configs: readonly string[];
+  /** The pipeline whose defaults are used, in place of `configs`. */
+  readonly type?: PipelineType | undefined;
   /** Replaces the text of the only configuration. */
   readonly configText?: string;
   /** Maps video paths, or their prefixes, to their location on this machine. */
@@ -75,6 +78,7 @@ export async function prepareTraining(
   const { hasConfigurations = false, readsVideos = false } = runnerCalled(flags.runner) ?? {};
   if (!hasConfigurations) {
     refuse("--config", flags.configs[0], flags.runner);
+    refuse("--type", flags.type, flags.runner);
     if (flags.batchSize === "auto") refuse("--batch-size auto", flags.batchSize, flags.runner);
     refuse("--resume", flags.resume[0], flags.runner);
     refuse("--val-labels", flags.valLabels[0], flags.runner);
@@ -103,6 +107,7 @@ export async function prepareTraining(
         {
           configs: flags.configs,
           text: flags.configText,
+          type: flags.type,
           hasValidation: valLabels.length > 0,
           resumed,
         },

@@ -62,14 +62,16 @@ export async function shardObstacle(job: ShardedJob): Promise<string | undefined
   if (!(await Deno.stat(job.packagePath)).isFile || await isLabels(job.packagePath)) {
     return "a video file, not labels or images";
   }
-  if (job.after !== undefined) return "models that are trained already";
+  if (job.after !== undefined && job.published === undefined) {
+    return "models that are trained already";
+  }
   if (spec.frames !== undefined && frameRanges(spec.frames).length > 1) {
     return "a single range in --frames";
   }
   const other = Object.keys(spec.options ?? {}).find((name) => !(name in TRACKING_OPTIONS));
   if (other !== undefined) return `a job without the option ${other}`;
-  const types = [];
-  for (const model of spec.models) {
+  const types: (string | undefined)[] = [...job.published?.types ?? []];
+  for (const model of job.published ? [] : spec.models) {
     const config = job.others?.find(({ path }) => path === `${model}/${TRAINING_CONFIG}`);
     types.push(config && modelTypeIn(await readText(config.local, CONFIG_TEXT)));
   }

@@ -12,12 +12,14 @@ import {
   taskState,
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
+import { listPublished, publishedInputs } from "../models/published_models.ts";
 import {
   downloadedModels,
   expectedModels,
@@ -41,6 +43,9 @@ export async function findTrainingModels(
   runner: string,
 ): Promise<TrainingModels> {
   const id = jobOfRunId(given);
+  if (isPublicationId(id)) {
+    return publishedInputs(id, await listPublished((await room.open()).keeper), runner);
+  }
   const known = await room.store.runs.find(id);
   if (known?.home !== undefined && known.standing === "done") {
     return await downloadedModels(id, known, runner);

@@ -7,6 +7,7 @@ import { describeRequest } from "../../client/job/request_facts.ts";
 import { needsOf } from "../../client/job/worker_choice.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import { DEPENDENCIES_MAX } from "../../protocol/job/run.ts";
 import { taskIdIn } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { freeSlotsOf } from "../../protocol/worker/gpu_fit.ts";
@@ -62,8 +63,11 @@ export async function splitJob(
   const { framesToPredict, shardCount, shardObstacle, shardParts } = await import(
     "../requests/video_shards.ts"
   );
-  const count = description.shards ??
-    (await shardObstacle(request) ? 1 : shardCount(await framesToPredict(request), gpus));
+  const sharded = { ...request, published: request.original?.published };
+  const wanted = description.shards ??
+    (await shardObstacle(sharded) ? 1 : shardCount(await framesToPredict(request), gpus));
+  // The merge depends on every shard, and on a published model.
+  const count = Math.min(wanted, DEPENDENCIES_MAX - (request.after?.length ?? 0));
   return count > 1 ? bindParts(shardParts(spec, count), trainer) : undefined;
 }
 
@@ -81,11 +85,11 @@ export async function signParts(
   const signed: SignedTask[] = [];
   try {
     for (const [index, { role, name, after, ...own }] of parts.entries()) {
-      const request = {
-        ...whole,
-        ...own,
-        after: after?.map(({ part, folders }) => ({ task: taskIdIn(id, part + 1), folders })),
-      };
+      const needed = [
+        ...whole.after ?? [],
+        ...(after ?? []).map(({ part, folders }) => ({ task: taskIdIn(id, part + 1), folders })),
+      ];
+      const request = { ...whole, ...own, after: needed.length > 0 ? needed : undefined };
       const part = { role, job_name: whole.spec.run_name };
       const identity = { id: taskIdIn(id, index + 1), name, count: parts.length, part, facts };
       signed.push(await signTask(request, inputs, identity, context));

@@ -27,6 +27,7 @@ import { findNamedWorker } from "../../client/room/named_worker.ts";
 import { keepersOf } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newJobId } from "../../os/random_ids.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
@@ -363,7 +364,10 @@ async function requireKeeperForParts(
   for (const id of ids.slice(0, 1)) await awaitKeeper(id, keeper, signal);
   const isKept = ids.flatMap((id) => keeper.scheduler.get(id) ?? [])
     .some((task) => keepersOf(task).length > 0);
-  if (isKept || tasks.every(({ request }) => request.after === undefined)) return;
+  if (
+    isKept ||
+    tasks.every(({ request }) => (request.after ?? []).every(({ task }) => isPublicationId(task)))
+  ) return;
   const { obstacle } = await awaitHandOver(ids.slice(0, 1), keeper, signal);
   if (obstacle === undefined) return;
   await withdrawTasks(ids, context);

@@ -204,7 +204,8 @@ export async function startOrQueue(
     ...(attend && { attend }),
   });
   if (rejections === undefined) return;
-  if (request.mayWait !== true) {
+  // A task with a published model always goes through its keeper, even if a worker is free.
+  if (request.mayWait !== true && request.after === undefined) {
     throw refusalOfAll([...rejections.values()].map(({ failure }) => failure));
   }
   await requireEligible(copy, keeper, signal, rejections);

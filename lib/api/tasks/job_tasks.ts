@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
+import { UsageError } from "../../base/usage_error.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
 import type { RoomPresence } from "../../keeper/core/presence.ts";
 import { type KeptTask, validResults } from "../../keeper/core/task_decision.ts";
@@ -14,6 +15,7 @@ import {
   taskState,
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { adoptOldJob, importOldCopy, isOldJob } from "../compat/old_jobs.ts";
@@ -46,6 +48,10 @@ export async function attendJobs(
   { drives = false } = {},
 ): Promise<void> {
   const jobIds = [...new Set(ids.map(parentJobId))];
+  const model = jobIds.find(isPublicationId);
+  if (model) {
+    throw new UsageError(`${model} is a published model, not a job. Run \`sleap-rtc models\`.`);
+  }
   for (const id of jobIds) await importOldCopy(id, context);
   await context.keeper.attend(jobIds, { drives });
 }

@@ -17,6 +17,7 @@ import {
   type Task,
   taskState,
 } from "../../keeper/core/task_record.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
@@ -110,7 +111,9 @@ function taskView(
   const { state, detail } = currentState(task, runId, seen, room);
   const isQueued = state === "queued";
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
-  const waitsFor = info.after.filter((id) => room.states.get(id) !== "succeeded");
+  const waitsFor = info.after.filter((id) =>
+    !isPublicationId(id) && room.states.get(id) !== "succeeded"
+  );
   const days = [...keepers, ...run ? [run.worker] : []]
     .flatMap((worker) => keepDaysOf(room.workers.get(worker)) ?? []);
   const expires = isOver && !isClosedTask(task) && run !== undefined && days.length > 0;

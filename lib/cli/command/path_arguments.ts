@@ -3,7 +3,7 @@
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
 
-const PATH_METAVAR = /^(FILE|FOLDER|PATH)$/;
+const PATH_METAVAR = /^(FILE|FOLDER|PATH)(\|NAME)?$/;
 
 /** An option that takes a value, or the positional arguments. */
 interface ValueSlot {

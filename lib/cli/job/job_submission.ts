@@ -4,6 +4,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import type { LocalModels } from "../../api/models/local_models.ts";
 import { type JobDescription, parseDescription } from "../../api/requests/job_description.ts";
 import type { JobPlan, PlanContext } from "../../api/requests/job_plan.ts";
 import type { Room } from "../../api/room.ts";
@@ -151,12 +152,28 @@ export async function planContext(given: SubmissionFlags, io: Io): Promise<PlanC
   const { openMounts } = await import("../../files/mounts/configured_mounts.ts");
   const mounted = { "worker.mounts": { value: mountsOf(mounts), from: "--mount" } };
   const settings = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
+  const tell = (note: string) => io.err(cleanText(note));
   return {
     maps: settings.get("maps")?.value ?? [],
     mounts: await openMounts(settings),
     env: io.env,
-    tell: (note) => io.err(cleanText(note)),
+    tell,
     trainingModels: (jobId, runner) =>
       withRoom({ ...given, keepsRights: true }, io, (room) => room.trainingModels(jobId, runner)),
+    async chooseModels(names) {
+      const { chooseModels } = await import("../../api/models/model_choice.ts");
+      const published = () =>
+        withRoom({ ...given, keepsRights: true }, io, (room) => room.publishedModels());
+      return await chooseModels(names, { local: await openLocalModels(io), tell }, published);
+    },
   };
+}
+
+/** Returns this computer's models, which need no room. */
+export async function openLocalModels(io: Io): Promise<LocalModels> {
+  const { installationFolder } = await import("../../settings/config.ts");
+  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
+  return new LocalJobs(jobsFolderIn(installationFolder(io.env))).models((note) =>
+    io.err(cleanText(note))
+  );
 }

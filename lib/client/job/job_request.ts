@@ -12,6 +12,7 @@ import type { FileDigest, ThreadedDigest } from "../../files/transfer/threaded_d
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { FileEntry, Manifest, Origin } from "../../protocol/job/manifest.ts";
+import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
 import type { Priority } from "../../protocol/worker/shares.ts";
 import type { InputFile, UnpackedArchive } from "../../sleap/labels/input_bundle.ts";
@@ -30,6 +31,10 @@ export interface OriginalJob
   extends Pick<JobRequest, "spec" | "packagePath" | "others" | "unpacked"> {
   /** The training job that its models are from, if the user has named one. */
   readonly modelJob?: JobId | undefined;
+  /** Set if `modelJob` is a publication. */
+  readonly published?: Publication | undefined;
+  /** Set for a training. */
+  readonly models?: { readonly labelledFrames: number };
   /** The video files on this computer that it reads. */
   readonly sources?: readonly string[];
   readonly videos?: readonly {

@@ -42,8 +42,12 @@ export const requestFactsSchema = z.object({
   sleap_rtc_version: z.string(),
   inputs: fileGroupSchema,
   models: fileGroupSchema,
-  /** The training job that made the models, if it was named with `--after`. */
+  /** The training job or publication that provided the models, if they were not named as folders. */
   model_job: z.string().exactOptional(),
+  /** The name of that publication. */
+  model_name: z.string().exactOptional(),
+  /** The number of frames that a training learns from. */
+  labelled_frames: z.int().exactOptional(),
   /** The most epochs of each model, if a training has several. */
   model_epochs_max: z.array(z.int().nullable()).exactOptional(),
   videos: fileGroupSchema,

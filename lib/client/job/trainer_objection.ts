@@ -63,7 +63,10 @@ export async function trainerObjections(
     if (version !== undefined) {
       if (!hasTable) fault ??= specFault(request.spec, version);
       if (compareVersions(version, NEWEST_LISTED) < 0) {
-        fault ??= versionFault(version, await (heads ??= modelHeads(request)));
+        fault ??= versionFault(
+          version,
+          request.original?.published?.types ?? await (heads ??= modelHeads(request)),
+        );
       }
       if (needsOneAnimal(version)) {
         fault ??= await (crowding ??= crowdingFault(request.original ?? request));

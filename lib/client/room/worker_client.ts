@@ -250,7 +250,7 @@ export class WorkerClient implements AsyncDisposable {
    *
    * @throws {Failure} If the worker is lost or takes too long.
    */
-  async syncTasks(query: number, jobs: JobId[] | "all"): Promise<void> {
+  async syncTasks(query: number, jobs: JobId[] | "all" | "models"): Promise<void> {
     await this.#wait(
       (message) => message.type === "task_synced" && message.query === query ? true : undefined,
       { question: { type: "task_query", query, jobs }, limitMs: OFFER_MS },

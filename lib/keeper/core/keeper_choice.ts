@@ -1,6 +1,7 @@
 /** Chooses the worker that gets the next copy of a task. */
 
 import type { PeerId } from "../../base/id.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type TaskInfo } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
@@ -35,7 +36,8 @@ export function isTemporary({ metadata }: Pick<SeenWorker, "metadata">): boolean
  *
  * The first keeper is a worker that could run the task, and so may see its files anyway. A task with
  * dependencies goes to one of their holders, which are the only ones not excluded. Further keepers
- * must have the room's key, or an invite with the name of this worker's or the owner's.
+ * must have the room's key, or an invite with the name of this worker's or the owner's. Every member may
+ * read a published model, so any worker may keep one.
  *
  * @param workers The living workers.
  */
@@ -57,6 +59,7 @@ export function chooseKeeper(
   const own = self === undefined ? undefined : byId.get(self);
   const trusted = [null, info.owner?.pass?.name, own?.invite];
   const qualifies = (worker: SeenWorker) => {
+    if (isPublicationId(info.id)) return takesModels(worker);
     if (own === undefined) return info.after.length > 0 || couldRun(worker, workers, info.needs);
     if (worker.peer_id === poolOf(own)) return true;
     return info.runs_max > 1 && worker.invite !== undefined && trusted.includes(worker.invite);
@@ -78,6 +81,11 @@ export function chooseKeeper(
 export function firstKeepers(workers: readonly SeenWorker[], needs: TaskInfo["needs"]): PeerId[] {
   return workers.filter((worker) => takesTasks(worker) && couldRun(worker, workers, needs))
     .map(({ peer_id }) => peer_id);
+}
+
+/** Returns whether a worker may be given a published model. */
+export function takesModels(worker: SeenWorker): boolean {
+  return takesTasks(worker) && isCapable(worker.metadata, "models");
 }
 
 function takesTasks(worker: SeenWorker): boolean {

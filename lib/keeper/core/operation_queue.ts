@@ -18,7 +18,7 @@ export type TaskOperation =
     /** End a run, and wait until it has. A replaced run ends as `lost`: its task is not cancelled. */
     | { readonly type: "end"; readonly run: Run; readonly how: "stop" | "cancel" | "replace" }
     /** Make a worker a holder of the task. */
-    | { readonly type: "replicate"; readonly to: PeerId }
+    | { readonly type: "replicate"; readonly to: PeerId; readonly isRecordOnly?: true }
   );
 
 /** An operation with the groups that it counts toward, and the limit of each. */
@@ -222,7 +222,9 @@ function keyOf(operation: TaskOperation): string {
     case "end":
       return `${operation.how} ${runKey(operation.run)}`;
     case "replicate":
-      return `replicate ${operation.task} ${operation.to}`;
+      return `replicate ${operation.task} ${operation.to}${
+        operation.isRecordOnly ? " record" : ""
+      }`;
     default:
       return operation satisfies never;
   }

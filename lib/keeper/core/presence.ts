@@ -120,6 +120,12 @@ export class RoomPresence {
     return seen?.alive === true && isCapable(seen.metadata, "tasks");
   }
 
+  /** Returns whether a worker is alive and keeps published models. */
+  keepsModels(worker: PeerId): boolean {
+    const seen = this.get(worker);
+    return seen?.alive === true && isCapable(seen.metadata, "models");
+  }
+
   /** Returns the pool that serves a worker's finished runs, if it is present. */
   poolOf(worker: PeerId): PeerId | undefined {
     return this.#pools.get(worker);

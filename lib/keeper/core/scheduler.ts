@@ -21,6 +21,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type Run, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
@@ -32,6 +33,7 @@ import {
   type Wanted,
 } from "./operation_queue.ts";
 import { RoomPresence, type SeenWorker } from "./presence.ts";
+import { decidePublication } from "./publication_decision.ts";
 import { decideTask, type InputLoss, isOpenTask, type KeptTask } from "./task_decision.ts";
 import { earliestExpiryMs } from "./task_expiry.ts";
 import {
@@ -488,7 +490,7 @@ export class TaskScheduler {
     const { id } = entry.info;
     const isAwaited = this.isAwaited(id);
     const decide = () =>
-      decideTask(entry, {
+      (isPublicationId(id) ? decidePublication : decideTask)(entry, {
         self: this.#self,
         presence: this.presence,
         now,

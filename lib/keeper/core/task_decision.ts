@@ -2,6 +2,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { HOLDERS_MAX, type Run, type TaskRecord, type TaskState } from "../../protocol/job/task.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
@@ -95,24 +96,36 @@ export function isOpenTask(
   { self, isAwaited }: Pick<DecisionFacts, "self" | "isAwaited">,
 ): boolean {
   const { runs, holders } = task.record;
+  if (isPublicationId(task.info.id)) return self !== undefined;
   return !isClosedTask(task) || isAwaited || !runs.every(hasRunEnded) ||
     (self === undefined && holders.some(({ has }) => has !== "nothing"));
 }
 
 /**
  * Returns the result of each dependency that `self` would pass to a run, or `undefined` if one is
- * missing. A client has no results, so it never starts such a task.
+ * missing. A client has no results, so it never starts such a task. A publication has no run.
  */
 export function originRuns(
   dependencies: readonly (Task | undefined)[],
   self: PeerId | undefined,
 ): Run[] | undefined {
-  const runs = dependencies.flatMap((task) =>
-    task === undefined || self === undefined || taskState(task) !== "succeeded"
-      ? []
-      : resultRuns(task.record).filter(({ copies }) => copies.includes(self)).slice(0, 1)
-  );
-  return runs.length === dependencies.length ? runs : undefined;
+  const runs: Run[] = [];
+  for (const task of dependencies) {
+    if (task === undefined || self === undefined || taskState(task) !== "succeeded") {
+      return undefined;
+    }
+    if (lacksModel(task, self)) return undefined;
+    if (isPublicationId(task.info.id)) continue;
+    const run = resultRuns(task.record).find(({ copies }) => copies.includes(self));
+    if (run === undefined) return undefined;
+    runs.push(run);
+  }
+  return runs;
+}
+
+/** Most holders of a publication have only its record. */
+function lacksModel(task: Task | undefined, worker: PeerId): boolean {
+  return task !== undefined && isPublicationId(task.info.id) && !keepersOf(task).includes(worker);
 }
 
 /** The results of a task that were not made from other results than those its owner downloaded. */
@@ -162,12 +175,12 @@ class TaskDecision {
     return { operations, isReleased, peers, wakeAt: this.#wakeAt, ...(change && { change }) };
   }
 
-  /** A task with dependencies keeps its inputs until the download, since it may have to run again. */
+  /** A task keeps its inputs until the download if a dependency may run again, since it then must too. */
   #isReleased(): boolean {
     const { self } = this.#facts;
     if (this.#isClosed || this.#state === "failed") return !this.#isUnreportedFailure();
     return self !== undefined && this.#state === "succeeded" &&
-      this.#task.info.after.length === 0 &&
+      this.#task.info.after.every(isPublicationId) &&
       this.#results.some(({ copies }) => copies.includes(self));
   }
 
@@ -175,7 +188,7 @@ class TaskDecision {
   #isUnreportedFailure(): boolean {
     const { info, record, hasInputs, inputLoss } = this.#task;
     return this.#facts.self === undefined && (hasInputs || inputLoss !== undefined) &&
-      this.#state === "failed" && info.count > 1 && info.after.length === 0 &&
+      this.#state === "failed" && info.count > 1 && info.after.every(isPublicationId) &&
       record.runs.length === 0 && record.holders.length === 0;
   }
 
@@ -286,6 +299,12 @@ class TaskDecision {
         if (!isOnlyKeeper()) continue;
         return { failure: `It needs the results of ${id}, which have expired` };
       }
+      if (isPublicationId(id)) {
+        const needs = `It needs the model ${dependency.info.run_name}, which`;
+        if (isClosedTask(dependency)) return { failure: `${needs} was withdrawn` };
+        if (keepersOf(dependency).length > 0) continue;
+        return { failure: `${needs} no worker has any more. Publish it again.` };
+      }
       // A task whose cancellation came too late has a result, but will not make another.
       const isWithdrawn = dependency.record.request === "cancel" &&
         !this.#isReachable(resultRuns(dependency.record));
@@ -336,8 +355,14 @@ class TaskDecision {
         keepers,
         isExcluded: (worker) => this.#isPassedOver(this.#task, worker) || isExcluded(worker),
       });
+    // The record of a failure needs no model, which may be the very thing that is gone.
+    const needed = dependencies.filter((one) => this.#state !== "failed" || !one?.info.model);
     const lackedBy = (worker: PeerId) =>
-      dependencies.filter((one) => !one?.record.holders.some((holder) => holder.worker === worker));
+      needed.filter((one) =>
+        !one?.record.holders.some((holder) => holder.worker === worker) ||
+        lacksModel(one, worker) ||
+        (one.info.model !== undefined && !presence.keepsModels(worker))
+      );
     const to = choose((worker) => lackedBy(worker).length > 0);
     if (to !== undefined) return [{ type: "replicate", task: info.id, to }];
     // A dependency that has finished, or has its two keepers, looks for no other. It is sent ahead.
@@ -345,7 +370,8 @@ class TaskDecision {
       taskState(one) === "succeeded" || keepersOf(one).length >= KEEPERS_WANTED;
     const next = choose((worker) =>
       lackedBy(worker).some((one) =>
-        one === undefined || !isSettled(one) || this.#isPassedOver(one, worker)
+        one === undefined || !isSettled(one) || this.#isPassedOver(one, worker) ||
+        (one.info.model !== undefined && !(one.hasInputs && presence.keepsModels(worker)))
       )
     );
     if (next === undefined) return [];
@@ -364,7 +390,8 @@ class TaskDecision {
     const { info, hasInputs, record } = this.#task;
     if (!hasInputs || isKeptByOldWorker || !this.#needsRun()) return [];
     const leader = record.holders.find(({ worker, has }) =>
-      has === "inputs" && (worker === self || !this.#isGone(worker))
+      has === "inputs" && (worker === self || !this.#isGone(worker)) &&
+      !dependencies.some((one) => lacksModel(one, worker))
     );
     if (leader?.worker !== self || originRuns(dependencies, self) === undefined) return [];
     return [{ type: "start", task: info.id, number: (this.#newest?.number ?? 0) + 1 }];

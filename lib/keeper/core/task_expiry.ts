@@ -1,6 +1,7 @@
 /** Decides for how long a keeper remembers a task. */
 
 import { expiryMs } from "../../files/core/retention.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import { isClosedTask, isFinished, type Task, taskState } from "./task_record.ts";
 
 /** Returns when a finished task's results expire, or `Infinity` if it has not finished. */
@@ -11,9 +12,11 @@ export function resultExpiryMs(task: Task, keepDays?: number): number {
 
 /**
  * Returns when a keeper may forget a task. A closed task is remembered for the full period while one
- * of its holders has not heard of that, and could come back to run it again.
+ * of its holders has not heard of that, and could come back to run it again. A publication
+ * is never forgotten, so that its name is never reused.
  */
 export function taskExpiryMs(task: Task, keepDays?: number): number {
+  if (isPublicationId(task.info.id)) return Infinity;
   const isAgreed = isClosedTask(task) && task.record.holders.every(({ has }) => has === "nothing");
   if (isAgreed) return earliestExpiryMs(task, keepDays);
   if (!isClosedTask(task)) return resultExpiryMs(task, keepDays);

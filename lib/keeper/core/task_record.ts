@@ -4,6 +4,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
   type Holder,
   HOLDERS_MAX,
@@ -100,6 +101,8 @@ export function resultRuns(record: TaskRecord): Run[] {
 }
 
 export function taskState({ info, record }: Task): TaskState {
+  // The result of a publication is its inputs.
+  if (isPublicationId(info.id)) return record.request === "cancel" ? "cancelled" : "succeeded";
   const newest = newestRun(record);
   const state = newest?.end?.state;
   const isCancelled = record.request === "cancel" || state === "cancelled";

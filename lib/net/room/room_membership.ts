@@ -89,10 +89,15 @@ export class RoomMembership implements MemberProof {
     bytes: Uint8Array,
     signature: string,
   ): boolean {
+    return this.isSignedByInvite(pass, bytes, signature) &&
+      !isRevoked(machineKey, pass, this.removals);
+  }
+
+  /** Whether an invite to this room made `signature`. The invite may have been revoked since. */
+  isSignedByInvite(pass: Pass | undefined, bytes: Uint8Array, signature: string): boolean {
     const isOurs = pass === undefined ||
       (pass.room_id === this.#roomId && isPassOf(this.#roomKey, pass));
-    return isOurs && isSignedBy(pass?.key ?? this.#roomKey, bytes, signature) &&
-      !isRevoked(machineKey, pass, this.removals);
+    return isOurs && isSignedBy(pass?.key ?? this.#roomKey, bytes, signature);
   }
 
   /**

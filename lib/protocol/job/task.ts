@@ -5,6 +5,7 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../name/name.ts";
 import { suspectSchema } from "../worker/queue_message.ts";
+import { publicationSchema } from "./publication.ts";
 import { DEPENDENCIES_MAX, jobOfRunId, mandateSchema, RUNS_MAX, taskTermsSchema } from "./run.ts";
 
 /** Tasks in one job. A task's number must fit into its ID. */
@@ -51,6 +52,8 @@ export const taskInfoSchema = taskTermsSchema.extend({
   grace_ms: mandateSchema.shape.grace_ms,
   /** The tasks whose results are among its inputs. */
   after: z.array(jobIdSchema).max(DEPENDENCIES_MAX),
+  /** Set if the task is a publication. */
+  model: publicationSchema.exactOptional(),
 });
 export type TaskInfo = z.infer<typeof taskInfoSchema>;
 

@@ -49,8 +49,8 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
     query: z.int().min(0).exactOptional(),
     /** From a worker. */
     tasks: z.array(z.tuple([jobIdSchema, proofSchema])).max(TASKS_PER_MESSAGE).exactOptional(),
-    /** From a client. */
-    jobs: z.array(jobIdSchema).max(TASKS_MAX).or(z.literal("all")).exactOptional(),
+    /** From a client. Only `models` yields publications, which earlier releases would take for jobs. */
+    jobs: z.array(jobIdSchema).max(TASKS_MAX).or(z.enum(["all", "models"])).exactOptional(),
   }),
   z.object({ type: z.literal("task_news"), tasks: z.array(taskNewsSchema).max(TASKS_PER_MESSAGE) }),
   /** Confirms that everything received before that query is on disk and answered. */

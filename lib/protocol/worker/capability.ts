@@ -20,6 +20,7 @@ const CAPABILITIES = "capabilities";
  * - `snapshots`: drops a worker's history when that worker compacts it.
  * - `video_sources`: verifies the videos on its mounts by content or shape.
  * - `tasks`: keeps tasks from their submission, and lets keepers collect its runs.
+ * - `models`: keeps published models, and passes them to the tasks that depend on them.
  * - `early_uploads`: accepts the start of a file before its digest is known.
  * - `stop_model`: stops one of the models that a run trains in order.
  * - `trainer_table`: refuses jobs that its sleap-nn rejects or gets wrong, and obeys `trainer_version`.
@@ -36,6 +37,7 @@ export type Capability =
   | "copies"
   | "video_sources"
   | "tasks"
+  | "models"
   | "early_uploads"
   | "stop_model"
   | "trainer_table"
@@ -55,6 +57,7 @@ const KNOWN: readonly Capability[] = [
   "snapshots",
   "video_sources",
   "tasks",
+  "models",
   "early_uploads",
   "stop_model",
   "trainer_table",

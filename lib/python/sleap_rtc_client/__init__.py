@@ -14,6 +14,7 @@ from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
 from .review import Review, ReviewFrame
 from .room import Room
+from .trained_model import ModelTable, Publication, TrainedModel
 from .worker import Worker, WorkerTable
 
 __all__ = [
@@ -25,6 +26,8 @@ __all__ = [
     "LogLine",
     "Metrics",
     "ModelProgress",
+    "ModelTable",
+    "Publication",
     "QualityFlag",
     "QualityTable",
     "Result",
@@ -33,6 +36,7 @@ __all__ = [
     "Room",
     "SleapRtcError",
     "TaskFailure",
+    "TrainedModel",
     "VideoQuality",
     "Worker",
     "WorkerTable",

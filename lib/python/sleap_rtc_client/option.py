@@ -6,6 +6,7 @@ import os
 from typing import Any, List
 
 from .result import Result
+from .trained_model import TrainedModel
 
 
 def options_of(named: "dict[str, Any]") -> List[str]:
@@ -26,10 +27,18 @@ def options_of(named: "dict[str, Any]") -> List[str]:
                 listed = values if isinstance(values, (list, tuple, range)) else [values]
                 words += [option, f"{key}={','.join(text_of(one) for one in listed)}"]
         else:
-            for one in value if isinstance(value, (list, tuple)) else [value]:
-                for part in (isinstance(one, Result) and one.models) or [one]:
-                    words += [option, text_of(part)]
+            for word in values_of(value):
+                words += [option, word]
     return words
+
+
+def values_of(value: Any) -> list[str]:
+    """Returns one word for each item of a list, and for each model of a result or pair."""
+    if isinstance(value, (list, tuple)):
+        return [word for one in value for word in values_of(one)]
+    if isinstance(value, TrainedModel):
+        return value.arguments
+    return [text_of(part) for part in (isinstance(value, Result) and value.models) or [value]]
 
 
 def text_of(value: Any) -> str:

@@ -9,15 +9,17 @@ from typing import Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
 from .batch import predict
 from .job import Job
-from .option import options_of, text_of
+from .option import options_of, text_of, values_of
 from .program import Event, Program
 from .report import Explanation, JobTable, LogLine, explain, job_info, read_log
 from .result import Result
 from .review import Review, write_review
+from .trained_model import ModelTable, TrainedModel, trained_model
 from .worker import Worker, WorkerTable
 
 PathLike = Union[str, Path, Result, Review]
 Paths = Union[PathLike, Sequence[PathLike]]
+Models = Union[Paths, TrainedModel]
 
 
 class Room:
@@ -70,7 +72,7 @@ class Room:
         self,
         data: PathLike,
         *,
-        model: Optional[Paths] = None,
+        model: Optional[Models] = None,
         on_event: Optional[Callable[[Event], None]] = None,
         **options: Any,
     ) -> Job:
@@ -79,7 +81,7 @@ class Room:
         return Job(self._program, arguments, on_event)
 
     def map(
-        self, videos: Iterable[PathLike], *, model: Optional[Paths] = None, **options: Any
+        self, videos: Iterable[PathLike], *, model: Optional[Models] = None, **options: Any
     ) -> Iterator[Result]:
         """Predicts on many videos at once; gives their predictions in the videos' order."""
         paths = [text_of(video) for video in videos]
@@ -90,6 +92,33 @@ class Room:
             return (job.result() for job in jobs)
         futures = predict(self._program, paths, options_of({"model": model, **options}))
         return (future.result() for future in futures)
+
+    def models(self, project: str | Path | None = None, *, local: bool = False) -> ModelTable:
+        """Lists a project's models and the published ones, newest first.
+
+        Args:
+            project: The project's folder. The default is the current one.
+            local: Only the project's models, without asking the room.
+        """
+        answer = self._program.ask("models", *options_of({"project": project, "local": local}))
+        return ModelTable(map(trained_model, answer["models"]))
+
+    def publish_model(
+        self, model: Models, name: str, *, project: str | Path | None = None
+    ) -> TrainedModel:
+        """Shares a model with the room: ``"latest"``, a run name, a job, folders or a result."""
+        options = options_of({"as": name, "project": project})
+        answer = self._program.ask("models", "publish", *values_of(model), *options)
+        return trained_model(answer["model"])
+
+    def withdraw_model(self, model: str | TrainedModel) -> TrainedModel:
+        """Deletes a published model from the workers. Only the same files can get its name again."""
+        return trained_model(self._program.ask("models", "withdraw", *values_of(model))["model"])
+
+    def write_config(self, labels: PathLike, folder: str | Path, **options: Any) -> list[Path]:
+        """Saves the default configurations for editing, and returns their paths for ``config``."""
+        arguments = options_of({"write_config": folder, **options})
+        return list(map(Path, self._program.ask("train", text_of(labels), *arguments)["configs"]))
 
     def follow(
         self, job_id: str, *, on_event: Optional[Callable[[Event], None]] = None, **options: Any

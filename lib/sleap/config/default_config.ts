@@ -3,6 +3,8 @@
  * of SLEAP's GUI (`sleap/training_profiles` in SLEAP 1.6), and the rest are sleap-nn's.
  */
 
+import { PIPELINE_MODELS, type PipelineType } from "./model_pipeline.ts";
+
 export interface DefaultConfig {
   readonly modelType: string;
   readonly text: string;
@@ -16,30 +18,62 @@ interface Model {
   readonly filters: number;
   /** Output stride: input pixels per output pixel. */
   readonly stride: number;
+  /** The factor between the filters of two levels, as YAML. */
+  readonly filtersRate: string;
+  /** The stride of the deepest level. */
+  readonly strideMax: number;
+  /** The spread of a keypoint in the confidence maps, in pixels. */
+  readonly sigma: number;
+  /** The head besides the confidence maps, as YAML. */
+  readonly head?: string;
 }
 
-const MODELS: Readonly<Record<"single_instance" | "centroid" | "centered_instance", Model>> = {
-  single_instance: { scale: 1, filters: 16, stride: 2 },
-  centroid: { scale: 0.5, filters: 16, stride: 2 },
-  centered_instance: { scale: 1, filters: 24, stride: 4 },
+type DefaultType = typeof PIPELINE_MODELS[PipelineType][number];
+
+const PLAIN = { scale: 1, filters: 16, filtersRate: "2.0", strideMax: 16, stride: 2, sigma: 2.5 };
+const WITH_IDENTITY = { ...PLAIN, filtersRate: "1.5", sigma: 1.5 };
+
+const MODELS: Readonly<Record<DefaultType, Model>> = {
+  single_instance: PLAIN,
+  centroid: { ...PLAIN, scale: 0.5 },
+  centered_instance: { ...PLAIN, filters: 24, stride: 4 },
+  bottomup: {
+    ...PLAIN,
+    strideMax: 32,
+    stride: 4,
+    head: "pafs: { sigma: 75.0, output_stride: 8, loss_weight: 1.0 }",
+  },
+  multi_class_topdown: {
+    ...WITH_IDENTITY,
+    head:
+      "class_vectors: { num_fc_layers: 3, num_fc_units: 64, output_stride: 16, loss_weight: 0.01 }",
+  },
+  multi_class_bottomup: {
+    ...WITH_IDENTITY,
+    strideMax: 8,
+    head: "class_maps: { sigma: 50.0, output_stride: 4, loss_weight: 1.0 }",
+  },
 };
 
 /**
- * Returns the configurations for labels with up to `animals` per frame and `nodes` keypoints. One
+ * Returns the configurations for labels with up to `animals` per frame and `nodes` keypoints. Without a `type`, one
  * animal gets a single-instance model. Several get a top-down pair, or only its centroid model if
  * there is one keypoint.
  */
 export function defaultConfigs(
   { animals, nodes }: { readonly animals: number; readonly nodes: number },
+  type?: PipelineType,
 ): readonly DefaultConfig[] {
+  if (type !== undefined) return PIPELINE_MODELS[type].map(configOf);
   if (animals <= 1) return [configOf("single_instance")];
   return nodes === 1
     ? [configOf("centroid")]
     : [configOf("centroid"), configOf("centered_instance")];
 }
 
-function configOf(modelType: keyof typeof MODELS): DefaultConfig {
-  const { scale, filters, stride } = MODELS[modelType];
+function configOf(modelType: DefaultType): DefaultConfig {
+  const { scale, filters, filtersRate, strideMax, stride, sigma, head } = MODELS[modelType];
+  const heads = [`confmaps: { sigma: ${sigma}, output_stride: ${stride} }`, head ?? []].flat();
   const text = `data_config:
   validation_fraction: 0.1
   preprocessing: { ensure_rgb: false, ensure_grayscale: false, scale: ${scale} }
@@ -48,9 +82,9 @@ function configOf(modelType: keyof typeof MODELS): DefaultConfig {
     geometric: { rotation_min: -180.0, rotation_max: 180.0, scale_min: 0.9, scale_max: 1.1, affine_p: 1.0 }
 model_config:
   backbone_config:
-    unet: { filters: ${filters}, filters_rate: 2.0, max_stride: 16, output_stride: ${stride} }
+    unet: { filters: ${filters}, filters_rate: ${filtersRate}, max_stride: ${strideMax}, output_stride: ${stride} }
   head_configs:
-    ${modelType}: { confmaps: { sigma: 2.5, output_stride: ${stride} } }
+    ${modelType}: { ${heads.join(", ")} }
 trainer_config:
   train_data_loader: { batch_size: 4, shuffle: true }
   val_data_loader: { batch_size: 4 }

@@ -16,11 +16,35 @@ const COMPLETE = [
   "semantic_segmentation",
   EXPORTED,
 ];
+/** Model types that need the animals' places from another model. */
+const SECOND_STEPS = ["centered_instance", "multi_class_topdown", "centered_instance_segmentation"];
+
 /** The two steps of a top-down pipeline. Each takes one model. */
 const STEPS = [
   [...COMPLETE, "centroid", "bbox_centernet", "bbox_ssd"],
-  [...COMPLETE, "centered_instance", "multi_class_topdown", "centered_instance_segmentation"],
+  [...COMPLETE, ...SECOND_STEPS],
 ];
+
+/** SLEAP's pipelines, as `train --type` names them. */
+export const PIPELINE_TYPES = [
+  "single",
+  "topdown",
+  "bottomup",
+  "topdown-id",
+  "bottomup-id",
+] as const;
+
+/** One of SLEAP's pipelines. */
+export type PipelineType = typeof PIPELINE_TYPES[number];
+
+/** The model types of each pipeline. */
+export const PIPELINE_MODELS = {
+  "single": ["single_instance"],
+  "topdown": ["centroid", "centered_instance"],
+  "bottomup": ["bottomup"],
+  "topdown-id": ["centroid", "multi_class_topdown"],
+  "bottomup-id": ["multi_class_bottomup"],
+} as const satisfies Record<PipelineType, readonly string[]>;
 
 const headsSchema = z.object({
   model_config: z.object({ head_configs: z.record(z.string(), z.unknown()) }),
@@ -40,4 +64,15 @@ export function modelTypeIn(config: string): string | undefined {
 export function areSameStage(one: string | undefined, other: string | undefined): boolean {
   if (one === undefined || other === undefined) return false;
   return one === other || STEPS.some((step) => step.includes(one) && step.includes(other));
+}
+
+/** Whether a model of this type runs after another one. */
+export function isSecondStep(type: string): boolean {
+  return SECOND_STEPS.includes(type);
+}
+
+/** Returns the name of the pipeline that consists of these steps, or else their own names. */
+export function pipelineName(types: readonly string[]): string {
+  return PIPELINE_TYPES.find((name) => String(PIPELINE_MODELS[name]) === String(types)) ??
+    types.join("+");
 }

@@ -4,6 +4,7 @@ import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { areSameStage, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
+import { writerVersion } from "../config/writer_version.ts";
 import type { ModelFiles } from "../runner/runner.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
 
@@ -73,6 +74,21 @@ export async function loneCentroidModel(
   // Parsing is slow, and the configurations of other types leave this head empty.
   const mayBeCentroid = /\bcentroid["']?\s*:(?!\s*null)/.test(config);
   return mayBeCentroid && modelTypeIn(config) === "centroid" ? model.folder : undefined;
+}
+
+/**
+ * Returns a model's type and the version of sleap-nn that trained it, as far as its files say.
+ *
+ * @throws {InputRefused} If its configuration cannot be read.
+ */
+export async function modelFacts(
+  model: TrainedModelFolder,
+): Promise<{ type: string | undefined; trainerVersion: string | undefined }> {
+  const config = await readModelConfig(model);
+  return {
+    type: isExport(model) ? EXPORTED : modelTypeIn(config),
+    trainerVersion: writerVersion(config),
+  };
 }
 
 function isExport({ names }: TrainedModelFolder): boolean {

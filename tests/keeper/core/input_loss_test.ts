@@ -5,14 +5,10 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
-import {
-  type SchedulerEffect,
-  type SchedulerInput,
-  TaskScheduler,
-} from "../../../lib/keeper/core/scheduler.ts";
 import { RESEND_MS } from "../../../lib/keeper/core/task_decision.ts";
-import { type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { taskState } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
 const [A, B] = [keeper("a"), keeper("b")];
@@ -20,54 +16,8 @@ const LOSS = { type: "inputs_lost", id: INFO.id, reason: "labels.slp has changed
 const holder = (worker: PeerId, rank: number) =>
   ({ worker, version: 1, rank, has: "inputs" }) as const;
 
-/** A scheduler whose peers answer every query. */
-class Bench {
-  readonly scheduler: TaskScheduler;
-  readonly effects: SchedulerEffect[] = [];
-  workers = [A];
-  #now = 0;
-
-  constructor(self: PeerId | undefined, tasks: readonly Task[], workers = [A]) {
-    this.scheduler = new TaskScheduler(self);
-    this.workers = workers;
-    for (const task of tasks) this.step({ type: "task", task, hasInputs: true });
-    this.wait(0);
-  }
-
-  get task(): Task {
-    const task = this.scheduler.get(INFO.id);
-    ok(task);
-    return task;
-  }
-
-  step(input: SchedulerInput): void {
-    for (const effect of this.scheduler.step(input, this.#now)) {
-      this.effects.push(effect);
-      if (effect.type === "query") this.step({ ...effect, type: "synced", unknown: [] });
-    }
-  }
-
-  wait(ms: number, each = () => {}): void {
-    for (const end = this.#now + ms; this.#now <= end; this.#now += 1_000) {
-      this.step({ type: "room", workers: this.workers });
-      this.step({ type: "tick" });
-      each();
-    }
-  }
-
-  begun(type: string) {
-    return this.effects.flatMap((one) =>
-      one.type === "begin" && one.operation.type === type ? one : []
-    );
-  }
-
-  get releases(): boolean[] {
-    return this.effects.flatMap((one) => one.type === "release" ? one.keepsCheckpoints : []);
-  }
-}
-
 Deno.test("a run outlives its keeper's inputs, and its checkpoints outlive the task's failure", () => {
-  const bench = new Bench(A.peer_id, [task({ runs: [run(1)] }, { kind: "train" })]);
+  const bench = new SchedulerBench(A.peer_id, [task({ runs: [run(1)] }, { kind: "train" })]);
   bench.step(LOSS);
   bench.wait(10 * RESEND_MS);
   deepEqual([taskState(bench.task), bench.begun("end"), bench.releases], ["running", [], []]);
@@ -76,7 +26,7 @@ Deno.test("a run outlives its keeper's inputs, and its checkpoints outlive the t
 });
 
 Deno.test("a run that another keeper has given up is not ended, and its success counts", () => {
-  const bench = new Bench(A.peer_id, [task({ runs: [run(1)], failure: LOSS.reason })]);
+  const bench = new SchedulerBench(A.peer_id, [task({ runs: [run(1)], failure: LOSS.reason })]);
   bench.wait(RESEND_MS);
   deepEqual([bench.begun("end").length, bench.begun("collect").length], [0, 1]);
   bench.step({ type: "news", id: INFO.id, record: { runs: [run(1, "succeeded")] } });
@@ -85,7 +35,7 @@ Deno.test("a run that another keeper has given up is not ended, and its success 
 
 Deno.test("a task without inputs waits for its other keeper, and fails when that one is gone", () => {
   const holders = [holder(A.peer_id, 0), holder(B.peer_id, 1)];
-  const bench = new Bench(A.peer_id, [task({ holders })], [A, B]);
+  const bench = new SchedulerBench(A.peer_id, [task({ holders })], [A, B]);
   bench.step(LOSS);
   bench.wait(10 * RESEND_MS);
   equal(taskState(bench.task), "queued");
@@ -95,7 +45,7 @@ Deno.test("a task without inputs waits for its other keeper, and fails when that
 });
 
 Deno.test("the owner's computer has time to send lost inputs again", () => {
-  const bench = new Bench(A.peer_id, [task()]);
+  const bench = new SchedulerBench(A.peer_id, [task()]);
   bench.step(LOSS);
   bench.wait(RESEND_MS / 2);
   bench.step({ type: "task", task: task(), hasInputs: true });
@@ -106,18 +56,18 @@ Deno.test("the owner's computer has time to send lost inputs again", () => {
 });
 
 Deno.test("a laptop whose files have moved relies on a keeper that is switched off", () => {
-  const bench = new Bench(undefined, [task({ holders: [holder(B.peer_id, 0)] })]);
+  const bench = new SchedulerBench(undefined, [task({ holders: [holder(B.peer_id, 0)] })]);
   bench.step(LOSS);
   bench.wait(10 * INFO.grace_ms);
   equal(taskState(bench.task), "queued");
-  const alone = new Bench(undefined, [task()]);
+  const alone = new SchedulerBench(undefined, [task()]);
   alone.step(LOSS);
   equal(taskState(alone.task), "failed");
 });
 
 Deno.test("an outage of a large batch costs about one attempt a second", () => {
   const tasks = Array.from({ length: 500 }, (_, at) => task({}, { id: taskIdIn(INFO.id, at + 1) }));
-  const bench = new Bench(A.peer_id, tasks);
+  const bench = new SchedulerBench(A.peer_id, tasks);
   let finished = 0;
   bench.wait(60_000, () => {
     for (let next; (next = bench.begun("start")[finished]); finished++) {
@@ -128,7 +78,7 @@ Deno.test("an outage of a large batch costs about one attempt a second", () => {
 });
 
 Deno.test("a laptop hands over the record of a batch's task that has failed there", () => {
-  const bench = new Bench(undefined, [task({}, { count: 2 })]);
+  const bench = new SchedulerBench(undefined, [task({}, { count: 2 })]);
   const [offer] = bench.begun("replicate");
   ok(offer);
   bench.step({ type: "finished", id: offer.id, outcome: "refused" });

@@ -54,6 +54,18 @@ assert.deepEqual(predictions[1], { ...summary, missingParts: [], warnings: [] })
 const direct = join("partial", basename(awaited));
 assert.deepEqual(await predictedPoints(awaited), await predictedPoints(direct));
 assert.equal((await readProvenance(`${awaited}.provenance.json`))?.request.model_job, training.id);
+const { id: publication } = await room.publishModel("animal", { as: "animal-v1" });
+const listed = await room.models({ project: "." });
+assert.deepEqual(listed.find(({ id }) => id === training.id)?.folders, [folder]);
+assert.equal(listed.find(({ id }) => id === publication)?.published?.state, "available");
+assert.equal((await room.withdrawModel("animal-v1")).published?.state, "withdrawn");
+const withdrawn = { ...demo, files: ["a.pkg.slp"], models: ["animal-v1"] };
+await assert.rejects(room.track(withdrawn), /animal-v1 was withdrawn/);
+const configs = await room.writeConfig({ file: "a.pkg.slp", folder: "configs", type: "topdown" });
+assert.deepEqual(configs.map((file) => basename(file)), [
+  "centroid.yaml",
+  "centered_instance.yaml",
+]);
 await Deno.remove(folder, { recursive: true });
 await assert.rejects(room.track({ ...both, models: [] }), /moved, changed or deleted/);
 

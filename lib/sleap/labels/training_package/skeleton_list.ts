@@ -1,6 +1,6 @@
-/** Reads the skeletons of an `.slp` file, with their keypoints and edges. */
+/** Reads the skeletons of an `.slp` file, with their keypoints and edges, and whether it has tracks. */
 
-import { type File, Group } from "h5wasm/node";
+import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { stringAttribute } from "./label_texts.ts";
 
@@ -52,6 +52,12 @@ export function skeletonMetadata(
 ): { skeletons: unknown[]; nodes: unknown[] } | undefined {
   const list = z.array(z.unknown());
   return z.object({ skeletons: list, nodes: list }).safeParse(storedMetadata(file)).data;
+}
+
+/** Returns whether the file defines any track. */
+export function hasTracks(file: File): boolean {
+  const tracks = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
+  return tracks instanceof Dataset && (tracks.shape?.[0] ?? 0) > 0;
 }
 
 function metadataOf(file: File): z.infer<typeof metadataSchema> | undefined {

@@ -1,0 +1,241 @@
+/** Publishes and withdraws models. Workers decide both, and this computer stores nothing about them. */
+
+import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import { quote } from "../../base/text.ts";
+import { formatBytes } from "../../base/text/amount.ts";
+import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { TaskRefused } from "../../client/room/worker_client.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
+import { chooseKeeper, KEEPERS_WANTED, takesModels } from "../../keeper/core/keeper_choice.ts";
+import { publicationRefusal } from "../../keeper/core/publication_decision.ts";
+import { EMPTY_RECORD, keepersOf } from "../../keeper/core/task_record.ts";
+import { JobCopy } from "../../keeper/job_copy.ts";
+import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { headerOf, resultsDigest } from "../../keeper/task_order.ts";
+import { systemClock } from "../../os/clock.ts";
+import { signMandate } from "../../protocol/job/mandate.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
+import {
+  modelNameSchema,
+  type Publication,
+  publicationId,
+  publishedFolder,
+} from "../../protocol/job/publication.ts";
+import { RUNS_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
+import { isSecondStep } from "../../sleap/config/model_pipeline.ts";
+import type { JobContext } from "../connection/job_context.ts";
+import type { LocalModel } from "./local_models.ts";
+import {
+  findPublished,
+  listPublished,
+  type PublishedModel,
+  unknownModel,
+} from "./published_models.ts";
+
+/** How long a keeper may be away before its copy is replaced. Lower: each reboot leaves a spare copy. */
+const GRACE_MS = 5 * MINUTE_MS;
+
+/** How long to wait for the second copy, in addition to twice the time that the first took. */
+const SECOND_COPY_MS = 15 * SECOND_MS;
+
+/** No worker has this runner, so one that is downgraded keeps the task queued, with its files. */
+const NEEDS = { runner: "published-model", min_gpu_memory_mb: 0, worker: null };
+
+/** @throws {UsageError} If a model cannot be published under this name. */
+export function requireModelName(name: string): void {
+  const fault = modelNameSchema.safeParse(name).error?.issues[0]?.message;
+  if (fault !== undefined) {
+    throw new UsageError(`A model cannot be named ${quote(name)}. ${fault}.`);
+  }
+}
+
+/** Returns the files of a model as a publication has them. They do not depend on its folders' names. */
+export async function publishedFiles(
+  { steps }: LocalModel,
+): Promise<{ inputs: Manifest; local_paths: string[] }> {
+  const places = steps.flatMap(({ folder, names }, step) =>
+    names.map((name) => ({ path: publishedFolder(step) + name, local: join(folder, name) }))
+  );
+  const files = [];
+  for (const { path, local } of places) files.push({ path, ...await digestFile(local) });
+  return { inputs: { files }, local_paths: places.map(({ local }) => local) };
+}
+
+/**
+ * Gives a model to a worker, and waits until a second one has it, if the room has two. Does nothing if
+ * the same files are available under that name already.
+ *
+ * @throws {UsageError} If the name belongs to another model.
+ * @throws {Failure} If no worker takes it.
+ */
+export async function publishModel(
+  local: LocalModel,
+  name: string,
+  context: JobContext,
+  tell: (note: string) => void,
+): Promise<PublishedModel> {
+  const { keeper, options: { signal } } = context;
+  const copy = await signPublication(local, name, context);
+  const same = findPublished(name, await listPublished(keeper));
+  if (same?.state === "available" && same.model.digest === resultsDigest(copy.facts.inputs)) {
+    return same;
+  }
+  const [type = "", second] = local.steps.map((step) => step.type);
+  if (second === undefined && (type === "centroid" || isSecondStep(type))) {
+    tell(
+      `Warning: This ${type} model is only one half of a pair. To publish a pair, name both folders.`,
+    );
+  }
+  tell(
+    `Uploading ${formatBytes(copy.facts.inputs.files.reduce((sum, { bytes }) => sum + bytes, 0))}`,
+  );
+  const startedAt = systemClock.now();
+  await handOver(copy, context);
+  const deadline = systemClock.now() + 2 * (systemClock.now() - startedAt) + SECOND_COPY_MS;
+  const { job_id: id } = copy.mandate;
+  while (lacksCopy(id, keeper) && systemClock.now() < deadline) await keeper.next(signal);
+  // Somebody else may have got the same name from another worker meanwhile.
+  const published = findPublished(name, await listPublished(keeper)) ?? unknownModel(name);
+  if (published.keepers.length < KEEPERS_WANTED) {
+    tell(`Only one worker has ${name} so far. It copies the model as soon as another can take it.`);
+  }
+  return published;
+}
+
+/**
+ * Has workers delete a published model. Its name stays reserved for the same files.
+ *
+ * @throws {UsageError} If no model has that name or ID, or the name is ambiguous.
+ * @throws {Failure} If this member may not withdraw it, or no worker confirms.
+ */
+export async function withdrawModel(
+  text: string,
+  { keeper, options }: JobContext,
+): Promise<PublishedModel> {
+  const all = await listPublished(keeper);
+  const found = findPublished(text, all) ?? unknownModel(text);
+  // The same files may have been published under that name more than once.
+  const active = all.filter(({ id, model, state }) =>
+    state !== "withdrawn" && (id === text || model.name === text)
+  );
+  const refusals: unknown[] = [];
+  for (const { id } of active) {
+    const holders = (keeper.scheduler.get(id)?.record.holders ?? []).map(({ worker }) => worker)
+      .filter((worker) => keeper.scheduler.presence.keepsModels(worker));
+    const request = { type: "copy_wish", job_id: id, wish: "cancel" } as const;
+    const answers = await Promise.allSettled(
+      holders.map((worker) =>
+        keeper.sessions.withLink(worker, options.signal, (link) => link.ask(request, "copy_done"))
+      ),
+    );
+    if (answers.some(({ status }) => status === "fulfilled")) continue;
+    const reasons = answers.flatMap((answer) =>
+      answer.status === "rejected" ? [answer.reason] : []
+    );
+    refusals.push(
+      reasons[0] ?? new Failure("no_worker", `No worker that knows ${text} is online.`),
+    );
+  }
+  if (refusals.length > 0) throw refusals[0];
+  return { ...found, keepers: [], state: "withdrawn" };
+}
+
+async function signPublication(
+  local: LocalModel,
+  name: string,
+  { keeper, options: { identity } }: JobContext,
+): Promise<JobCopy> {
+  const { inputs, local_paths } = await publishedFiles(local);
+  const model: Publication = {
+    name,
+    digest: resultsDigest(inputs),
+    runner: local.runner,
+    types: local.steps.map(({ type }) => type),
+    trainer_version: trainerVersionSchema.safeParse(local.trainerVersion).data,
+    labelled_frames: local.labelledFrames,
+    error_median_px: local.errorMedianPx,
+    trained_at_ms: local.trainedAtMs,
+    published_at_ms: systemClock.wallMs(),
+  };
+  const { peerId: client_id, membership } = keeper.session;
+  const { pass } = membership;
+  const job_id = publicationId(identity.publicKey, model);
+  const first = inputs.files[0]?.path ?? "";
+  const spec = { kind: "model", runner: local.runner, package: first, run_name: name, model };
+  const mandate = signMandate(
+    {
+      job_id,
+      client_id,
+      public_key: identity.publicKey,
+      ...(pass && { pass }),
+      grace_ms: GRACE_MS,
+    },
+    { spec, inputs },
+    { machine: identity, invite: membership },
+  );
+  const terms = {
+    name,
+    count: 1,
+    submitted_at_ms: model.published_at_ms,
+    runs_max: RUNS_MAX,
+    needs: NEEDS,
+  };
+  const run = { number: 1, mandate, min_gpu_memory_mb: 0, terms };
+  return new JobCopy(keeper.store.folderOf(job_id), {
+    spec: { ...spec, run },
+    inputs,
+    local_paths,
+  });
+}
+
+/** Offers the publication to one worker after another, until one holds it. */
+async function handOver(copy: JobCopy, { keeper, options }: JobContext): Promise<void> {
+  const { info } = headerOf(copy.facts.spec, options.room.roomId, systemClock.wallMs());
+  const refusals = new Map<PeerId, string>();
+  const isExcluded = (worker: PeerId) => refusals.has(worker);
+  for (;;) {
+    const known = [...keeper.scheduler.tasks].filter((task) => task.info.model !== undefined);
+    const refusal = publicationRefusal(info, known);
+    if (refusal !== undefined) throw new UsageError(refusal);
+    const { workers } = keeper.scheduler.presence;
+    const worker = chooseKeeper(workers, { info, self: undefined, keepers: [], isExcluded });
+    if (worker === undefined) throw noKeeper(refusals);
+    const offer = { hasInputs: true, hasCheckpoints: false, progress() {} };
+    try {
+      await keeper.sessions.withLink(
+        worker,
+        options.signal,
+        (link) => link.offerTask(copy, EMPTY_RECORD, offer),
+      );
+      return await keeper.syncPublications(worker);
+    } catch (error) {
+      options.signal.throwIfAborted();
+      refusals.set(worker, errorMessage(error));
+      // If the name is the reason, no other worker must be asked.
+      if (error instanceof TaskRefused) await keeper.syncPublications(worker);
+    }
+  }
+}
+
+function noKeeper(refusals: ReadonlyMap<PeerId, string>): Failure {
+  const reasons = [...refusals].map(([worker, reason]) => `${workerName(worker)}: ${reason}`);
+  if (reasons.length > 0) {
+    return new Failure("job_refused", `No worker has taken the model. ${reasons.join("; ")}`);
+  }
+  return new Failure(
+    "no_worker",
+    "Publishing needs a worker with a current sleap-rtc and no time limit, and none is online. " +
+      "Start or update one.",
+  );
+}
+
+function lacksCopy(id: JobId, { scheduler }: LocalKeeper): boolean {
+  const task = scheduler.get(id);
+  const possible = scheduler.presence.workers.filter(takesModels).length;
+  return task === undefined || keepersOf(task).length < Math.min(possible, KEEPERS_WANTED);
+}

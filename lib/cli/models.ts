@@ -1,0 +1,142 @@
+/** The `models` command: lists, publishes and withdraws models. */
+
+import { merge, object } from "@optique/core/constructs";
+import { message } from "@optique/core/message";
+import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { argument, flag, option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
+import { path } from "@optique/run/valueparser";
+import type { PublicModel } from "../api/public/contract.ts";
+import { Failure } from "../base/failure.ts";
+import { count } from "../base/text/amount.ts";
+import { UsageError } from "../base/usage_error.ts";
+import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { ConfigError } from "../settings/setting.ts";
+import { defineCommand } from "./command/command.ts";
+import { withRoom } from "./job/job_session.ts";
+import { openLocalModels, planContext } from "./job/job_submission.ts";
+import { logOptions } from "./option/log_option.ts";
+import { roomOptions } from "./option/room_option.ts";
+import { rtcOption } from "./option/rtc_option.ts";
+import { wordValue } from "./option/typed_value.ts";
+import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { modelJson, modelTableLines } from "./view/model_table.ts";
+
+const parser = merge(
+  object("Models", {
+    action: optional(argument(wordValue(["list", "publish", "withdraw"], { metavar: "ACTION" }), {
+      description:
+        message`list (the default): show the models. publish: share one with the room. withdraw: delete a published model from the workers`,
+    })),
+    models: multiple(argument(path({ metavar: "FOLDER|NAME" }), {
+      description:
+        message`For publish: latest, a run name, a job, or the folders of a model or pair. For withdraw: a published name`,
+    })),
+    name: optional(option("--as", string({ metavar: "NAME" }), {
+      description: message`With publish: the name, which always means these files from then on`,
+    })),
+    project: optional(
+      option("--project", path({ metavar: "FOLDER", type: "directory", mustExist: true }), {
+        description: message`The project's folder (default: the current one)`,
+      }),
+    ),
+    local: withDefault(
+      flag("--local", {
+        description: message`List only the project's models, without asking the room`,
+      }),
+      false,
+    ),
+    rtc: rtcOption,
+    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  }),
+  roomOptions,
+  logOptions,
+);
+
+type Given = InferValue<typeof parser>;
+
+export const modelsCommand = defineCommand({
+  name: "models",
+  purpose: "List your project's and your lab's models, or publish one",
+  examples: [
+    "sleap-rtc models",
+    "sleap-rtc models publish latest --as flies-v1",
+    "sleap-rtc models publish centroid-run centered-run --as flies-v2",
+    "sleap-rtc models withdraw flies-v1",
+  ],
+  exits: [
+    "badInput",
+    "serverUnreachable",
+    "refused",
+    "noWorker",
+    "workerLost",
+    "protocol",
+    "terminated",
+  ],
+  parser,
+  async run(given, io) {
+    const { action = "list", models, name, local, project } = given;
+    const misplaced = name !== undefined && action !== "publish" && "--as" ||
+      local && action !== "list" && "--local" ||
+      project !== undefined && action === "withdraw" && "--project" ||
+      models.length > 0 && action === "list" && "a model";
+    if (misplaced) {
+      throw new UsageError(`\`models ${action}\` does not take ${misplaced}. Remove it.`);
+    }
+    await { list, publish, withdraw }[action](given, io);
+    return EXIT.ok;
+  },
+});
+
+async function list(given: Given, io: Io): Promise<void> {
+  const { project = ".", json } = given;
+  const { localRow } = await import("../api/public/model_rows.ts");
+  const models = given.local
+    ? (await (await openLocalModels(io)).list(project)).map(localRow)
+    : await withRoom(given, io, (room) => room.models({ project })).catch((error: unknown) => {
+      if (!json && (error instanceof Failure || error instanceof ConfigError)) {
+        io.err("The room cannot be asked. Add --local to list only this project's models.");
+      }
+      throw error;
+    });
+  if (json) return io.out(jsonText({ models: models.map(modelJson) }));
+  for (const line of modelTableLines(models, io)) io.out(line);
+}
+
+async function publish(given: Given, io: Io): Promise<void> {
+  const { models, name, project = "." } = given;
+  if (models.length === 0 || name === undefined) {
+    throw new UsageError(
+      "Give a model and its new name, as in `models publish latest --as flies-v1`.",
+    );
+  }
+  const settings = await planContext({ ...given, dryRun: false }, io);
+  const model = await withRoom(
+    given,
+    io,
+    (room) => room.publishModel(models, { as: name, project }),
+    settings,
+  );
+  const workers = count(model.published?.copies ?? 0, "worker");
+  report(
+    model,
+    given,
+    io,
+    `Published ${name} on ${workers}. Everyone in the room can use --model ${name}.`,
+  );
+}
+
+async function withdraw(given: Given, io: Io): Promise<void> {
+  const [name, ...others] = given.models;
+  if (name === undefined || others.length > 0) {
+    throw new UsageError("Name one published model, as in `models withdraw flies-v1`.");
+  }
+  const model = await withRoom(given, io, (room) => room.withdrawModel(name));
+  report(model, given, io, `Withdrew ${model.name}. Only the same files can get that name again.`);
+}
+
+function report(model: PublicModel, { json }: Given, io: Io, text: string): void {
+  io.out(json ? jsonText({ model: modelJson(model) }) : cleanText(text));
+}

@@ -1,0 +1,98 @@
+/** Formats the list of models as tables and as JSON. */
+
+import { dirname, relative } from "node:path";
+import type { PublicModel } from "../../api/public/contract.ts";
+import { count } from "../../base/text/amount.ts";
+import { localTime } from "../terminal/local_time.ts";
+import { type Column, tableLines } from "./table.ts";
+
+const COLUMNS: readonly Column<PublicModel>[] = [
+  { head: "NAME", droppedAt: 0, cell: ({ name }) => name },
+  { head: "TRAINED", droppedAt: 0, cell: ({ trainedAtMs }) => localTime(trainedAtMs, "minute") },
+  { head: "TYPE", droppedAt: 1, cell: ({ type }) => type },
+  {
+    head: "FRAMES",
+    droppedAt: 2,
+    align: "right",
+    cell: (model) => `${model.labelledFrames ?? "-"}`,
+  },
+  {
+    head: "ERROR",
+    droppedAt: 0,
+    align: "right",
+    cell: ({ errorMedianPx: error }) => error === undefined ? "-" : `${error.toFixed(1)} px`,
+  },
+];
+
+const LOCAL_COLUMNS: readonly Column<PublicModel>[] = [
+  ...COLUMNS,
+  { head: "RUN", droppedAt: 3, cell: ({ runName }) => runName ?? "-" },
+  { head: "JOB", droppedAt: 4, cell: ({ id }) => id ?? "-" },
+  {
+    head: "FOLDER",
+    droppedAt: 5,
+    cell: ({ folders: [first = "", second] }) =>
+      relative(".", second ? dirname(first) : first) || ".",
+  },
+];
+
+const PUBLISHED_COLUMNS: readonly Column<PublicModel>[] = [
+  ...COLUMNS,
+  { head: "BY", droppedAt: 3, cell: ({ published }) => published?.by ?? "" },
+  {
+    head: "STATE",
+    droppedAt: 0,
+    cell: ({ published }) =>
+      published?.state === "available"
+        ? `on ${count(published.copies, "worker")}`
+        : `${published?.state}`,
+  },
+  { head: "ID", droppedAt: 4, cell: ({ id }) => id ?? "" },
+];
+
+/** Returns a table of the project's models and one of the published models, as far as there are any. */
+export function modelTableLines(
+  models: readonly PublicModel[],
+  screen: Parameters<typeof tableLines>[2],
+): string[] {
+  const { local = [], shared = [] } = Object.groupBy(
+    models,
+    (one) => one.published ? "shared" : "local",
+  );
+  const own = local.length === 0
+    ? ["This project has no trained models."]
+    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen)];
+  if (shared.length === 0) return own;
+  return [...own, "", "Published in the room:", ...tableLines(shared, PUBLISHED_COLUMNS, screen)];
+}
+
+/** Returns a model as `--json` prints it. */
+export function modelJson(model: PublicModel): Record<string, unknown> {
+  const {
+    name,
+    id,
+    runName,
+    type,
+    trainedAtMs,
+    labelledFrames,
+    errorMedianPx,
+    folders,
+    published,
+  } = model;
+  return {
+    name,
+    id: id ?? null,
+    run_name: runName ?? null,
+    type,
+    trained_at_ms: trainedAtMs,
+    labelled_frames: labelledFrames ?? null,
+    error_median_px: errorMedianPx ?? null,
+    folders,
+    published: published === undefined ? null : {
+      by: published.by,
+      at_ms: published.atMs,
+      copies: published.copies,
+      state: published.state,
+    },
+  };
+}

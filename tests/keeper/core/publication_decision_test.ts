@@ -1,0 +1,108 @@
+/** Tests where the scheduler copies a published model, and the tasks that depend on it. */
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import type { PeerId } from "../../../lib/base/id.ts";
+import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
+import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
+import { failureReason, type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { type Publication, publicationId } from "../../../lib/protocol/job/publication.ts";
+import type { Holder, TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
+import { INFO, keeper, task } from "./tasks.ts";
+
+const MODEL: Publication = {
+  name: "flies",
+  digest: sha256OfBytes(new Uint8Array()),
+  runner: "demo",
+  types: ["demo"],
+  trained_at_ms: 0,
+  published_at_ms: 0,
+};
+const ID = publicationId("key", MODEL);
+const current = (name: string, properties = {}) =>
+  keeper(name, { capabilities: ["tasks", "models"], ...properties });
+const [A, B, C, OLD] = [current("a"), current("b"), current("c"), keeper("d")];
+const TEMPORARY = current("e", { time_left_ms: 1e9 });
+
+/** Returns the publication, held as given. */
+function published(held: [SeenWorker, Holder["has"]][], record: Partial<TaskRecord> = {}): Task {
+  const holders = held.map(([{ peer_id: worker }, has], rank) => ({
+    worker,
+    has,
+    rank,
+    version: 1,
+  }));
+  return task({ holders, ...record }, { id: ID, kind: "model", run_name: "flies", model: MODEL });
+}
+
+/** Returns what the scheduler wants to send for a task, and to whom. */
+function offers({ scheduler }: SchedulerBench, id = ID): [string, PeerId][] {
+  return scheduler.operationsOf(id).flatMap((one): [string, PeerId][] =>
+    one.type !== "replicate"
+      ? []
+      : [[one.task !== ID ? "task" : one.isRecordOnly ? "record" : "model", one.to]]
+  );
+}
+
+Deno.test("publication: only a lasting, current worker gets the second copy, whatever its invite", () => {
+  const bench = new SchedulerBench(A.peer_id, [published([[A, "inputs"]])], [A, OLD, TEMPORARY]);
+  deepEqual(offers(bench), []);
+  bench.workers = [...bench.workers, { ...B, invite: "bob" }];
+  bench.wait(0);
+  deepEqual([offers(bench), bench.begun("start"), bench.releases], [
+    [["model", B.peer_id]],
+    [],
+    [],
+  ]);
+});
+
+Deno.test("publication: other workers get the record, and the files once a keeper is lost", () => {
+  const both = published([[A, "inputs"], [B, "inputs"]]);
+  const bench = new SchedulerBench(A.peer_id, [both], [A, B, C]);
+  deepEqual(offers(bench), [["record", C.peer_id]]);
+  bench.workers = [A, C];
+  bench.wait(INFO.grace_ms / 2);
+  deepEqual(offers(bench), [["record", C.peer_id]]);
+  bench.wait(INFO.grace_ms);
+  deepEqual(offers(bench), [["model", C.peer_id]]);
+});
+
+Deno.test("publication: a downgraded keeper is replaced, and the failure that it records is ignored", () => {
+  const failed = published([[OLD, "inputs"], [A, "inputs"]], { failure: "Unknown kind of job" });
+  const bench = new SchedulerBench(A.peer_id, [failed], [A, B, OLD]);
+  deepEqual([offers(bench), bench.releases], [[["model", B.peer_id]], []]);
+});
+
+Deno.test("publication: a withdrawal deletes the files, fails waiting tasks, and still spreads", () => {
+  const bench = new SchedulerBench(A.peer_id, [
+    published([[A, "inputs"]]),
+    task({}, { after: [ID] }),
+  ], [A]);
+  equal(bench.begun("start").length, 1);
+  bench.step({ type: "news", id: ID, record: { request: "cancel" } });
+  equal(bench.scheduler.get(ID)?.hasInputs, false);
+  equal(taskState(bench.task), "failed");
+  match(failureReason(bench.task), /the model flies, which was withdrawn/);
+  bench.workers = [A, B];
+  bench.wait(0);
+  deepEqual(offers(bench), [["record", B.peer_id]]);
+});
+
+Deno.test("publication: a client hands a prediction only to a worker with the model's files", () => {
+  const model = published([[A, "record"], [OLD, "inputs"], [B, "inputs"], [C, "record"]]);
+  const bench = new SchedulerBench(undefined, [], [A, B, C, OLD]);
+  bench.step({ type: "task", task: model, hasInputs: false });
+  bench.step({ type: "task", task: task({}, { after: [ID] }), hasInputs: true, isNew: true });
+  deepEqual([offers(bench, INFO.id), offers(bench)], [[["task", B.peer_id]], []]);
+});
+
+Deno.test("publication: a prediction's backup gets the model first, and is never an older worker", () => {
+  const tasks = [published([[A, "inputs"]]), task({}, { after: [ID] })];
+  const bench = new SchedulerBench(A.peer_id, tasks, [A, OLD]);
+  deepEqual(offers(bench, INFO.id), []);
+  bench.workers = [A, OLD, B];
+  bench.wait(0);
+  deepEqual(offers(bench, INFO.id), [["model", B.peer_id]]);
+  bench.step({ type: "news", id: ID, record: published([[A, "inputs"], [B, "inputs"]]).record });
+  deepEqual(offers(bench, INFO.id), [["task", B.peer_id]]);
+});
