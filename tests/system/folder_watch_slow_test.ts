@@ -17,6 +17,7 @@ async function watchScene(stage: Stage, names: readonly string[]) {
   const predictions = (stem: string) => at("predictions", `${stem}.predictions.slp`);
   return {
     at,
+    hold: scene.hold,
     predictions,
     watch: (...more: string[]) => onLaptop(stage, ...words, ...more),
     worker: () => stage.worker("a", [...scene.trainer, "--untried"]),
@@ -32,20 +33,22 @@ function notes(program: Program, pattern: RegExp): Promise<unknown> {
 
 Deno.test("a watch outlasts outages of workers, the server and the share, and a bad video", () =>
   onStage("auto", async (stage) => {
-    const { at, watch, worker, record, saved, runs } = await watchScene(stage, ["a.mp4"]);
+    const { at, watch, worker, record, saved, runs } = await watchScene(stage, []);
     await record("x.predictions.rendered.mp4");
     await record("empty.mp4", "");
     await stage.lab.killServer();
     const watcher = watch();
+    await notes(watcher, /Watching videos/);
+    await Deno.rename(at(), `${at()}-away`);
+    await notes(watcher, /Waiting for videos/);
+    await Deno.rename(`${at()}-away`, at());
+    await record("a.mp4");
     await notes(watcher, /Will keep trying: Cannot (connect|reach)/);
     await stage.lab.restartServer();
     await notes(watcher, /Will keep trying: No suitable worker/);
     await worker();
     await said(watcher, "predicted");
 
-    await Deno.rename(at(), `${at()}-away`);
-    await notes(watcher, /Waiting for videos/);
-    await Deno.rename(`${at()}-away`, at());
     // A worker that is known by now is reached without the server.
     await stage.lab.killServer();
     await record("broken.mp4");
@@ -67,16 +70,19 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
 
 Deno.test("killed and doubled watches neither repeat nor lose a video", () =>
   onStage("auto", async (stage) => {
-    const { watch, worker, record, saved, runs, predictions } = await watchScene(stage, ["a.mp4"]);
+    const scene = await watchScene(stage, ["a.mp4"]);
+    const { watch, worker, record, saved, runs, predictions, hold } = scene;
     await worker();
+    await Deno.writeTextFile(hold, "");
     const killed = watch();
     const jobId = z.string().parse((await said(killed, "submitted"))["job_id"]);
     killed.signal("SIGKILL");
     await killed.status;
+    await Deno.remove(hold);
     // A crash between the two records of a task leaves this: a submission without a journal.
     const submitted = join(stage.folder, "laptop", "jobs", "submitted");
-    const [record0 = ""] = readdirSync(submitted);
-    const text = await Deno.readTextFile(join(submitted, record0));
+    const [name = ""] = readdirSync(submitted);
+    const text = await Deno.readTextFile(join(submitted, name));
     await Deno.writeTextFile(
       join(submitted, "job-aaaaaaaaaaaa.jsonl"),
       text.replaceAll(jobId, "job-aaaaaaaaaaaa").replaceAll(/\/a\.(?=mp4|pred)/g, "/b.")

@@ -19,6 +19,8 @@ export interface TrackerScene {
   readonly model: string;
   /** The videos, in a folder of their own. */
   readonly videos: readonly string[];
+  /** No prediction finishes while this file exists. */
+  readonly hold: string;
   /** Returns the names of the videos that any worker has started to predict on. */
   predictedOn(): Promise<readonly string[]>;
 }
@@ -56,6 +58,7 @@ while [ "$frame" -lt ${tenths} ]; do
   echo "{\\"n_processed\\": $frame, \\"n_total\\": ${tenths}}"
   sleep 0.1
 done
+while [ -e '${at("hold")}' ]; do sleep 0.1; done
 cp '${found}' "$output"
 `,
     { mode: 0o755 },
@@ -75,6 +78,7 @@ cp '${found}' "$output"
     trainer: ["--runner", "sleap-nn", "--sleap-nn", program, "--sandbox", "off"],
     model: at("model"),
     videos,
+    hold: at("hold"),
     predictedOn: async () => (await Deno.readTextFile(log)).trimEnd().split("\n"),
   };
 }
