@@ -9,6 +9,7 @@ import { formatDuration, SECOND_MS } from "../base/time.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
+import { printBatchQuality } from "./batch/batch_summary.ts";
 import { withRoom } from "./job/job_session.ts";
 import { planContext, type SubmissionFlags } from "./job/job_submission.ts";
 import { SETTLE_DEFAULT_S, type WatchFlags } from "./option/watch_option.ts";
@@ -57,6 +58,8 @@ function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
       }
       return;
     }
+    case "quality":
+      return printBatchQuality(event.quality, isJson, io);
     case "failed": {
       const { video } = event;
       const facts = batchEventJson({ type: "failed", video: 0, error: video.error }, video);

@@ -1,10 +1,11 @@
-/** Tests the quality table of a batch that nobody follows, before and after its download. */
+/** Tests the quality table of a batch, before and after its download, and of a watch. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { lacks } from "../requirements.ts";
 import { blankFrames } from "./harness/blank_frames.ts";
+import { eventually } from "./harness/condition.ts";
 import { STEP_MS } from "./harness/failover_scene.ts";
 import { installPacedSleapNn, pacedModel, pythonOutput } from "./harness/paced_sleap_nn.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
@@ -25,7 +26,8 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
     const videos = ["clip1.mp4", "clip2.mp4", "broken.mp4"];
 
     const deno = ["run", "--quiet", "-A", "--config", source("../../deno.json")];
-    const script = [source("harness/quality_program.ts"), await pacedModel(stage.folder, 1e9)];
+    const model = await pacedModel(stage.folder, 1e9);
+    const script = [source("harness/quality_program.ts"), model];
     const submitter = stage.lab.start(
       [...deno, ...script, ...videos],
       {},
@@ -66,4 +68,13 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
         flags: [blank],
       }],
     });
+
+    await Deno.remove(path("broken.mp4"));
+    await Deno.copyFile(path("clip2.mp4"), path("late.mp4"));
+    const watcher = stage.lab.start(["track", ".", "--model", model, "--watch", "--settle", "1"]);
+    const verdict = () => watcher.text.stderr.includes(`table in ${table}`) || undefined;
+    await eventually("the watch's verdict", verdict, 2 * STEP_MS);
+    await watcher.end();
+    assert.match(watcher.text.stderr, /^Check .*late\.mp4: the picture is blank/m);
+    assert.match(await Deno.readTextFile(table), /clip1\.mp4.*late\.mp4[^\n]*blank/s);
   }));

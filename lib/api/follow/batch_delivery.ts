@@ -59,11 +59,17 @@ export interface BatchSelection {
   readonly onNote?: ((note: string) => void) | undefined;
 }
 
+/** Who follows a batch. */
+export interface BatchObserver extends Observer {
+  /** Whether its videos are added to the quality table of earlier jobs. */
+  readonly appendsQuality?: boolean | undefined;
+}
+
 export class BatchDelivery implements Delivery {
   readonly #id: JobId;
   readonly #context: JobContext;
   readonly #follower: JobFollower;
-  readonly #observer: Observer;
+  readonly #observer: BatchObserver;
   readonly #videos: BatchVideoView[] = [];
   readonly #places: VideoPlace[] = [];
   /** Keeps the reader's thread alive between two downloads. */
@@ -73,7 +79,7 @@ export class BatchDelivery implements Delivery {
   #hasTasks = false;
   #pausedAt: Instant = -Infinity;
 
-  constructor(id: JobId, context: JobContext, follower: JobFollower, observer: Observer) {
+  constructor(id: JobId, context: JobContext, follower: JobFollower, observer: BatchObserver) {
     this.#id = id;
     this.#context = context;
     this.#follower = follower;
@@ -201,8 +207,8 @@ export class BatchDelivery implements Delivery {
       const warnings = video.state === "succeeded" && await this.#places[index]?.warnings() || [];
       videos.push(warnings.length === 0 ? video : { ...video, warnings });
     }
-    const { log } = this.#context.options;
-    const quality = await saveBatchQuality(this.#id, videos, this.#places, log);
+    const table = { log: this.#context.options.log, isAppended: this.#observer.appendsQuality };
+    const quality = await saveBatchQuality(this.#id, videos, this.#places, table);
     return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos, quality };
   }
 

@@ -19,12 +19,16 @@ import type { BatchQuality } from "../view/job_end.ts";
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;
 
-/** Assesses the videos that have a place. A table that cannot be written is only logged. */
+/**
+ * Assesses the videos that have a place. A table that cannot be written is only logged.
+ *
+ * @param isAppended Whether to add them to the table of earlier jobs, as a watch does.
+ */
 export async function saveBatchQuality(
   id: JobId,
   videos: readonly BatchVideoView[],
   places: readonly VideoPlace[],
-  log: Log,
+  { log, isAppended }: { readonly log: Log; readonly isAppended?: boolean | undefined },
 ): Promise<BatchQuality> {
   const inputs: QualityInput[] = [];
   for (const [index, { name, state }] of videos.entries()) {
@@ -39,7 +43,8 @@ export async function saveBatchQuality(
   if (!isAnyMeasured(rows)) return { rows, file: undefined };
   const wanted = join(tableFolder(places), QUALITY_TABLE);
   try {
-    return { rows, file: await saveQualityTable(wanted, id, inputs) };
+    const save = isAppended ? appendQualityTable : saveQualityTable;
+    return { rows, file: await save(wanted, id, inputs) };
   } catch (error) {
     log.write("warning", `Cannot write ${wanted}: ${errorMessage(error)}`);
     return { rows, file: undefined };
@@ -56,13 +61,35 @@ export async function saveQualityTable(
   inputs: readonly QualityInput[],
 ): Promise<string> {
   const text = qualityCsv(assessQuality(inputs));
-  const info = await infoIfPresent(path);
-  const old = info?.isFile && info.size <= TABLE_BYTES_MAX ? await Deno.readTextFile(path) : text;
+  const old = await readTable(path) ?? text;
   if (old === text || old !== earlierTable(old, inputs)) {
     return await saveWithoutOverwriting(path, tag, text);
   }
   await makeWhole(path, (aside) => Deno.writeTextFile(aside, text));
   return path;
+}
+
+/**
+ * Adds the videos that have predictions to the table at `path`; a failed one may be tried again.
+ * A table with other columns is left alone, as in {@linkcode saveQualityTable}.
+ */
+export async function appendQualityTable(
+  path: string,
+  tag: string,
+  inputs: readonly QualityInput[],
+): Promise<string> {
+  const rows = assessQuality(inputs).filter(({ predictions }) => predictions !== undefined);
+  const [head, text, old] = [qualityCsv([]), qualityCsv(rows), await readTable(path)];
+  if (!old?.startsWith(head) || !old.endsWith("\n")) {
+    return await saveWithoutOverwriting(path, tag, text);
+  }
+  await Deno.writeTextFile(path, text.slice(head.length), { append: true });
+  return path;
+}
+
+async function readTable(path: string): Promise<string | undefined> {
+  const info = await infoIfPresent(path);
+  return info?.isFile && info.size <= TABLE_BYTES_MAX ? await Deno.readTextFile(path) : undefined;
 }
 
 /** Returns the table that we would have written for the videos in `old`, in the states it shows. */

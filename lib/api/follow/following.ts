@@ -5,16 +5,16 @@ import type { JobId } from "../../base/id.ts";
 import { failureReason, isClosedTask, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { type JobContext, type Observer, operationSignal } from "../connection/job_context.ts";
+import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { ResultTarget } from "../connection/local_store.ts";
 import { findTasks, isBatch, isShard, stillQueued } from "../tasks/job_tasks.ts";
 import type { JobEnd } from "../view/job_end.ts";
-import { BatchDelivery, type BatchSelection } from "./batch_delivery.ts";
+import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
 import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
 import type { FollowSettings } from "./task_follower.ts";
 
-export interface FollowOptions extends Observer, BatchSelection {
+export interface FollowOptions extends BatchObserver, BatchSelection {
   /** Whether to repeat what an earlier command has shown. */
   readonly isFromStart?: boolean | undefined;
   /** How long to keep reconnecting to a lost worker. */

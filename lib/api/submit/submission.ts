@@ -45,7 +45,7 @@ export async function submitAndFollow(
   const videos = finishedBatch(submitter, options);
   if (videos !== undefined) {
     const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
-    const quality = await saveBatchQuality(submitter.jobId, videos, places, connection.options.log);
+    const quality = await saveBatchQuality(submitter.jobId, videos, places, connection.options);
     return { type: "videos", jobId: undefined, videos, quality };
   }
   let hasStarted = false;

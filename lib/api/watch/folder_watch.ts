@@ -31,6 +31,7 @@ import { submitAndFollow } from "../submit/submission.ts";
 import { FATAL_FOR_BATCH, JobSubmitter } from "../submit/submitter.ts";
 import { attendJobs } from "../tasks/job_tasks.ts";
 import { advanceVideo, type BatchEvent, type BatchVideoView } from "../view/batch_event.ts";
+import type { BatchQuality, JobEnd } from "../view/job_end.ts";
 import { VideoArrivals } from "./core/video_arrivals.ts";
 import { VideoHistory } from "./video_history.ts";
 
@@ -51,6 +52,7 @@ type PlacedVideo = Pick<BatchVideo, "file" | "place">;
 export type FolderWatchEvent =
   | { readonly type: "submitted"; readonly jobId: JobId; readonly videos: readonly string[] }
   | { readonly type: "predicted" | "failed"; readonly video: BatchVideoView }
+  | { readonly type: "quality"; readonly quality: BatchQuality }
   | { readonly type: "note"; readonly note: string };
 
 /** How folders are watched. */
@@ -175,7 +177,11 @@ export class FolderWatch {
         const [context, taskIds] = [await connection.open(), earlier.map(({ taskId }) => taskId)];
         await attendJobs(taskIds, context, { drives: true });
         const reattachMs = this.#plan.description.reattach * SECOND_MS;
-        await followJob(parentJobId(first.taskId), context, { ...following, taskIds, reattachMs });
+        return await followJob(parentJobId(first.taskId), context, {
+          ...following,
+          taskIds,
+          reattachMs,
+        });
       });
     }
     if (fresh.length === 0) return;
@@ -183,24 +189,27 @@ export class FolderWatch {
       // The size and the model of each batch would fill the log.
       const plan = { ...this.#plan, context: { ...this.#plan.context, tell() {} } };
       await using prepared = await prepareBatch(plan, fresh, connection);
-      await submitAndFollow(new JobSubmitter(prepared), connection, following);
+      return await submitAndFollow(new JobSubmitter(prepared), connection, following);
     });
   }
 
   /** However a batch ends, its videos are looked up again later. */
   #start(
     videos: readonly PlacedVideo[],
-    work: (connection: RoomConnection, following: FollowOptions) => Promise<void>,
+    work: (connection: RoomConnection, following: FollowOptions) => Promise<JobEnd>,
   ): void {
     const files = videos.map(({ file }) => file);
     const batch = (async () => {
       await using connection = new RoomConnection(this.#room);
-      await work(connection, {
+      const end = await work(connection, {
+        appendsQuality: true,
         watch() {},
         watchBatch: this.#batchReporter(new Set(videos.map(({ place }) => place.predictions))),
         persistsUntilMs: Infinity,
         onNote: (note) => this.#note("room", note),
       });
+      const quality = end.type === "videos" ? end.quality : undefined;
+      if (quality !== undefined) this.#options.report({ type: "quality", quality });
     })().catch((error: unknown) => this.#retryAfter(error)).finally(() => {
       this.#batches.delete(batch);
       for (const file of files) this.#arrivals.postpone(file, systemClock.now());

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { basename, join } from "node:path";
-import { saveQualityTable } from "../../../lib/api/follow/batch_quality.ts";
+import { appendQualityTable, saveQualityTable } from "../../../lib/api/follow/batch_quality.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import { measured, PICTURE } from "../../sleap/quality/sample_measures.ts";
@@ -29,6 +29,23 @@ Deno.test("an unedited table is replaced as videos finish, are retried or are ad
     const text = await Deno.readTextFile(join(folder, "quality.csv"));
     equal(text.trimEnd().split("\r\n").length, 4);
     equal([...Deno.readDirSync(folder)].length, 1);
+  }));
+
+Deno.test("a watch appends its predicted videos to a table that still has our columns", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "quality.csv");
+    const append = async (video: QualityInput) => {
+      const inputs = [{ ...video, predictions: "saved.slp" }, {
+        ...B,
+        ...withoutResults("failed"),
+      }];
+      return basename(await appendQualityTable(path, "job-1", inputs));
+    };
+    deepEqual([await append(A), await append(DARK)], ["quality.csv", "quality.csv"]);
+    const text = await Deno.readTextFile(path);
+    deepEqual(text.match(/^[^,\r\n]+/gm), ["video", '"a.mp4"', '"dark.mp4"']);
+    await Deno.writeTextFile(path, `notes,${text}`);
+    equal(await append(A), "quality.job-1.csv");
   }));
 
 const KEPT: Readonly<Record<string, (text: string) => string>> = {
