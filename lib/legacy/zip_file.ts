@@ -2,8 +2,8 @@
 
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { TextReader, ZipWriter } from "@zip.js/zip.js";
 import { withSlashes } from "../os/platform/paths.ts";
+import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 
 /** A file from disk, a text, or an empty folder if it has neither. */
 export interface ZipEntry {
@@ -12,21 +12,19 @@ export interface ZipEntry {
   readonly text?: string;
 }
 
-/** Streams the entries into a new file. Does not compress: videos and weights hardly shrink. */
+/** Streams the entries into a new file. */
 export async function writeZip(target: string, entries: readonly ZipEntry[]): Promise<void> {
   const file = await Deno.open(target, { write: true, createNew: true, mode: 0o600 });
-  const zip = new ZipWriter(file.writable, { level: 0, useWebWorkers: false });
-  try {
-    for (const { path, local, text } of entries) {
-      if (text !== undefined) await zip.add(path, new TextReader(text));
-      else if (local === undefined) await zip.add(`${path}/`, undefined, { directory: true });
-      else {
-        const source = await Deno.open(local);
-        await zip.add(path, { readable: source.readable, size: (await source.stat()).size });
-      }
+  await zipStream(membersOf(entries)).pipeTo(file.writable);
+}
+
+async function* membersOf(entries: readonly ZipEntry[]): AsyncGenerator<ZipMember, void> {
+  for (const { path, local, text } of entries) {
+    if (local === undefined) yield { path, content: text };
+    else {
+      const source = await Deno.open(local);
+      yield { path, content: { readable: source.readable, size: (await source.stat()).size } };
     }
-  } finally {
-    await zip.close();
   }
 }
 

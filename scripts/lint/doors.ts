@@ -14,7 +14,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["@redis/client", "signaling/store/redis_connection.ts"],
   ["@talmolab/sleap-io.js", "lib/sleap/labels/package_samples.ts"],
   ["@talmolab/sleap-io.js", "lib/sleap/labels/training_package/label_writer.ts"],
-  ["@zip.js/zip.js", "lib/legacy/zip_file.ts"],
+  ["@zip.js/zip.js", "lib/os/disk/zip_stream.ts"],
   ["@zip.js/zip.js", "lib/sleap/labels/archive/unpacking.ts"],
   ["asciichart", "lib/cli/view/plot.ts"],
   ["esbuild", "lib/web/page_files.ts"],
