@@ -181,7 +181,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     ),
     entry(
       "service",
-      "Run up, worker or signal as a background service",
+      "Run a command such as up or worker as a background service",
       async () => (await import("./service.ts")).serviceCommand,
     ),
     entry(

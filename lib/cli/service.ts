@@ -1,4 +1,4 @@
-/** The `service` command: runs `up`, `worker` or `signal` under the system's service manager. */
+/** The `service` command: runs a long-lived command under the system's service manager. */
 
 import { homedir, userInfo } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
@@ -35,8 +35,10 @@ import { planService, prepareServiceTrainer, type ServiceRequest } from "./servi
 import { signalCommand } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { topParser } from "./top.ts";
 import { describeTracking, type TrackFlags, trackParser } from "./track.ts";
 import { upParser } from "./up.ts";
+import { checkShareFlags } from "./web/share_option.ts";
 import { shutdownPolicyOf, workerParser } from "./worker.ts";
 
 const parser = object({
@@ -76,11 +78,12 @@ const parser = object({
 
 const command = defineCommand({
   name: "service",
-  purpose: "Run up, worker or signal as a background service",
+  purpose: "Run a command such as up or worker as a background service",
   examples: [
     "sleap-rtc service install up",
     "sleap-rtc service install worker --gpu 0 --mount lab=/mnt/lab",
     "sudo sleap-rtc service install signal --port 9000",
+    "sleap-rtc service install dashboard --invite-file screen.invite",
     "sleap-rtc service install worker --print",
     "sleap-rtc service install track recordings --model run",
     "sleap-rtc service uninstall worker",
@@ -120,6 +123,7 @@ const command = defineCommand({
       `Installed and started ${name} (${cleanText(path)}).`,
       `To check on it: ${inspectCommand(service)}`,
       ...(id.kind === "up" ? ["To invite someone: sleap-rtc invite --for NAME --role user"] : []),
+      ...(id.kind === "dashboard" ? ["To get its link: sleap-rtc dashboard --link"] : []),
     );
   },
 });
@@ -195,6 +199,18 @@ function parseOptions(
       room: watch,
       checkInputs: (io) => checkWatch(watch, io),
     };
+  }
+  if (kind === "dashboard") {
+    const room = parse(topParser);
+    const { web, share, once, json, link, revokeLink } = room;
+    // With --json, the link's token would be written to the service's log.
+    if (web || share || once || json || link || revokeLink) {
+      throw new UsageError(
+        "The service runs `top --web --share`. Remove --web, --share, --once, --json, --link and --revoke-link.",
+      );
+    }
+    checkShareFlags({ ...room, share: true });
+    return { args, usage: topParser.usage, room };
   }
   const room = kind === "worker" ? parse(workerParser) : undefined;
   const worker = room ?? parse(upParser);

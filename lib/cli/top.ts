@@ -11,15 +11,18 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { checkShareFlags, shareOptions } from "./web/share_option.ts";
 
-const parser = merge(
+export const topParser = merge(
   object({
     web: withDefault(
-      flag("--web", { description: message`Open a dashboard with loss curves in your browser` }),
+      flag("--web", {
+        description: message`Open a dashboard of jobs, models and results in your browser`,
+      }),
       false,
     ),
     port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
-      description: message`Port for --web on 127.0.0.1 (default: any free port)`,
+      description: message`Port for --web (default: any free port, or 8800 with --share)`,
     })),
     readOnly: withDefault(
       flag("--read-only", {
@@ -42,6 +45,7 @@ const parser = merge(
       false,
     ),
   }),
+  shareOptions,
   roomOptions,
   logOptions,
 );
@@ -52,19 +56,27 @@ export const topCommand = defineCommand({
   examples: [
     "sleap-rtc top",
     "sleap-rtc top --web",
+    "sleap-rtc top --web --share",
     "sleap-rtc top --once",
     "sleap-rtc top --json",
   ],
   exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
-  parser,
+  parser: topParser,
   async run(given, io) {
     const { once, json, logLevel, web, port } = given;
     if (web && once) {
       throw new UsageError("--web and --once cannot be used together. Remove one of them.");
     }
+    checkShareFlags(given);
+    if (given.link || given.revokeLink) {
+      return await (await import("./web/shared_dashboard.ts")).printLink(given, io);
+    }
+    if (web && given.share) {
+      return await (await import("./web/shared_dashboard.ts")).shareDashboard(given, io);
+    }
     if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
-    if (port !== undefined || given.readOnly) {
-      const name = port === undefined ? "--read-only" : "--port";
+    if (port !== undefined || given.readOnly || given.share) {
+      const name = given.share ? "--share" : port === undefined ? "--read-only" : "--port";
       throw new UsageError(`${name} only applies to the dashboard. Add --web, or remove ${name}.`);
     }
     const mode = json

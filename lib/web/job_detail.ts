@@ -21,7 +21,8 @@ export interface DetailFacts {
   /** The download mark of each task. See {@linkcode ResultSource.download}. */
   readonly downloads: ReadonlyMap<JobId, string>;
   readonly isRoomOwner: boolean;
-  readonly isReadOnly: boolean;
+  readonly mayAct: boolean;
+  readonly maySave: boolean;
   readonly nowMs: number;
 }
 
@@ -48,7 +49,9 @@ export function pageDetailOf(shown: ShownJob, facts: DetailFacts): PageDetail {
     });
   return {
     job,
-    kind: cleanText(row.kind ?? ""),
+    title: isTask && row.role === undefined && row.input
+      ? cleanText(row.input.split(/[/\\]/).at(-1) ?? "")
+      : job.name,
     parentId: isTask ? parentJobId(row.jobId) : null,
     input: cleanText(row.input ?? ""),
     submittedAtMs: row.submittedAtMs ?? null,
@@ -57,7 +60,12 @@ export function pageDetailOf(shown: ShownJob, facts: DetailFacts): PageDetail {
     options: optionsOf(facts.description),
     mayReadLog: row.isOurs || facts.isRoomOwner,
     sources: deliveringTasks(shown).map((task) => sourceOf(task, facts)),
-    actions: row.isOurs && !facts.isReadOnly ? actionsFor(row, isTask, facts) : [],
+    actions: row.isOurs && facts.mayAct ? actionsFor(row, isTask, facts) : [],
+    maySave: row.isOurs && facts.maySave && hasResults(shown),
+    qualityVersion:
+      row.isOurs && row.kind === "track" && row.role === undefined && hasResults(shown)
+        ? `${shown.tasks.filter((task) => !isActive(task)).length} finished`
+        : "",
   };
 }
 
@@ -70,8 +78,14 @@ function sourceOf(task: JobView, { room, downloads }: DetailFacts): ResultSource
     isActive: isActive(task),
     download: cleanText(downloads.get(taskId) ?? ""),
     hasPreviews: isOwnTraining && state !== "queued",
-    hasRemoteResults: isOwnTraining && state === "succeeded",
+    hasRemoteResults: isOurs && state === "succeeded",
   };
+}
+
+function hasResults({ job, tasks }: ShownJob): boolean {
+  return tasks.some((task) =>
+    task.state === "succeeded" && (task === job || task.role !== "shard")
+  );
 }
 
 function causesOf(row: JobView, { room, nowMs }: DetailFacts): string[] {
@@ -93,10 +107,10 @@ function actionsFor(row: JobView, isTask: boolean, facts: DetailFacts): PageActi
   if (state === "running") return kind === "run" ? ["cancel"] : ["stop", "cancel"];
   if (state === "queued") return ["cancel"];
   if (isTask) return [];
-  const hasResults = counts === undefined ? state === "succeeded" : counts.succeeded > 0;
+  const hasSucceeded = counts === undefined ? state === "succeeded" : counts.succeeded > 0;
   const rerun = counts !== undefined && state !== "succeeded" ? "rerun-failed" : "rerun";
   return [
-    ...hasResults ? ["download" as const] : [],
+    ...hasSucceeded ? ["download" as const] : [],
     ...facts.description === undefined ? [] : [rerun] as const,
   ];
 }

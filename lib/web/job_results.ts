@@ -1,38 +1,49 @@
-/** Reads downloaded results for the page, and lists the files that the page may load. */
+/** Reads a task's results for the page, and lists the files that the page may load. */
 
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { formatPixels, formatRate } from "../base/text/amount.ts";
+import { infoIfPresent } from "../os/folder_content.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
-import { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
+import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import {
   type ModelMetrics,
   readModelMetrics,
   type ResultFiles,
 } from "../sleap/labels/model_metrics.ts";
-import { predictionsIn, readTrainings } from "../sleap/labels/result_contents.ts";
+import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
+import { readTrainings } from "../sleap/labels/result_contents.ts";
+import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import type { PageMetrics, PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
 
-/** The formats that browsers play. */
-const PLAYABLE = /\.(mp4|m4v|mov|webm)$/i;
+/** The containers that browsers may play. It also depends on the codec. */
+const PLAYABLE = /\.(mp4|m4v|mov|webm|mkv)$/i;
 
 /** Results, and the absolute paths of the files that belong to them. */
 export interface ShownResults {
   readonly page: PageResults;
   readonly images: readonly string[];
   readonly video: string | undefined;
+  readonly predictions: { readonly file: string; readonly preview: PredictionPreview } | undefined;
 }
 
-/**
- * Reads what the page shows of `results`.
- *
- * @param input The file that was submitted. A video path in the predictions is a worker's claim,
- * and is never served.
- */
+/** What reading results needs. */
+export interface ResultContext {
+  /**
+   * The file that this computer submitted. A video path in the predictions is a worker's claim, and
+   * is never served.
+   */
+  readonly input: string | undefined;
+  readonly labels: ForeignLabels;
+  /** Returns the path of a result on this computer, which may take a copy from its worker. */
+  localPath(path: string): Promise<string>;
+}
+
+/** Reads what the page shows of `results`. */
 export async function readResults(
   results: ResultFiles,
-  input: string | undefined,
+  context: ResultContext,
 ): Promise<ShownResults> {
   const problems: string[] = [];
   const unread = (reason: string) => void problems.push(cleanText(reason));
@@ -56,12 +67,22 @@ export async function readResults(
       )),
     };
   });
-  const video = input !== undefined && PLAYABLE.test(input) ? input : undefined;
-  const [file] = isHere ? predictionsIn(results) : [];
-  const predictions = file === undefined ? null : await readPredictions(file, video !== undefined)
-    .catch((error: unknown) => unread(`Cannot show ${file}: ${errorMessage(error)}`) ?? null);
-  const folder = cleanText(results.folder);
-  return { page: { folder, problems, trainings, predictions }, images, video };
+  const path = results.files.map(({ path }) => path).find(isPredictionsFile);
+  const predictions = path === undefined ? undefined : await readPredictions(path, context)
+    .catch((error: unknown) => unread(`Cannot show ${path}: ${errorMessage(error)}`));
+  const videoProblem = await videoProblemOf(context.input);
+  return {
+    page: {
+      folder: cleanText(results.folder),
+      files: results.files.map(({ path }) => cleanText(path)),
+      problems,
+      trainings,
+      predictions: predictions ? pagePredictionsOf(predictions.preview, videoProblem) : null,
+    },
+    images,
+    video: predictions && videoProblem === "" ? context.input : undefined,
+    predictions,
+  };
 }
 
 function pageMetricsOf(metrics: ModelMetrics): PageMetrics {
@@ -86,19 +107,37 @@ function pageMetricsOf(metrics: ModelMetrics): PageMetrics {
   };
 }
 
-async function readPredictions(file: string, hasVideo: boolean): Promise<PagePredictions> {
-  await using labels = new ForeignLabels();
-  const { video = 0, videos = 0, shape, timeline = [], samples = [] } =
-    await labels.previewPredictions(file) ?? {};
-  const points = samples.flatMap(({ animals }) => animals.flatMap(({ points }) => points));
-  const extent = (axis: 0 | 1) =>
-    Math.ceil(1.05 * points.reduce((most, point) => Math.max(most, point?.[axis] ?? 0), 1));
+async function readPredictions(
+  path: string,
+  { labels, localPath }: ResultContext,
+): Promise<ShownResults["predictions"]> {
+  const file = await localPath(path);
+  const preview = await labels.previewPredictions(file);
+  if (preview === undefined) throw new Error("it has no predicted frames");
+  return { file, preview };
+}
+
+async function videoProblemOf(input: string | undefined): Promise<string> {
+  if (input === undefined) return "The video is not on the computer that runs this dashboard";
+  if (!PLAYABLE.test(input)) {
+    return cleanText(`Browsers cannot play ${extname(input) || "such"} files`);
+  }
+  return (await infoIfPresent(input))?.isFile
+    ? ""
+    : cleanText(`The video is no longer at ${input}`);
+}
+
+function pagePredictionsOf(preview: PredictionPreview, videoProblem: string): PagePredictions {
+  const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
   return {
-    note: videos > 1 ? `Video ${video + 1} of ${videos}` : "",
-    width: shape?.width ?? extent(0),
-    height: shape?.height ?? extent(1),
-    videoFrames: hasVideo ? shape?.frames ?? null : null,
-    timeline,
-    samples,
+    note: videos > 1 ? `This is video ${video + 1} of ${videos} in the labels.` : "",
+    videoIndex: video,
+    width,
+    height,
+    frames: Math.max(shape?.frames ?? 0, last + 1),
+    first,
+    windowFrames,
+    videoProblem,
+    timeline: preview.timeline,
   };
 }

@@ -10,11 +10,13 @@ import { UsageError } from "../base/usage_error.ts";
 import { previewIdSchema } from "../protocol/job/live_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
+import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
+import { readFrameTimes } from "../sleap/labels/videos/frame_index.ts";
+import { archiveDownload, fileDownload } from "./browser_download.ts";
 import { fileResponse } from "./file_response.ts";
 import { performAction } from "./job_actions.ts";
 import { deliveringTasks, pageDetailOf } from "./job_detail.ts";
-import { readResults, type ShownResults } from "./job_results.ts";
-import { JobSource } from "./job_source.ts";
+import { type FoundJob, JobSource } from "./job_source.ts";
 import { LogTails } from "./log_tails.ts";
 import {
   PAGE_ACTIONS,
@@ -22,31 +24,46 @@ import {
   type PageResults,
   type ResultSource,
 } from "./page/job_model.ts";
+import { QualityTables } from "./quality_tables.ts";
 import { RemoteJobs } from "./remote_jobs.ts";
+import { type CachedResults, ResultCache } from "./result_cache.ts";
 import type { RoomFeed } from "./room_feed.ts";
 
-/** Tasks whose files are remembered for their images and videos: more than a sweep has. */
-const RESULTS_MAX = 32;
+/** What the readers of a dashboard may do. */
+export interface RouteOptions {
+  /** Whether they may stop, cancel and rerun jobs, and download them to this computer. */
+  readonly mayAct: boolean;
+  /** Whether they may download results to their browser. */
+  readonly maySave: boolean;
+  /**
+   * The room under this computer's own key, if the dashboard has another. It supplies only the videos
+   * and downloads of jobs to which the dashboard has full access.
+   */
+  readonly computer?: Room;
+}
 
 /** The job pages of one dashboard. */
 export class JobRoutes implements AsyncDisposable {
   readonly #room: Room;
   readonly #feed: RoomFeed;
-  readonly #isReadOnly: boolean;
+  readonly #options: RouteOptions;
   readonly #jobs: JobSource;
   readonly #logs: LogTails;
   readonly #remote: RemoteJobs;
-  readonly #results = new Map<JobId, ShownResults>();
+  readonly #results: ResultCache;
   /** The action in progress on each job. */
   readonly #actions = new Map<JobId, Promise<unknown>>();
   readonly #app = new Hono().basePath("/api/jobs/:id");
 
-  constructor(room: Room, feed: RoomFeed, { isReadOnly }: { isReadOnly: boolean }) {
+  constructor(room: Room, feed: RoomFeed, options: RouteOptions) {
     this.#room = room;
     this.#feed = feed;
-    this.#isReadOnly = isReadOnly;
+    this.#options = options;
     this.#remote = new RemoteJobs(room);
-    this.#jobs = new JobSource(room);
+    this.#jobs = new JobSource(room, options.computer);
+    this.#results = new ResultCache(this.#jobs, this.#remote);
+    const quality = new QualityTables(options.computer ?? room);
+    const sources = { jobs: this.#jobs, remote: this.#remote };
     this.#logs = new LogTails(this.#jobs.log);
     this.#app
       .get("/", async (c) => c.json(await this.#detail(parseJobId(c.req.param("id")))))
@@ -59,6 +76,11 @@ export class JobRoutes implements AsyncDisposable {
         "/results",
         async (c) => c.json(await this.#pageResults(parseJobId(c.req.param("id")))),
       )
+      .get("/quality", async (c) => {
+        const id = parseJobId(c.req.param("id"));
+        if ((await this.#detail(id)).qualityVersion !== "") return c.json(await quality.rows(id));
+        throw refusal(403, "This job is not a prediction of yours that has results");
+      })
       .get("/previews", async (c) => {
         return c.json(await this.#remote.previews(await this.#ownTraining(c.req.param("id"))));
       })
@@ -71,30 +93,40 @@ export class JobRoutes implements AsyncDisposable {
         if (png === undefined) throw refusal(404, "No such preview");
         return c.body(new Uint8Array(png), 200, { "content-type": "image/png" });
       })
-      .get(
-        "/images/:number",
-        ({ req }) =>
-          this.#file(
-            parseJobId(req.param("id")),
-            null,
-            ({ images }) => images[Number(req.param("number"))],
-          ),
-      )
-      .get(
-        "/video",
-        ({ req }) =>
-          this.#file(
-            parseJobId(req.param("id")),
-            req.header("range") ?? null,
-            ({ video }) => video,
-          ),
-      )
+      .get("/images/:number{[0-9]+}", async ({ req }) => {
+        const { images } = await this.#cached(req.param("id"));
+        return await fileResponse(required(images[Number(req.param("number"))]), null);
+      })
+      .get("/video", async ({ req }) => {
+        const { video } = await this.#cached(req.param("id"));
+        return await fileResponse(required(video), req.header("range") ?? null);
+      })
+      .get("/frame-times", async ({ req }) => {
+        const { video } = await this.#cached(req.param("id"));
+        return new Response(await readFrameTimes(required(video)));
+      })
+      .get("/poses/:number{[0-9]+}", async (c) => {
+        const results = await this.#cached(c.req.param("id"));
+        return c.json(required(await this.#results.poses(results, Number(c.req.param("number")))));
+      })
+      .get("/files/:number{[0-9]+}", async ({ req }) => {
+        const id = await this.#savable(req.param("id"));
+        const file = {
+          results: (await this.#cached(id)).files,
+          number: Number(req.param("number")),
+        };
+        return required(await fileDownload(id, file, sources));
+      })
+      .get("/archive", async ({ req }) => {
+        return archiveDownload(await this.#find(await this.#savable(req.param("id"))), sources);
+      })
       .post(
         "/:action",
         async (c) => c.json(await this.#act(parseJobId(c.req.param("id")), c.req.param("action"))),
       )
       .onError((error, c) => {
-        const isExpected = error instanceof Failure || error instanceof UsageError;
+        const isExpected = error instanceof Failure || error instanceof UsageError ||
+          error instanceof LabelsRefused;
         const status = error instanceof HTTPException ? error.status : isExpected ? 409 : 500;
         if (status === 500) {
           room.options.log.write("warning", `${c.req.path}: ${errorMessage(error)}`);
@@ -110,26 +142,32 @@ export class JobRoutes implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#logs[Symbol.asyncDispose]();
     await this.#remote[Symbol.asyncDispose]();
+    await this.#results[Symbol.asyncDispose]();
     await Promise.allSettled(this.#actions.values());
   }
 
-  async #detail(id: JobId): Promise<PageDetail> {
-    const room = await this.#feed.current();
+  async #find(id: JobId): Promise<FoundJob> {
+    await this.#feed.current();
     const found = await this.#jobs.find(id);
-    if (found === undefined) {
-      throw refusal(404, `${id} is not in this room, or is another person's finished job`);
-    }
+    if (found !== undefined) return found;
+    throw refusal(404, `${id} is not in this room, or is another person's finished job`);
+  }
+
+  async #detail(id: JobId): Promise<PageDetail> {
+    const found = await this.#find(id);
     this.#feed.watch(found);
     const downloads = new Map<JobId, string>();
-    for (const taskId of deliveringTasks(found).map(({ jobId }) => jobOfRunId(jobId))) {
-      downloads.set(taskId, await this.#jobs.downloadMark(taskId));
+    for (const { jobId, isOurs } of deliveringTasks(found)) {
+      const taskId = jobOfRunId(jobId);
+      if (isOurs) downloads.set(taskId, await this.#jobs.downloadMark(taskId));
     }
     return pageDetailOf(found, {
-      room,
+      room: await this.#feed.current(),
       description: found.description,
       downloads,
       isRoomOwner: found.isRoomOwner,
-      isReadOnly: this.#isReadOnly,
+      mayAct: this.#options.mayAct,
+      maySave: this.#options.maySave,
       nowMs: Date.now(),
     });
   }
@@ -146,47 +184,41 @@ export class JobRoutes implements AsyncDisposable {
     throw refusal(403, "This job is not a training of yours that has started");
   }
 
+  async #savable(text: string | undefined): Promise<JobId> {
+    const id = parseJobId(text);
+    if ((await this.#detail(id)).maySave) return id;
+    throw refusal(403, `This dashboard has no results of ${id} that you may download`);
+  }
+
   async #pageResults(id: JobId): Promise<PageResults | null> {
-    const downloaded = await this.#read(id);
-    if (downloaded !== undefined) return downloaded.page;
     const source = await this.#source(id);
-    if (!source?.hasRemoteResults) return null;
     try {
-      const files = await this.#remote.results(id);
-      return files === undefined ? null : (await readResults(files, undefined)).page;
+      return (await this.#load(source, id))?.page ?? null;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      if (source.download !== "") return null;
-      const problems = [cleanText(`Cannot read the metrics: ${error.message}`)];
-      return { folder: "", problems, trainings: [], predictions: null };
+      if (source?.download !== "") return null;
+      const problems = [cleanText(`Cannot read the results from a worker: ${error.message}`)];
+      return { folder: "", files: [], problems, trainings: [], predictions: null };
     }
   }
 
-  /** Workers send results only to a job's owner, so any on this computer may be shown. */
-  async #read(id: JobId): Promise<ShownResults | undefined> {
-    const downloaded = await this.#jobs.downloaded(id);
-    const results = downloaded && await readResults(downloaded.files, downloaded.input);
-    this.#results.delete(id);
-    if (results !== undefined) this.#results.set(id, results);
-    for (const old of [...this.#results.keys()].slice(0, -RESULTS_MAX)) this.#results.delete(old);
-    return results;
+  /** All results enter the cache here. Only this person's tasks have a download or remote results. */
+  async #load(source: ResultSource | undefined, id: JobId): Promise<CachedResults | undefined> {
+    if (source === undefined || (source.download === "" && !source.hasRemoteResults)) {
+      return undefined;
+    }
+    return await this.#results.load(id, source.hasRemoteResults);
   }
 
-  async #file(
-    id: JobId,
-    range: string | null,
-    choose: (results: ShownResults) => string | undefined,
-  ): Promise<Response> {
-    const results = this.#results.get(id) ?? await this.#read(id);
-    const path = results && choose(results);
-    if (path === undefined) throw refusal(404, "No such file");
-    return await fileResponse(path, range);
+  async #cached(text: string | undefined): Promise<CachedResults> {
+    const id = parseJobId(text);
+    return required(await this.#results.get(id) ?? await this.#load(await this.#source(id), id));
   }
 
   async #act(id: JobId, name: string): Promise<unknown> {
     const action = PAGE_ACTIONS.find((one) => one === name);
     if (action === undefined) throw refusal(404, "No such action");
-    if (this.#isReadOnly) throw refusal(403, "This dashboard is read-only");
+    if (!this.#options.mayAct) throw refusal(403, "This dashboard is read-only");
     if (!(await this.#detail(id)).actions.includes(action)) {
       throw refusal(
         403,
@@ -205,6 +237,11 @@ export class JobRoutes implements AsyncDisposable {
 function parseJobId(text: string | undefined): JobId {
   if (text !== undefined && isJobId(text)) return text;
   throw refusal(404, "This is not a job ID");
+}
+
+function required<T>(found: T | undefined): T {
+  if (found === undefined) throw refusal(404, "No such file");
+  return found;
 }
 
 function refusal(status: 403 | 404 | 409, message: string): HTTPException {

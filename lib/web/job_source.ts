@@ -16,9 +16,12 @@ export interface FoundJob extends ShownJob {
 /** The jobs of one room. */
 export class JobSource {
   readonly #room: Room;
+  readonly #computer: Room;
 
-  constructor(room: Room) {
+  /** @param computer Has this computer's downloads and submissions, if `room` has its own records. */
+  constructor(room: Room, computer = room) {
     this.#room = room;
+    this.#computer = computer;
   }
 
   /**
@@ -49,17 +52,18 @@ export class JobSource {
 
   /** Returns a text that changes with each download of a task's results. Empty before the first. */
   async downloadMark(id: JobId): Promise<string> {
-    return (await this.#room.jobWithId(id).lastDownload())?.key ?? "";
+    return (await this.#computer.jobWithId(id).lastDownload())?.key ?? "";
   }
 
-  /** Returns a task's results on this computer, and the file that it was submitted with. */
-  async downloaded(
-    id: JobId,
-  ): Promise<{ files: ResultFiles; input: string | undefined } | undefined> {
-    const job = this.#room.jobWithId(id);
-    const files = await (await job.lastDownload())?.files();
-    const submission = await job.submission();
-    return files && { files, input: submission?.tasks.find((task) => task.id === id)?.package };
+  /** Returns a task's results on this computer. */
+  async downloaded(id: JobId): Promise<ResultFiles | undefined> {
+    return await (await this.#computer.jobWithId(id).lastDownload())?.files();
+  }
+
+  /** Returns the file that a task was submitted with, if that was on this computer. */
+  async input(id: JobId): Promise<string | undefined> {
+    const submission = await this.#computer.jobWithId(id).submission();
+    return submission?.tasks.find((task) => task.id === id)?.package;
   }
 
   async *#lines(...[id, options]: Parameters<LogSource>): AsyncGenerator<string, void> {

@@ -81,7 +81,8 @@ export function pageJobsOf(
     return {
       id: worker === undefined || counts !== undefined ? jobId : `${jobId} on ${worker}`,
       jobId: jobOfRunId(jobId),
-      name: cleanText(job.runName ?? summary?.run_name ?? jobId),
+      name: cleanText(job.folderName ?? job.runName ?? summary?.run_name ?? jobId),
+      kind: cleanText(job.kind ?? ""),
       owner: cleanText(job.person ?? "you"),
       ...labelsOf(job),
       ...job.missing && state === "succeeded" && { state: "incomplete" },

@@ -1,23 +1,22 @@
 /**
- * Serves the dashboard on loopback. Other local users and other sites in the browser can reach that
- * too, so the room's data requires a token and cross-site requests are rejected.
+ * Serves the dashboard on loopback, or shares it with the network. Other users and other sites in the
+ * browser can reach either, so the room's data requires a token. On loopback, cross-site requests
+ * are rejected too. A shared dashboard answers only GET, under any host name.
  */
 
-import { timingSafeEqual } from "node:crypto";
 import { getMimeType } from "hono/utils/mime";
+import { errorMessage } from "../base/error_message.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { randomName } from "../os/random_ids.ts";
 import type { PageModel } from "./page/model.ts";
 import type { PageFiles } from "./page_files.ts";
 import { PageStream, READERS_MAX } from "./page_stream.ts";
+import { matchesToken, newPageToken } from "./page_token.ts";
 
-/** 130 bits. */
-const SECRET_LENGTH = 26;
 /** Any other host name may be a DNS rebinding attack. Any port is allowed, for `ssh -L`. */
 const OWN_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/;
 
 /** The paths that the page routes itself. */
-const PAGES = /^\/(jobs\/[^/]+|compare)?$/;
+const PAGES = /^\/(jobs\/[^/]+|compare|network)?$/;
 
 const HEADERS = {
   "content-security-policy": "default-src 'none'; script-src 'self'; style-src 'self'; " +
@@ -30,11 +29,20 @@ const HEADERS = {
   "cache-control": "no-store",
 };
 
+/** How a dashboard is served to other devices. */
+export interface PageSharing {
+  readonly hostname: string;
+  readonly tls: Deno.TlsCertifiedKeyPem | undefined;
+  /** Returns the current token, which may change at any time. */
+  token(): string | undefined;
+}
+
 /** The server of one run of `top --web`. */
 export class PageServer implements AsyncDisposable {
   readonly #files: PageFiles;
   readonly #stream = new PageStream();
-  readonly #token = randomName(SECRET_LENGTH);
+  readonly #isShared: boolean;
+  readonly #token: PageSharing["token"];
   readonly #closing = new AbortController();
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   #ticket: string | undefined;
@@ -42,28 +50,35 @@ export class PageServer implements AsyncDisposable {
 
   /**
    * @param port 0 picks a free port.
-   * @throws {UsageError} If the port cannot be used.
+   * @throws {UsageError} If the address cannot be used.
    */
-  constructor(files: PageFiles, port: number) {
+  constructor(files: PageFiles, port: number, sharing?: PageSharing) {
+    const ownToken = newPageToken();
+    const { hostname = "127.0.0.1", tls, token = () => ownToken } = sharing ?? {};
     this.#files = files;
+    this.#isShared = sharing !== undefined;
+    this.#token = token;
     try {
-      const options = { hostname: "127.0.0.1", port, signal: this.#closing.signal, onListen() {} };
+      const options = { hostname, port, ...tls, signal: this.#closing.signal, onListen() {} };
       this.#server = Deno.serve(options, (request) => this.#answer(request));
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      const advice = "Choose another --port, or omit it to use any free port.";
-      throw new UsageError(`Cannot listen on port ${port}: ${reason}. ${advice}`, { cause });
+      const advice = this.#isShared
+        ? "Choose another --port or --host."
+        : "Choose another --port, or omit it to use any free port.";
+      throw new UsageError(`Cannot listen on port ${port}: ${errorMessage(cause)}. ${advice}`, {
+        cause,
+      });
     }
   }
 
-  /** The page's address, with the token. */
+  /** The page's address on this computer, with the token. */
   get url(): string {
-    return `http://127.0.0.1:${this.#server.addr.port}/#${this.#token}`;
+    return `http://127.0.0.1:${this.#server.addr.port}/#${this.#token()}`;
   }
 
   /** Returns a single-use address for opening a browser, whose command line all users can see. */
   singleUseUrl(): string {
-    this.#ticket = randomName(SECRET_LENGTH);
+    this.#ticket = newPageToken();
     return new URL(`open/${this.#ticket}`, this.url).href;
   }
 
@@ -86,13 +101,17 @@ export class PageServer implements AsyncDisposable {
     const { method, url, headers } = request;
     const [host, origin] = [headers.get("host") ?? "", headers.get("origin")];
     const address = URL.parse(url);
-    if (address === null || !OWN_HOST.test(host) || (origin ?? address.origin) !== address.origin) {
+    const isOwn = OWN_HOST.test(host) && (origin === null || origin === address?.origin);
+    if (address === null || !(isOwn || this.#isShared)) {
       return reply(403, "Open this page at 127.0.0.1 or localhost");
     }
     const name = PAGES.test(address.pathname) ? "index.html" : address.pathname.slice(1);
     const token = address.searchParams.get("token") ?? "";
-    if (name.startsWith("api/")) return this.#answerApi(request, token);
-    if (method !== "GET") return reply(405, "This address is read-only", { allow: "GET" });
+    const isApi = name.startsWith("api/");
+    if (method !== "GET" && (this.#isShared || !isApi)) {
+      return reply(405, "This address is read-only", { allow: "GET" });
+    }
+    if (isApi) return this.#answerApi(request, token);
     if (name === "events") return this.#events(token);
     if (name.startsWith("open/")) return this.#redeem(name.slice("open/".length));
     const file = this.#files.get(name);
@@ -101,18 +120,18 @@ export class PageServer implements AsyncDisposable {
   }
 
   async #answerApi(request: Request, token: string): Promise<Response> {
-    if (!isSecret(token, this.#token)) return reply(401, "Wrong token");
+    if (!matchesToken(token, this.#token())) return reply(401, "Wrong token");
     // Browsers send `Origin` with every such request, and a foreign one was rejected above.
     if (request.method !== "GET" && !request.headers.has("origin")) {
       return reply(403, "A request that changes a job needs an Origin header");
     }
     if (this.#api === undefined) return reply(503, "The dashboard is starting");
     const { status, body, headers } = await this.#api(request);
-    return reply(status, body, Object.fromEntries(headers));
+    return reply(status, body && this.#untilRevoked(body, token), Object.fromEntries(headers));
   }
 
   #events(token: string): Response {
-    if (!isSecret(token, this.#token)) return reply(401, "Wrong token");
+    if (!matchesToken(token, this.#token())) return reply(401, "Wrong token");
     const events = this.#stream.open();
     if (events === undefined) {
       return reply(
@@ -120,18 +139,29 @@ export class PageServer implements AsyncDisposable {
         `Too many dashboard pages are open (maximum ${READERS_MAX}). Close one and reload.`,
       );
     }
-    return reply(200, events, { "content-type": "text/event-stream" });
+    return reply(200, this.#untilRevoked(events, token), { "content-type": "text/event-stream" });
+  }
+
+  /** Ends a response that is under way, such as the events or a video, once its token is revoked. */
+  #untilRevoked(body: ReadableStream<Uint8Array>, token: string): ReadableStream<Uint8Array> {
+    if (!this.#isShared) return body;
+    return body.pipeThrough(
+      new TransformStream({
+        transform: (chunk, queue) =>
+          matchesToken(token, this.#token()) ? queue.enqueue(chunk) : queue.terminate(),
+      }),
+    );
   }
 
   #redeem(ticket: string): Response {
-    if (this.#ticket === undefined || !isSecret(ticket, this.#ticket)) {
+    if (!matchesToken(ticket, this.#ticket)) {
       return reply(
         401,
         "This address was already used. If you did not open it, restart sleap-rtc top --web",
       );
     }
     this.#ticket = undefined;
-    return reply(303, "", { location: `/#${this.#token}` });
+    return reply(303, "", { location: `/#${this.#token()}` });
   }
 }
 
@@ -141,10 +171,4 @@ function reply(
   headers: Record<string, string> = {},
 ): Response {
   return new Response(body, { status, headers: { ...headers, ...HEADERS } });
-}
-
-function isSecret(given: string, secret: string): boolean {
-  const encoder = new TextEncoder();
-  const [one, other] = [encoder.encode(given), encoder.encode(secret)];
-  return one.length === other.length && timingSafeEqual(one, other);
 }

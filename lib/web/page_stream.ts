@@ -6,6 +6,11 @@ import { patchBetween } from "./page/patch.ts";
 
 /** Pages that may be open at once. Each costs a comparison per update. */
 export const READERS_MAX = 32;
+/**
+ * Updates without a change after which a comment is sent. It keeps proxies from closing the stream,
+ * and ends the stream of a reader that has vanished or whose link was revoked.
+ */
+const QUIET_UPDATES_MAX = 4;
 
 /** The latest model and its readers. A slow reader skips updates, so nothing piles up for it. */
 export class PageStream {
@@ -24,12 +29,15 @@ export class PageStream {
     if (this.#readers.size >= READERS_MAX) return undefined;
     const encoder = new TextEncoder();
     let sent = BLANK_PAGE;
+    let quiet = 0;
     let queue: ReadableStreamDefaultController<Uint8Array>;
     const update = () => {
       if (sent === this.#model || (queue.desiredSize ?? 0) <= 0) return;
       const patch = jsonText(patchBetween(sent, this.#model));
       sent = this.#model;
-      if (patch !== "{}") queue.enqueue(encoder.encode(`data: ${patch}\n\n`));
+      if (patch === "{}" && ++quiet < QUIET_UPDATES_MAX) return;
+      quiet = 0;
+      queue.enqueue(encoder.encode(patch === "{}" ? ":\n\n" : `data: ${patch}\n\n`));
     };
     this.#readers.add(update);
     return new ReadableStream({

@@ -1,4 +1,4 @@
-/** Reads the previews, metrics and curves of this person's jobs from workers, without a download. */
+/** Reads the previews, results and curves of this person's jobs from workers, without a download. */
 
 import type { Room } from "../api/room.ts";
 import type { RunPeek } from "../api/tasks/run_peek.ts";
@@ -54,6 +54,19 @@ export class RemoteJobs implements AsyncDisposable {
         return await readTextStream(ReadableStream.from([bytes]), path, kind);
       },
     };
+  }
+
+  /** Streams one result. It does not take a turn, because a browser may read it slowly. */
+  async resultStream(
+    id: JobId,
+    path: string,
+    bytesMax: number,
+  ): Promise<ReadableStream<Uint8Array>> {
+    return (await this.#room.jobWithId(id).peek()).resultStream(
+      path,
+      bytesMax,
+      this.#closed.signal,
+    );
   }
 
   /** Returns the last summary of each model before model `number`, by replaying a run's events. */

@@ -30,7 +30,9 @@ export const bench: Bench = {
       const top = lab.start(["top", "--web", "--json"], home);
       const { url } = await top.line(({ event }) => event === "ready", "its address", MINUTE_MS);
       await browser.page.goto(String(url));
-      const [workers_ms, whole_ms] = [await drawn(".worker"), await drawn(".event.of-worker")];
+      const workers_ms = await drawn(".worker");
+      await browser.page.getByRole("link", { name: "Network" }).click();
+      const whole_ms = await drawn(".event.of-worker");
       times.push(whole_ms);
       yield { round, workers_ms, whole_ms };
       await top.end();

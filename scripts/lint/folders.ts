@@ -19,7 +19,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     background: ["unattended", "job", "batch", "ticket", "command", "terminal"],
     unattended: ["job", "ticket", "command", "view", "terminal"],
     demo: ["job", "view", "terminal"],
-    web: ["job", "terminal"],
+    web: ["job", "option", "terminal"],
     watch: ["job", "view", "terminal"],
     job: ["batch", "command", "option", "view", "terminal"],
     batch: ["view", "terminal"],

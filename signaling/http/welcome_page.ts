@@ -29,7 +29,8 @@ starts with <code>sleap1.</code>; keep it secret, like a password.</li>
 sleap-rtc train labels.pkg.slp</code></pre></li>
 </ol>
 <h2>See your lab</h2>
-<p>Open a live dashboard of GPUs, jobs and loss curves on your own computer:</p>
+<p>If your lab shares its dashboard, ask for the link, which also works on a phone. Otherwise, open
+the dashboard of jobs, models and GPUs on your own computer:</p>
 <pre><code>sleap-rtc top --web</code></pre>
 <p><strong>Never enter an invite on a web page.</strong> This server never asks for it.</p>
 <h2>Create a room</h2>

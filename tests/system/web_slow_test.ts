@@ -9,6 +9,7 @@ import { fixture } from "../fixtures/fixture.ts";
 import { pairTrainer } from "../web/pair_trainer.ts";
 import { CHROMIUM } from "./harness/browser.ts";
 import { eventually } from "./harness/condition.ts";
+import { startDashboard } from "./harness/dashboard.ts";
 import { DrivenBrowser } from "./harness/driven_browser.ts";
 import { poseTrainer, previewWidth } from "./harness/pose_trainer.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
@@ -63,8 +64,8 @@ Deno.test({
         await goOn();
         await browser.sees("Jobs", "Epoch 5 of 9");
         equal(await points(), 5);
-        await browser.sees("Timeline", "started mice on gpu-b");
         await browser.sees("GPU time", /\ds/);
+        equal(await page.locator("#mesh").count(), 0);
       });
 
       const third = stage.lab.start([
@@ -74,40 +75,46 @@ Deno.test({
       await test.step("a worker joins, and its markup stays text; a job waits", async () => {
         stage.lab.start(["train", file, "--json", ...await slowTraining(stage, 9, "flies")]);
         await browser.sees("Workers", HOSTILE);
-        await browser.sees("Timeline", "gpu-c joined");
         await browser.sees("Queue", "gpu-b is running mice");
         await browser.sees("Jobs", /queued.*Number 1 in the queue/);
-        await browser.sees("Mesh", /(\d ms · [\d.]+ k?B\/s.*){3}/);
+        await browser.sees("Workers", "gpu-a coordinator");
       });
 
-      await test.step("axe finds no violation on a phone, a laptop or a dark wall screen", async () => {
+      const inspect = async (name: string) => {
         for (const screen of ["phone", "laptop", "wall"] as const) {
           await browser.use(screen);
           deepEqual(await browser.flaws(), [], screen);
-          await browser.shoot(screen);
+          await browser.shoot(`${name}_${screen}`);
         }
-      });
+      };
+      const press = async (keys: string) => {
+        for (const key of keys.split(" ")) await page.keyboard.press(key);
+      };
+      await test.step("axe finds no violation on a phone, a laptop or a dark wall screen", () =>
+        inspect("overview"));
 
-      await test.step("the keyboard reaches the table of links and each epoch's loss", async () => {
-        const press = async (keys: string) => {
-          for (const key of keys.split(" ")) await page.keyboard.press(key);
-        };
-        await press("Tab Tab Tab Tab Tab Tab Tab Home");
+      await test.step("the keyboard reaches each epoch's loss", async () => {
+        await press("Tab Tab Tab Tab Tab Tab Tab Tab Tab Home");
         const said = await page.locator(":focus").getAttribute("aria-valuetext");
         equal(said, "Epoch 1: training 0.9000, validation 0.9500");
-        await press("Tab Tab Tab Tab Enter");
-        await browser.sees("Mesh", /RTT.*gpu-agpu-b/);
-        await press("Enter");
         await page.getByRole("slider").hover();
         await browser.sees("Jobs", "train 0.8980");
-        await page.getByRole("heading", { level: 1 }).click();
+      });
+
+      await test.step("the second tab has the mesh and the timeline", async () => {
+        await page.getByRole("link", { name: "Network" }).click();
+        await browser.sees("Timeline", /gpu-c joined/);
+        await browser.sees("Timeline", "started mice on gpu-b");
+        await browser.sees("Mesh", /(\d ms · [\d.]+ k?B\/s.*){3}/);
+        await inspect("network");
+        await press("Tab Tab Tab Tab Tab Tab Tab Enter");
+        await browser.sees("Mesh", /RTT.*gpu-agpu-b/);
+        await press("Enter");
       });
 
       await test.step("with the server dead, the admin is killed and replaced on screen", async () => {
-        await browser.sees("Workers", "gpu-a coordinator");
         await stage.lab.killServer();
         admin?.program.signal("SIGKILL");
-        await browser.sees("Workers", "gpu-b coordinator");
         await browser.sees("Timeline", /gpu-b was elected coordinator in [\d.]+s.*gpu-c joined/);
         await browser.sees("Timeline", "gpu-a stopped responding");
         await browser.shoot("admin_replaced");
@@ -128,22 +135,6 @@ Deno.test({
       await page.getByRole("alert").getByText("has stopped").waitFor();
     }),
 });
-
-/** Starts a dashboard without a browser. Returns functions that give its addresses. */
-async function startDashboard({ lab }: Stage, args: string[], env: Record<string, string> = {}) {
-  const top = lab.start(["top", "--web", "--json", ...args], env);
-  const ready = await top.line(({ event }) => event === "ready", "its address", SOON_MS);
-  const { origin, hash } = new URL(String(ready["url"]));
-  return {
-    at: (path: string) => `${origin}${path}${hash}`,
-    async status(method: string, path: string) {
-      const url = `${origin}/api/jobs/${path}?token=${hash.slice(1)}`;
-      const response = await fetch(url, { method, headers: { origin } });
-      await response.body?.cancel();
-      return response.status;
-    },
-  };
-}
 
 Deno.test({
   name: "e2e: a job's page shows its log and results, and acts only for the job's owner",
@@ -277,6 +268,11 @@ Deno.test({
         await inspect("comparison");
       });
 
+      const openVideo = async (name: string) => {
+        // The rows move once their quality is known.
+        await browser.sees("Tasks", "flagged");
+        await page.getByRole("link", { name }).click();
+      };
       await test.step("a batch lists its tasks, with a failure's cause and a video's poses", async () => {
         for (const name of ["flies.mp4", "broken.mp4"]) {
           await Deno.copyFile(fixture("flies.mp4"), join(folder, name));
@@ -288,20 +284,12 @@ Deno.test({
         await sees(/failed.*1 of 2 done, 1 failed.*Rerun failed tasks/);
         await browser.sees("Log", "broken.mp4: Cannot read the video");
         await inspect("batch");
-        await page.getByRole("link", { name: "broken.mp4" }).click();
+        await openVideo("broken.mp4");
         await page.locator(".cause", { hasText: "Cannot read the video" }).waitFor();
         await page.goBack();
-        await page.getByRole("link", { name: "flies.mp4" }).click();
-        await browser.sees("Predictions", /Frame 0, 3 animals.*Frame 99, 2 animals/);
-        equal(await page.locator(".bones").first().getAttribute("d"), "M20.5,16L11.5,20");
-        const opacity = `[...document.querySelectorAll(".pose canvas")].at(-1)
-          .getContext("2d").getImageData(0, 0, 1, 1).data[3]`;
-        await eventually(
-          "the last video frame",
-          async () => await page.evaluate(opacity) === 255 || undefined,
-          SOON_MS,
-        );
-        await inspect("predictions");
+        await openVideo("flies.mp4");
+        await browser.sees("Predictions", "Frame 0 of 100, 3 animals");
+        await browser.sees("Predictions", "The video has 8 frames, but SLEAP counted 100");
       });
 
       deepEqual(browser.complaints, []);
@@ -310,12 +298,12 @@ Deno.test({
       await test.step("a second computer downloads the batch, and shows its poses", async () => {
         const desk = await startDashboard(stage, [], { SLEAP_RTC_HOME: join(folder, "desk") });
         await page.goto(desk.at(new URL(page.url()).pathname));
-        await sees("Download the batch");
         await page.locator("#state").getByRole("link").click();
         await click("Download");
         await sees("No predictions for 1 of 2 videos");
-        await page.getByRole("link", { name: "flies.mp4" }).click();
-        await browser.sees("Predictions", /Frame 0, 3 animals.*Frame 99, 2 animals/);
+        await openVideo("flies.mp4");
+        await browser.sees("Predictions", "Frame 0 of 100, 3 animals");
+        await sees(/Results\//);
       });
     }),
 });

@@ -64,7 +64,13 @@ Deno.test("the second model of one task is queued, and not trained if the task e
 Deno.test("a job that lacks a model is incomplete, and its page has the command for the rest", () => {
   const missing = { names: ["centered_instance"], command: "sleap-rtc rerun job-a --model 2" };
   const shown = shownJob({ ...runningJob(), state: "succeeded", missing });
-  const facts = { description: undefined, isRoomOwner: false, isReadOnly: true, nowMs: 0 };
+  const facts = {
+    description: undefined,
+    isRoomOwner: false,
+    mayAct: false,
+    maySave: false,
+    nowMs: 0,
+  };
   const { job, causes } = pageDetailOf(shown, { ...facts, room: ROOM, downloads: new Map() });
   equal(job.state, "incomplete");
   deepEqual(causes, [
@@ -101,7 +107,7 @@ Deno.test("a job's results folder is the deepest one that has those of all its t
         folders.map((
           folder,
           index,
-        ) => [index, { folder, problems: [], trainings: [], predictions: null }]),
+        ) => [index, { folder, files: [], problems: [], trainings: [], predictions: null }]),
       ),
     );
   equal(common("/lab/models/a.1", "/lab/models/a.10", ""), "/lab/models");

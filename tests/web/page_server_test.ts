@@ -107,3 +107,28 @@ Deno.test("a browser is started only where somebody would see it", () => {
   equal(command("darwin", { SSH_CONNECTION: "there" }), undefined);
   equal(command("darwin", { BROWSER: "none" }), undefined);
 });
+
+Deno.test("a shared dashboard answers only GET, under any name, and only with the current token", async () => {
+  let token: string | undefined = "first";
+  const sharing = { hostname: "127.0.0.1", tls: undefined, token: () => token };
+  await using server = new PageServer(FILES, 0, sharing);
+  server.serveApi(() => Promise.resolve(new Response("")));
+  const status = async (request: string) =>
+    Number(
+      (await ask(server, request, "Host: lab.example\r\nOrigin: http://lab.example")).split(" ")[1],
+    );
+  const job = "/api/jobs/job-abcdefghijkl";
+  equal(await status(`GET ${job}?token=first`), 200);
+  equal(await status(`POST ${job}/cancel?token=first`), 405);
+  equal(await status("GET /open/"), 401);
+  server.show({ ...BLANK_PAGE, room: "lab" });
+  const events = (await fetch(new URL("/events?token=first", server.url))).body?.getReader();
+  match(new TextDecoder().decode((await events?.read())?.value), /lab/);
+  token = "second";
+  server.show({ ...BLANK_PAGE, room: "secret" });
+  equal((await events?.read())?.done, true);
+  equal(await status(`GET ${job}?token=first`), 401);
+  equal(await status(`GET ${job}?token=second`), 200);
+  token = undefined;
+  equal(await status(`GET ${job}`), 401);
+});

@@ -19,6 +19,8 @@ import { ProgressTally } from "../../sleap/runner/progress_tally.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { locateRun } from "./job_tasks.ts";
 
+type PeekedFile = NonNullable<JobPeek["file"]>;
+
 /** A worker's summary of a run. */
 export interface RunOverview {
   readonly runId: JobId;
@@ -61,6 +63,19 @@ export class RunPeek {
     return this.#read(path, bytesMax, signal);
   }
 
+  /** Streams one of the results. The stream fails if there is no such file. */
+  resultStream(path: string, bytesMax: number, signal: AbortSignal): ReadableStream<Uint8Array> {
+    const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+    const writer = writable.getWriter();
+    this.#copy(path, bytesMax, signal, (bytes) => writer.write(bytes))
+      .then((isFound) => {
+        if (isFound) return writer.close();
+        throw new Failure("job_refused", `The worker no longer has ${path}`);
+      })
+      .catch((error: unknown) => writer.abort(error));
+    return readable;
+  }
+
   /** Replays the run's events, and returns the last summary of each model before model `number`. */
   earlierModels(number: number, signal: AbortSignal): Promise<ProgressSummary[]> {
     const reached = new AbortController();
@@ -84,20 +99,32 @@ export class RunPeek {
     });
   }
 
-  #read(file: NonNullable<JobPeek["file"]>, bytesMax: number, signal: AbortSignal) {
+  async #read(file: PeekedFile, bytesMax: number, signal: AbortSignal) {
+    const parts: Uint8Array[] = [];
+    const isFound = await this.#copy(file, bytesMax, signal, (bytes) => void parts.push(bytes));
+    return isFound ? new Uint8Array(Buffer.concat(parts)) : undefined;
+  }
+
+  /** Returns whether the file exists. If a worker fails, the next continues from there. */
+  #copy(
+    file: PeekedFile,
+    bytesMax: number,
+    signal: AbortSignal,
+    write: (bytes: Uint8Array) => void | Promise<void>,
+  ): Promise<boolean> {
+    let offset = 0;
     return this.#ask(signal, async (link, runId) => {
-      const parts: Uint8Array[] = [];
-      for (let offset = 0;;) {
+      for (;;) {
         const { part } = await link.peek({ job_id: runId, file, offset });
-        if (part === undefined) return undefined;
+        if (part === undefined) return false;
         if (part.size > bytesMax) {
           const name = typeof file === "string" ? file : previewName(file);
           throw new Failure("protocol", `${name} is larger than ${bytesMax} bytes`);
         }
         const bytes = Buffer.from(part.data, "base64");
-        parts.push(bytes);
+        await write(bytes);
         offset += bytes.length;
-        if (offset >= part.size || bytes.length === 0) return new Uint8Array(Buffer.concat(parts));
+        if (offset >= part.size || bytes.length === 0) return true;
       }
     });
   }

@@ -4,7 +4,7 @@ import { quote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 
 /** The commands that can run as a service. */
-export const SERVICE_KINDS = ["up", "worker", "signal", "track"] as const;
+export const SERVICE_KINDS = ["up", "worker", "signal", "track", "dashboard"] as const;
 /** The supported service managers. */
 export const MANAGERS = ["systemd", "launchd", "windows"] as const;
 /** Marks the files that `service` may replace or remove. */
@@ -44,6 +44,7 @@ const DESCRIPTIONS = {
   worker: "sleap-rtc worker",
   signal: "sleap-rtc signaling server",
   track: "sleap-rtc watch of video folders",
+  dashboard: "sleap-rtc shared dashboard",
 } as const;
 const OPEN_FILES = 16_384;
 

@@ -159,7 +159,8 @@ function baseService(
   const logs = isTask ? dirname(servicePath(id, host)) : join(host.home, "Library", "Logs");
   const logFile = join(logs, `sleap-rtc-${kind}.log`);
   const hosting = isTask ? ["service-host", "--log-file", logFile, "--"] : [];
-  const command = [executable, ...leading, ...hosting, kind, ...args];
+  const words = kind === "dashboard" ? ["top", "--web", "--share"] : [kind];
+  const command = [executable, ...leading, ...hosting, ...words, ...args];
   return { ...id, user: host.user, logFile, command };
 }
 

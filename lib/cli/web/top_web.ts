@@ -1,8 +1,9 @@
 /** Implements `top --web`: serves the room's dashboard until Ctrl-C. */
 
+import type { Room } from "../../api/room.ts";
 import { dropPermissions, logPermissions } from "../../os/permissions.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
-import { JobRoutes } from "../../web/job_routes.ts";
+import { JobRoutes, type RouteOptions } from "../../web/job_routes.ts";
 import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";
 import { RoomFeed } from "../../web/room_feed.ts";
@@ -20,7 +21,7 @@ export interface TopWebFlags extends JobSessionFlags {
 }
 
 /**
- * Serves the dashboard and returns the exit code.
+ * Serves the dashboard to this computer, and returns the exit code.
  *
  * @throws {UsageError} If the port cannot be used.
  * @throws {Failure} If the server is unreachable at startup, or denies access.
@@ -28,20 +29,30 @@ export interface TopWebFlags extends JobSessionFlags {
 export async function serveTop(given: TopWebFlags, io: Io): Promise<number> {
   const settings = given.readOnly ? undefined : await planContext({ ...given, dryRun: false }, io);
   return await withRoom({ ...given, keepsRights: true }, io, async (room) => {
-    const { options } = room;
     await using server = new PageServer(await loadPageFiles(), given.port ?? 0);
     if (given.json) io.out(jsonText({ event: "ready", url: server.url }));
     else announce(server, io);
-    // The browser was the last program to run. Drop the permissions before any input from the room
-    // arrives.
-    await dropPermissions();
-    await logPermissions(options.log);
-    const feed = new RoomFeed(room);
-    await using routes = new JobRoutes(room, feed, { isReadOnly: given.readOnly });
-    server.serveApi((request) => routes.answer(request));
-    await feed.run((model) => server.show(model));
-    return options.signal.reason === "SIGTERM" ? EXIT.terminated : EXIT.ok;
+    const isWritable = !given.readOnly;
+    return await runDashboard(server, room, { mayAct: isWritable, maySave: isWritable });
   }, settings);
+}
+
+/** Shows `room` on `server` until the command is interrupted, and returns the exit code. */
+export async function runDashboard(
+  server: PageServer,
+  room: Room,
+  routeOptions: RouteOptions,
+): Promise<number> {
+  const { log, signal } = room.options;
+  // The browser was the last program to run. Drop the permissions before any input from the room
+  // arrives.
+  await dropPermissions();
+  await logPermissions(log);
+  const feed = new RoomFeed(room);
+  await using routes = new JobRoutes(room, feed, routeOptions);
+  server.serveApi((request) => routes.answer(request));
+  await feed.run((model) => server.show(model));
+  return signal.reason === "SIGTERM" ? EXIT.terminated : EXIT.ok;
 }
 
 function announce(server: PageServer, io: Io): void {

@@ -13,7 +13,13 @@ import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_sour
 import { type ReviewQuery, type ReviewSource, reviewSourceSchema } from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
 import { joinCounts, type PredictionCount } from "./prediction_summary.ts";
-import { type PredictionPreview, predictionPreviewSchema } from "./preview_schema.ts";
+import {
+  type PoseRange,
+  type PoseWindow,
+  poseWindowSchema,
+  type PredictionPreview,
+  predictionPreviewSchema,
+} from "./preview_schema.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
@@ -113,7 +119,12 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "count_predictions", file }, predictionsSchema);
   }
 
-  /** Returns a few poses of `file` and its animals over time, or `undefined` if it has no frames. */
+  /** Returns the predicted poses of `file` in a range of frames. */
+  async readPoses(file: string, range: PoseRange): Promise<PoseWindow> {
+    return await this.#ask({ type: "poses", file, range }, poseWindowSchema);
+  }
+
+  /** Returns an overview of the predictions in `file`, or `undefined` if it has no frames. */
   async previewPredictions(file: string): Promise<PredictionPreview | undefined> {
     return await this.#ask(
       { type: "preview_predictions", file },

@@ -4,7 +4,8 @@ import { parentPort } from "node:worker_threads";
 import { type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import type { ReviewQuery } from "./review/review_source.ts";
 import { countPredictions } from "./prediction_count.ts";
-import { previewPredictions } from "./prediction_preview.ts";
+import { previewPredictions, readPoses } from "./prediction_preview.ts";
+import type { PoseRange } from "./preview_schema.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
@@ -40,7 +41,9 @@ export type LabelQuery =
   | ReviewQuery & { readonly type: "review_source" }
   /** Count the predictions in `file`. */
   | { readonly type: "count_predictions"; readonly file: string }
-  /** A few poses of `file`, and its number of animals over time. */
+  /** The poses of `file` in a range of frames. */
+  | { readonly type: "poses"; readonly file: string; readonly range: PoseRange }
+  /** The first video of `file`, and its number of animals over time. */
   | { readonly type: "preview_predictions"; readonly file: string };
 
 /** The thread's reply. */
@@ -73,6 +76,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await (await import("./review/review_candidates.ts")).readReviewSource(query);
     case "count_predictions":
       return await countPredictions(query.file);
+    case "poses":
+      return await readPoses(query.file, query.range);
     case "preview_predictions":
       return await previewPredictions(query.file);
     default:

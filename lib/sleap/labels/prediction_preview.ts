@@ -1,7 +1,7 @@
-/** Reads a few poses, and the number of animals over time, from a predictions file of any length. */
+/** Reads an overview of a predictions file of any length, and its poses in a range of frames. */
 
 import type { File } from "h5wasm/node";
-import type { PredictionPreview } from "./preview_schema.ts";
+import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
 import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
@@ -9,12 +9,17 @@ import { isLabels } from "./training_package/signature.ts";
 import { skeletonEdges } from "./training_package/skeleton_list.ts";
 import { videosIn } from "./training_package/video_list.ts";
 
-const SAMPLES_MAX = 6;
 /** Points of the timeline. In longer videos each is the mean of several frames. */
 const TIMELINE_MAX = 1_000;
 /** Limits on what is drawn of one frame. */
 const ANIMALS_MAX = 100;
 const NODES_MAX = 200;
+/** The size of a window of poses. Higher: fewer requests while playing, but slower jumps. */
+const WINDOW_FRAMES_MAX = 500;
+const WINDOW_POINTS = 50_000;
+
+type Rows = readonly [start: number, end: number];
+const ALL: Rows = [0, Infinity];
 
 /** The frames of one video. A frame's ID is its row in the table. */
 interface FrameRow {
@@ -44,21 +49,133 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
       }
     };
     const videos = videosIn(file, path);
+    const [first, last] = boundsOf(frames().map(({ frame }) => frame));
+    const shape = videos[video]?.shape;
+    const pointsPerFrame = (openTable(file, "pred_points")?.rows ?? 0) / counts.length;
     return {
       video,
       videos: videos.length,
-      shape: videos[video]?.shape,
-      timeline: timelineOf(frames, counts),
-      samples: posesIn(file, spread(() => frames().filter(({ id }) => (counts[id] ?? 0) > 0))),
+      shape,
+      size: shape ?? extentOf(file),
+      first,
+      last,
+      windowFrames: Math.min(Math.ceil(WINDOW_POINTS / pointsPerFrame), WINDOW_FRAMES_MAX),
+      timeline: timelineOf(frames(), counts, [first, last]),
     };
   });
 }
 
-function* rowsOf(file: File, name: string, ...columns: string[]): Generator<number[], undefined> {
-  const table = LabelTable.open(file, name);
+/**
+ * Returns the predicted poses of one video in a range of frames. Only their rows are read of the
+ * instances and points.
+ *
+ * @throws {LabelsRefused} If the file is not as SLEAP writes it.
+ */
+export function readPoses(path: string, { video, from, to }: PoseRange): Promise<PoseWindow> {
+  return withLabelsFile(path, "r", (file) => {
+    const columns = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
+    const frames = new Map<number, { frame: number; animals: number[][] }>();
+    const instanceIds: number[] = [];
+    let id = 0;
+    // This scans every frame for each window, so it makes no array per row.
+    for (const [videos, indexes = [], starts, ends] of slicesOf(file, "frames", ALL, columns)) {
+      for (let row = 0; row < indexes.length; row++, id++) {
+        const frame = indexes[row] ?? NaN;
+        if (!(videos?.[row] === video && frame >= from && frame < to)) continue;
+        if (frames.size >= to - from) continue;
+        frames.set(id, { frame, animals: [] });
+        instanceIds.push(starts?.[row] ?? 0, ends?.[row] ?? 0);
+      }
+    }
+    const fields = [
+      "instance_type",
+      "frame_id",
+      "track",
+      "skeleton",
+      "point_id_start",
+      "point_id_end",
+    ];
+    const instances = rowsBetween(file, "instances", boundsOf(instanceIds), fields);
+    for (const [type, id = 0, ...animal] of instances) {
+      const animals = frames.get(id)?.animals;
+      if (type === 1 && animals !== undefined && animals.length < ANIMALS_MAX) animals.push(animal);
+    }
+    const found = [...frames.values()];
+    const points = pointsIn(file, found.flatMap(({ animals }) => animals).flatMap(pointIds));
+    return {
+      edges: skeletonEdges(file).map((edges) => edges.slice(0, 2 * NODES_MAX)),
+      frames: found.map(({ frame, animals }) => ({
+        frame,
+        animals: animals.map((animal) => {
+          const [track = -1, skeleton = 0] = animal;
+          const own = pointIds(animal).map((id) => points.get(id) ?? null);
+          return { track: track < 0 ? null : track, skeleton, points: own };
+        }),
+      })),
+    };
+  });
+}
+
+function pointIds([, , start = 0, end = 0]: readonly number[]): number[] {
+  return Array.from({ length: Math.min(end - start, NODES_MAX) }, (_, node) => start + node);
+}
+
+/** Returns the visible points among `ids`, to a hundredth of a pixel. */
+function pointsIn(file: File, ids: readonly number[]): Map<number, [number, number]> {
+  const [wanted, [first, last]] = [new Set(ids), boundsOf(ids)];
+  const points = new Map<number, [number, number]>();
+  const rows = rowsBetween(file, "pred_points", [first, last + 1], ["x", "y", "visible"]);
+  let id = Math.max(0, first);
+  for (const [x = NaN, y = NaN, isVisible] of rows) {
+    if (wanted.has(id) && isVisible === 1 && Number.isFinite(x + y)) {
+      points.set(id, [Math.round(100 * x) / 100, Math.round(100 * y) / 100]);
+    }
+    id++;
+  }
+  return points;
+}
+
+/** Returns a picture size that holds all points, for labels that do not record their video's. */
+function extentOf(file: File): PredictionPreview["size"] {
+  let [width, height] = [1, 1];
+  for (const [x = NaN, y = NaN] of rowsOf(file, "pred_points", "x", "y")) {
+    if (Number.isFinite(x + y)) [width, height] = [Math.max(width, x), Math.max(height, y)];
+  }
+  return { width: Math.ceil(1.05 * width), height: Math.ceil(1.05 * height) };
+}
+
+function boundsOf(numbers: Iterable<number>): Rows {
+  let [least, most] = [Infinity, -Infinity];
+  for (const number of numbers) [least, most] = [Math.min(least, number), Math.max(most, number)];
+  return [least, most];
+}
+
+function openTable(file: File, name: string): LabelTable | undefined {
+  const table = LabelTable.open(file, name, name === "pred_points" ? Infinity : undefined);
   // A table without rows may have no columns either.
-  if (table === undefined || table.rows === 0) return;
-  for (const slice of table.slices(...columns)) {
+  return table?.rows === 0 ? undefined : table;
+}
+
+function slicesOf(
+  file: File,
+  name: string,
+  rows: Rows,
+  columns: readonly string[],
+): Iterable<readonly Float64Array[]> {
+  return openTable(file, name)?.slicesBetween(rows, ...columns) ?? [];
+}
+
+function rowsOf(file: File, name: string, ...columns: string[]): Generator<number[], undefined> {
+  return rowsBetween(file, name, ALL, columns);
+}
+
+function* rowsBetween(
+  file: File,
+  name: string,
+  rows: Rows,
+  columns: readonly string[],
+): Generator<number[], undefined> {
+  for (const slice of slicesOf(file, name, rows, columns)) {
     for (let row = 0; row < (slice[0]?.length ?? 0); row++) {
       yield slice.map((column) => column[row] ?? NaN);
     }
@@ -66,14 +183,13 @@ function* rowsOf(file: File, name: string, ...columns: string[]): Generator<numb
 }
 
 function timelineOf(
-  frames: () => Iterable<FrameRow>,
+  frames: Iterable<FrameRow>,
   counts: Uint32Array,
+  [first, last]: Rows,
 ): PredictionPreview["timeline"] {
-  let [first, last] = [Infinity, -Infinity];
-  for (const { frame } of frames()) [first, last] = [Math.min(first, frame), Math.max(last, frame)];
   const step = Math.ceil((last - first + 1) / TIMELINE_MAX);
   const sums = new Map<number, readonly [animals: number, frames: number]>();
-  for (const { id, frame } of frames()) {
+  for (const { id, frame } of frames) {
     const bin = Math.floor((frame - first) / step);
     const [animals, seen] = sums.get(bin) ?? [0, 0];
     sums.set(bin, [animals + (counts[id] ?? 0), seen + 1]);
@@ -82,43 +198,4 @@ function timelineOf(
     const sum = sums.get(bin);
     return [first + bin * step, sum === undefined ? null : sum[0] / sum[1]];
   });
-}
-
-/** Returns evenly spaced frames, including the first and the last. */
-function spread(frames: () => IteratorObject<FrameRow>): FrameRow[] {
-  const last = frames().reduce((count) => count + 1, -1);
-  const wanted = new Set(
-    Array.from({ length: SAMPLES_MAX }, (_, at) => Math.round(at * last / (SAMPLES_MAX - 1))),
-  );
-  return frames().filter((_, index) => wanted.has(index)).toArray();
-}
-
-function posesIn(file: File, frames: readonly FrameRow[]): PredictionPreview["samples"] {
-  const animals = new Map(frames.map(({ id }): [number, number[][]] => [id, []]));
-  const columns = ["frame_id", "track", "skeleton", "point_id_start", "point_id_end"];
-  for (const [type, id = 0, ...animal] of rowsOf(file, "instances", "instance_type", ...columns)) {
-    const found = animals.get(id);
-    if (type === 1 && found !== undefined && found.length < ANIMALS_MAX) found.push(animal);
-  }
-  const pointIds = ([, , start = 0, end = 0]: readonly number[]) =>
-    Array.from({ length: Math.min(end - start, NODES_MAX) }, (_, node) => start + node);
-  const wanted = new Set([...animals.values()].flat().flatMap(pointIds));
-  const points = new Map<number, [number, number]>();
-  let id = 0;
-  for (const [x = NaN, y = NaN, isVisible] of rowsOf(file, "pred_points", "x", "y", "visible")) {
-    if (wanted.has(id) && isVisible === 1 && Number.isFinite(x + y)) points.set(id, [x, y]);
-    id++;
-  }
-  const edges = skeletonEdges(file);
-  return frames.map(({ id, frame }) => ({
-    frame,
-    animals: (animals.get(id) ?? []).map((animal) => {
-      const [track = -1, skeleton = 0] = animal;
-      return {
-        track: track < 0 ? null : track,
-        points: pointIds(animal).map((id) => points.get(id) ?? null),
-        edges: edges[skeleton]?.slice(0, 2 * NODES_MAX) ?? [],
-      };
-    }),
-  })).toSorted((one, other) => one.frame - other.frame);
 }

@@ -24,11 +24,16 @@ export function jobUrl(id: string, path = "", query: Record<string, string> = {}
   return `/api/jobs/${encodeURIComponent(id)}${path}?${search}`;
 }
 
-/** Returns the JSON at `url`. Throws an error with the server's message. */
-export async function fetchJson<Answer>(url: string, init: RequestInit): Promise<Answer> {
+/** Returns the response from `url`, or throws an error with the server's message. */
+export async function fetchAnswer(url: string, init: RequestInit): Promise<Response> {
   const response = await fetch(url, init);
   if (!response.ok) throw new Error(await response.text());
-  return await response.json();
+  return response;
+}
+
+/** Like {@linkcode fetchAnswer}, for JSON. */
+export async function fetchJson<Answer>(url: string, init: RequestInit): Promise<Answer> {
+  return await (await fetchAnswer(url, init)).json();
 }
 
 /** Performs an action, and resolves when it is complete. */

@@ -44,7 +44,7 @@ export function ComparePage(
       <Panel id="curves" title="Validation loss">
         {lines.length === 0
           ? <p class="empty">No loss curves</p>
-          : <LineChart xLabel="Epoch" yLabel="Loss" quantity="loss" lines={lines} />}
+          : <LineChart xLabel="Epoch" yLabel="Loss" lines={lines} />}
       </Panel>
       {labelled.length > 0 && <ModelsPanel models={labelled} />}
       <MetricsTable models={labelled} />

@@ -47,7 +47,8 @@ function subscribe(token: string, update: (change: (feed: Feed) => Feed) => void
   };
   source.onerror = () => {
     const state = source.readyState === EventSource.CLOSED ? "refused" : "lost";
-    update((feed) => ({ ...feed, state }));
+    // A revoked link keeps nothing on screen.
+    update((feed) => ({ state, model: state === "refused" ? BLANK_PAGE : feed.model }));
   };
   return source;
 }

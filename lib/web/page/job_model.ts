@@ -10,8 +10,8 @@ export type PageAction = typeof PAGE_ACTIONS[number];
 /** A job or task: `GET /api/jobs/ID`. */
 export interface PageDetail {
   readonly job: PageJob;
-  /** `train`, `track` or `run`; empty for other people's jobs. */
-  readonly kind: string;
+  /** The name of the job, or of a task's input. */
+  readonly title: string;
   /** The job that it is a task of. */
   readonly parentId: string | null;
   readonly input: string;
@@ -26,6 +26,10 @@ export interface PageDetail {
   /** The tasks whose results and previews are shown as the job's. */
   readonly sources: readonly ResultSource[];
   readonly actions: readonly PageAction[];
+  /** Whether the browser may download results. `GET /api/jobs/ID/archive` has all of them. */
+  readonly maySave: boolean;
+  /** Changes with `GET /api/jobs/ID/quality`. Empty if there is no such table. */
+  readonly qualityVersion: string;
 }
 
 /** A task that can have results: `GET /api/jobs/TASK/results` and `GET /api/jobs/TASK/previews`. */
@@ -36,7 +40,7 @@ export interface ResultSource {
   readonly download: string;
   /** Whether it is this person's training, and has started: its worker may have previews. */
   readonly hasPreviews: boolean;
-  /** Whether it is this person's training, and has succeeded: its worker may have metrics. */
+  /** Whether it is this person's, and has succeeded: its worker may have its results. */
   readonly hasRemoteResults: boolean;
 }
 
@@ -74,6 +78,8 @@ export interface PagePreviews {
 export interface PageResults {
   /** Empty if they were read from the worker. */
   readonly folder: string;
+  /** `GET /api/jobs/ID/files/NUMBER` has each, counted from 0. */
+  readonly files: readonly string[];
   /** Why some files are not shown. */
   readonly problems: readonly string[];
   readonly trainings: readonly PageTraining[];
@@ -103,23 +109,44 @@ export interface PageMetrics {
   readonly figures: readonly (readonly [name: string, value: string])[];
 }
 
-/** A preview of one video's predictions. */
+/** An overview of one video's predictions. */
 export interface PagePredictions {
   /** Which video it is, if there are several. */
   readonly note: string;
+  readonly videoIndex: number;
   readonly width: number;
   readonly height: number;
-  /** The video's length, if `GET /api/jobs/ID/video` has the video. */
-  readonly videoFrames: number | null;
+  readonly frames: number;
+  /** The first frame that was predicted on. */
+  readonly first: number;
+  /** `GET /api/jobs/ID/poses/N` has this many frames, from N times this number on. */
+  readonly windowFrames: number;
+  /**
+   * Why there is no video. If empty, `GET /api/jobs/ID/video` has it, and `/frame-times` the second
+   * of each frame as 64-bit floats, or nothing if they are unknown.
+   */
+  readonly videoProblem: string;
   readonly timeline: readonly (readonly [frame: number, animals: number | null])[];
-  readonly samples: readonly { readonly frame: number; readonly animals: readonly PagePose[] }[];
 }
 
-/** One animal in one frame. */
-export interface PagePose {
-  readonly track: number | null;
-  readonly points: readonly (readonly [x: number, y: number] | null)[];
-  readonly edges: readonly (readonly [from: number, to: number])[];
+/** One row of `GET /api/jobs/ID/quality`. */
+export interface PageQuality {
+  readonly taskId: string;
+  /** Its index among the videos of the predictions. */
+  readonly videoIndex: number;
+  /** Higher is worse. */
+  readonly severity: number;
+  readonly score: number | null;
+  readonly figures: readonly (readonly [name: string, value: string])[];
+  /** Why it has no figures; empty if it has. */
+  readonly unmeasured: string;
+  readonly flags: readonly PageFlag[];
+}
+
+/** A reason to check a video, and the frames that it concerns, worst first. */
+export interface PageFlag {
+  readonly reason: string;
+  readonly ranges: readonly (readonly [first: number, last: number])[];
 }
 
 /** The answer to `POST /api/jobs/ID/ACTION`. */

@@ -3,12 +3,15 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { requestAction, UNLOADED, useJobs } from "./api.ts";
+import { FilesPanel } from "./files.tsx";
 import { LogPanel } from "./job_log.tsx";
-import type { PageAction, PageDetail, PageOutcome, PageTask } from "./job_model.ts";
-import { Bar, Facts, JobLink, Panel, Table, Time, usePaging } from "./panel.tsx";
-import { PredictionsPanel } from "./predictions.tsx";
+import type { PageAction, PageDetail, PageOutcome } from "./job_model.ts";
+import { Bar, Facts, JobLink, Panel, Time } from "./panel.tsx";
+import { PlayerPanel } from "./player.tsx";
 import { PreviewsPanel } from "./previews.tsx";
+import { QualityPanel, useQuality } from "./quality.tsx";
 import { resultsFolder, shownModels, type TaskResults } from "./shown_models.ts";
+import { TasksPanel } from "./tasks.tsx";
 import { CurvesPanel, MetricsPanel, ModelsPanel } from "./training.tsx";
 
 const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: string]>> = {
@@ -19,9 +22,12 @@ const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: s
   download: ["Download"],
 };
 
+const NO_FLAGS = [] as const;
+
 export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: boolean }): VNode {
   const [{ detail, results, problem } = UNLOADED] = useJobs([id], isLive);
-  const name = detail?.job.name ?? id;
+  const quality = useQuality(id, detail?.qualityVersion ?? "");
+  const name = detail?.title ?? id;
   useEffect(() => void (document.title = `${name} · sleap-rtc`), [name]);
   if (detail === undefined) {
     return (
@@ -31,20 +37,31 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
     );
   }
   const models = shownModels(detail, results);
+  const isBatch = detail.sources.length === 0;
   const configured = models.filter(({ training }) => training?.config);
   return (
     <>
-      <StatePanel detail={detail} results={results} problem={problem} />
+      <StatePanel detail={detail} results={results} problem={problem || quality.problem} />
       {models.length > 1 && <ModelsPanel id={id} models={models} />}
-      {detail.tasks.length > 0 && <TasksPanel tasks={detail.tasks} />}
+      {detail.tasks.length > 0 && (
+        <TasksPanel tasks={detail.tasks} quality={isBatch ? quality.rows : []} />
+      )}
       <MetricsPanel models={models} />
       <CurvesPanel models={models} />
       <PreviewsPanel models={models} isLive={isLive} />
       {Object.entries(results).map(([taskId, found]) =>
         found?.predictions && (
-          <PredictionsPanel key={taskId} id={taskId} predictions={found.predictions} />
+          <PlayerPanel
+            key={taskId}
+            id={taskId}
+            predictions={found.predictions}
+            flags={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)
+              ?.flags ?? NO_FLAGS}
+          />
         )
       )}
+      {!isBatch && <QualityPanel rows={quality.rows} />}
+      {detail.maySave && <FilesPanel id={id} results={results} />}
       {detail.mayReadLog ? <LogPanel id={id} isLive={isLive} /> : (
         <Panel id="log" title="Log">
           <p class="empty">Only this job's owner and the room's owner can read its log</p>
@@ -72,22 +89,21 @@ interface StateProps {
 }
 
 function StatePanel({ detail, results, problem }: StateProps): VNode {
-  const { job, kind, parentId, input, submittedAtMs, causes, sources, actions } = detail;
-  const isUndownloaded = sources.length > 0 && sources.every(({ download }) => download === "");
+  const { job, parentId, input, submittedAtMs, causes, sources, actions } = detail;
   const notes = [
     ...new Set(Object.values(results).flatMap((found) => found?.problems ?? [])),
     ...sources.some(({ taskId, download }) => results[taskId] === null && download !== "")
       ? ["The results are not where they were downloaded, or have been changed"]
       : [],
-    ...isUndownloaded && kind === "track" && job.state === "done"
-      ? [`Download the ${parentId === null ? "results" : "batch"} to see the predictions`]
+    ...sources.some(({ taskId, download }) => results[taskId] === null && download === "")
+      ? ["The results are no longer on a worker, and were not downloaded to this computer"]
       : [],
     ...problem === "" ? [] : [problem],
   ];
   return (
     <Panel id="state" title="Job">
       <div class="spread">
-        <h3 class="title">{job.name}</h3>
+        <h3 class="title">{detail.title}</h3>
         <span class="dot figure" data-state={job.state}>{job.state}</span>
       </div>
       {job.isActive && job.share !== null && (
@@ -100,7 +116,7 @@ function StatePanel({ detail, results, problem }: StateProps): VNode {
         facts={[
           ["ID", job.jobId],
           ["Part of", parentId && <JobLink key="parent" id={parentId}>{parentId}</JobLink>],
-          ["Kind", kind],
+          ["Kind", job.kind],
           ["Owner", job.owner],
           ["Worker", job.worker],
           ["Progress", job.progress],
@@ -142,36 +158,5 @@ function Actions({ id, actions }: { readonly id: string } & Pick<PageDetail, "ac
       ))}
       <p role="status">{message} {newJobId && <JobLink id={newJobId}>{newJobId}</JobLink>}</p>
     </div>
-  );
-}
-
-function TasksPanel({ tasks }: { readonly tasks: readonly PageTask[] }): VNode {
-  const [state, choose] = useState("");
-  const [shown, more] = usePaging(tasks.filter((task) => state === "" || task.state === state), 25);
-  const states = [...new Set([state, ...tasks.map((task) => task.state)])].filter(Boolean).sort();
-  const filter = (
-    <select
-      aria-label="Show tasks that are"
-      value={state}
-      onChange={(event) => choose(event.currentTarget.value)}
-    >
-      <option value="">All states</option>
-      {states.map((one) => <option key={one}>{one}</option>)}
-    </select>
-  );
-  return (
-    <Panel id="tasks" title="Tasks" tools={filter}>
-      <Table
-        heads={["Input", "State", "Worker", "Time", "Details"]}
-        rows={shown.map((task) => [
-          <JobLink key="name" id={task.jobId}>{task.name}</JobLink>,
-          <span key="state" class="dot" data-state={task.state}>{task.state}</span>,
-          task.worker,
-          task.time,
-          task.failure || (task.isActive ? task.progress : ""),
-        ])}
-      />
-      {more}
-    </Panel>
   );
 }

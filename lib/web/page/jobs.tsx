@@ -22,8 +22,8 @@ export function JobsPanel(
 ): VNode {
   const [chosen, choose] = useState<readonly string[]>([]);
   const [filter, setFilter] = useState("");
-  const found = jobs.filter(({ id, name, owner, worker, state, models }) =>
-    [id, name, owner, worker, state, ...models.flatMap((model) => [model.name, model.worker])]
+  const found = jobs.filter(({ id, name, kind, owner, worker, state, models }) =>
+    [id, name, kind, owner, worker, state, ...models.flatMap((model) => [model.name, model.worker])]
       .join(" ").toLowerCase().includes(filter.trim().toLowerCase())
   );
   const hasCard = (job: PageJob) => (job.isActive && job.state !== "queued") || hasCurve(job);
@@ -124,9 +124,10 @@ function ModelChart(
 function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & Choice): VNode {
   return (
     <Table
-      heads={["Job", "State", "Progress", "Owner", "Worker", "Duration", "Ended"]}
+      heads={["Job", "Kind", "State", "Progress", "Owner", "Worker", "Duration", "Ended"]}
       rows={jobs.map((job) => [
         <JobName key="name" job={job} {...choice} />,
+        job.kind,
         <span key="state" class="dot" data-state={job.state}>{job.state}</span>,
         job.progress,
         job.owner,

@@ -14,8 +14,6 @@ interface ChartProps {
   readonly xLabel: string;
   readonly yLabel: string;
   readonly lines: readonly ChartLine[];
-  /** Losses offer a logarithmic axis. Counts start at 0. */
-  readonly quantity: "loss" | "count";
 }
 
 /** These are legible in both themes. A canvas cannot use the style sheet's colours. */
@@ -33,13 +31,12 @@ const AXIS = {
 const HEIGHT = 280;
 
 /** Dragging zooms in. The two number fields do the same by keyboard or touch. */
-export function LineChart({ xLabel, yLabel, lines, quantity }: ChartProps): VNode {
+export function LineChart({ xLabel, yLabel, lines }: ChartProps): VNode {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<Plot>(null);
   const [zoom, setZoom] = useState<{ readonly from?: number; readonly to?: number }>({});
   const [wantsLog, setLog] = useState(true);
-  const mayLog = quantity === "loss" &&
-    lines.every(({ points }) => points.every(([, y]) => y === null || y > 0));
+  const mayLog = lines.every(({ points }) => points.every(([, y]) => y === null || y > 0));
   const isLog = mayLog && wantsLog;
   const labels = lines.map(({ label }) => label).join("\n");
   useEffect(() => {
@@ -51,9 +48,7 @@ export function LineChart({ xLabel, yLabel, lines, quantity }: ChartProps): VNod
         height: HEIGHT,
         scales: {
           x: { time: false },
-          y: quantity === "count"
-            ? { range: (_, _low, high) => [0, Math.max(1, Math.ceil(1.05 * high))] }
-            : { distr: isLog ? 3 : 1 },
+          y: { distr: isLog ? 3 : 1 },
         },
         axes: [
           { ...AXIS, label: xLabel, size: 30, incrs: WHOLE_STEPS },
@@ -139,7 +134,7 @@ export function LineChart({ xLabel, yLabel, lines, quantity }: ChartProps): VNod
   );
 }
 
-/** Epochs and frames have no fractions. */
+/** Epochs have no fractions. */
 const WHOLE_STEPS = Array.from({ length: 9 }, (_, power) => [1, 2, 5].map((n) => n * 10 ** power))
   .flat();
 

@@ -16,12 +16,14 @@ import { UsagePanel } from "./usage.tsx";
 import { WorkersPanel } from "./workers.tsx";
 
 const PROBLEMS: Partial<Record<FeedState, string>> = {
-  lost: "sleap-rtc top --web has stopped. Check its terminal for the reason, then run it again.",
-  refused: "Open the full address that sleap-rtc top --web printed. " +
-    "The address changes each time it starts.",
+  lost: "The dashboard has stopped, or its computer is unreachable. This page keeps trying.",
+  refused: "This link is incomplete or no longer valid. Open the full address that " +
+    "sleap-rtc dashboard printed, or ask for the current link.",
 };
 
-const IS_OVERVIEW = location.pathname === "/" || location.pathname === "/index.html";
+const TABS = [["/", "Jobs and models"], ["/network", "Network"]] as const;
+const PATH = location.pathname === "/index.html" ? "/" : location.pathname;
+const IS_TAB = TABS.some(([path]) => path === PATH);
 const [, JOB_ID] = /^\/jobs\/(.+)/.exec(location.pathname) ?? [];
 const COMPARED = [...new Set(new URLSearchParams(location.search).get("jobs")?.split(","))]
   .slice(0, COMPARED_MAX);
@@ -34,7 +36,7 @@ function Page(): VNode {
   const problem = PROBLEMS[state] ?? model.warning;
   const status = isPaused ? "paused" : problem === "" ? state : "stale";
   useEffect(() => {
-    if (IS_OVERVIEW) document.title = room === "" ? "sleap-rtc" : `${room} · sleap-rtc`;
+    if (IS_TAB) document.title = room === "" ? "sleap-rtc" : `${room} · sleap-rtc`;
   }, [room]);
   return (
     <>
@@ -42,13 +44,22 @@ function Page(): VNode {
         <div class="brand">
           <img src="/icon.svg" alt="" />
           <div>
-            <h1>{IS_OVERVIEW ? room || "sleap-rtc" : <a href="/">{room || "sleap-rtc"}</a>}</h1>
+            <h1>{PATH === "/" ? room || "sleap-rtc" : <a href="/">{room || "sleap-rtc"}</a>}</h1>
             <p class={`dot ${status}`}>{status}</p>
           </div>
         </div>
+        <nav>
+          {TABS.map(([path, name]) => (
+            <a key={path} href={path} aria-current={path === PATH && "page"}>{name}</a>
+          ))}
+        </nav>
         {room !== "" && <Summary model={model} />}
         <div class="tools">
-          <button type="button" onClick={() => setPaused(!isPaused)}>
+          <button
+            type="button"
+            aria-label={`${isPaused ? "Resume" : "Pause"} updates`}
+            onClick={() => setPaused(!isPaused)}
+          >
             {isPaused ? "Resume" : "Pause"}
           </button>
           <ThemeButton />
@@ -57,12 +68,14 @@ function Page(): VNode {
       </header>
       <main
         data-feed={isPaused ? "paused" : state}
-        class={room === "" ? "blank" : IS_OVERVIEW ? "" : "single"}
+        class={room === "" ? "blank" : IS_TAB ? "" : "single"}
       >
         {JOB_ID !== undefined
           ? <JobPage id={JOB_ID} isLive={isLive} />
-          : IS_OVERVIEW
+          : PATH === "/"
           ? <Overview model={model} />
+          : PATH === "/network"
+          ? <Network model={model} />
           : <ComparePage ids={COMPARED} isLive={isLive} />}
       </main>
     </>
@@ -70,19 +83,28 @@ function Page(): VNode {
 }
 
 function Overview({ model }: { readonly model: PageModel }): VNode {
-  const { workers, links, jobs, isLoadingJobs, queue, events, usage } = model;
+  const { workers, jobs, isLoadingJobs, queue, usage } = model;
   return (
     <>
-      {useMemo(() => <JobsPanel jobs={jobs} isLoadingJobs={isLoadingJobs} />, [
-        jobs,
-        isLoadingJobs,
-      ])}
-      {useMemo(() => <MeshPanel workers={workers} links={links} />, [workers, links])}
-      {useMemo(() => <WorkersPanel workers={workers} />, [workers])}
       <div class="stack">
+        {useMemo(() => <JobsPanel jobs={jobs} isLoadingJobs={isLoadingJobs} />, [
+          jobs,
+          isLoadingJobs,
+        ])}
+      </div>
+      <div class="stack">
+        {useMemo(() => <WorkersPanel workers={workers} />, [workers])}
         <QueuePanel queue={queue} />
         <UsagePanel usage={usage} />
       </div>
+    </>
+  );
+}
+
+function Network({ model: { workers, links, events } }: { readonly model: PageModel }): VNode {
+  return (
+    <>
+      {useMemo(() => <MeshPanel workers={workers} links={links} />, [workers, links])}
       <TimelinePanel events={events} />
     </>
   );

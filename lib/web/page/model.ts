@@ -74,6 +74,8 @@ export interface PageJob {
   /** The ID that commands accept. */
   readonly jobId: string;
   readonly name: string;
+  /** `train`, `track` or `run`; empty for other people's jobs. */
+  readonly kind: string;
   readonly owner: string;
   /** Empty if it has none, or several. */
   readonly worker: string;

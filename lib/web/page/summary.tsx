@@ -1,21 +1,17 @@
 /** Shows the headline figures, large enough to read from across the room. */
 
 import type { VNode } from "preact";
-import { formatBytes } from "../../base/text/amount.ts";
 import type { PageModel } from "./model.ts";
 
-/** The room in five figures. */
+/** The room in four figures. */
 export function Summary({ model }: { readonly model: PageModel }): VNode {
-  const { workers, jobs, links } = model;
+  const { workers, jobs } = model;
   const gpus = workers.flatMap((worker) => worker.gpus);
-  const traffic = links.reduce((sum, link) => sum + (link.bytesPerS ?? 0), 0);
-  const [amount, unit] = formatBytes(traffic).split(" ");
   const figures = [
     ["GPUs free", gpus.filter(({ state }) => state === "free").length, `of ${gpus.length}`],
     ["Running", jobs.filter(({ state }) => state === "running").length],
     ["Waiting", jobs.filter(({ state }) => state === "queued" || state === "starting").length],
     ["Workers", workers.filter(({ isAlive }) => isAlive).length],
-    ["Traffic", amount, `${unit}/s`],
   ];
   return (
     <dl class="summary">

@@ -76,7 +76,6 @@ export function CurvesPanel({ models }: ModelsProps): VNode | null {
           <LineChart
             xLabel="Epoch"
             yLabel="Loss"
-            quantity="loss"
             lines={[
               { label: "Training", points: curve.map(([epoch, loss]) => [epoch, loss]) },
               { label: "Validation", points: curve.map(([epoch, , loss]) => [epoch, loss]) },

@@ -2,22 +2,26 @@
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { previewPredictions } from "../../../lib/sleap/labels/prediction_preview.ts";
+import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeTables } from "./label_tables.ts";
 
-Deno.test("a preview has evenly spaced poses, and the animals of every frame", async () => {
-  const { samples = [], timeline, shape } = await previewPredictions(fixture("predictions.slp")) ??
+Deno.test("a preview has the video's size, and the animals of every frame", async () => {
+  const { timeline, shape, first, last } = await previewPredictions(fixture("predictions.slp")) ??
     {};
-  deepEqual(shape, { frames: 100, height: 64, width: 64 });
-  deepEqual(samples.map(({ frame }) => frame), [0, 20, 40, 59, 79, 99]);
-  deepEqual(samples[3]?.animals[1], {
-    track: 1,
-    points: [[32.5, 44], [23.5, 48]],
-    edges: [[0, 1]],
-  });
+  deepEqual([shape, first, last], [{ frames: 100, height: 64, width: 64 }, 0, 99]);
   deepEqual(timeline, Array.from({ length: 100 }, (_, frame) => [frame, frame % 10 ? 2 : 3]));
+});
+
+Deno.test("a window has the poses of its frames, and is empty beyond the end", async () => {
+  const read = (from: number, to: number) =>
+    readPoses(fixture("predictions.slp"), { video: 0, from, to });
+  const { edges, frames } = await read(59, 61);
+  deepEqual(edges, [[[0, 1]]]);
+  deepEqual(frames.map(({ frame, animals }) => [frame, animals.length]), [[59, 2], [60, 3]]);
+  deepEqual(frames[0]?.animals[1], { track: 1, skeleton: 0, points: [[32.5, 44], [23.5, 48]] });
+  deepEqual((await read(100, 600)).frames, []);
 });
 
 Deno.test("a preview averages a long video, leaves gaps, and ignores other videos", () =>
@@ -27,7 +31,12 @@ Deno.test("a preview averages a long video, leaves gaps, and ignores other video
     await writeTables(path, {
       videos: [],
       tables: {
-        frames: { video: [0, 0, 1, 0], frame_idx: [0, 1, 5, 3_999] },
+        frames: {
+          video: [0, 0, 1, 0],
+          frame_idx: [0, 1, 5, 3_999],
+          instance_id_start: [0, 1, 2, 3],
+          instance_id_end: [1, 2, 3, 4],
+        },
         instances: {
           instance_type: [1, 0, 1, 1],
           frame_id: [0, 1, 2, 3],
@@ -39,14 +48,21 @@ Deno.test("a preview averages a long video, leaves gaps, and ignores other video
         pred_points: { x: [4], y: [5], visible: [0] },
       },
     });
-    const { timeline = [], samples = [] } = await previewPredictions(path) ?? {};
+    const { timeline = [], size } = await previewPredictions(path) ?? {};
     equal(timeline.length, 1_000);
     deepEqual([timeline[0], timeline[1], timeline[999]], [[0, 0.5], [4, null], [3_996, 1]]);
-    const animals = [{ track: null, points: [null], edges: [] }];
-    deepEqual(samples, [{ frame: 0, animals }, { frame: 3_999, animals }]);
+    deepEqual(size, { width: 5, height: 6 });
+    const animals = [{ track: null, skeleton: 0, points: [null] }];
+    const { frames } = await readPoses(path, { video: 0, from: 0, to: 4_000 });
+    deepEqual(frames, [{ frame: 0, animals }, { frame: 1, animals: [] }, {
+      frame: 3_999,
+      animals,
+    }]);
   }));
 
 Deno.test("labels have no predicted poses, and other files are refused", async () => {
-  deepEqual((await previewPredictions(fixture("flies.slp")))?.samples, []);
+  const { frames } = await readPoses(fixture("flies.slp"), { video: 0, from: 0, to: 1 });
+  deepEqual(frames, [{ frame: 0, animals: [] }]);
+  deepEqual((await previewPredictions(fixture("flies.slp")))?.timeline[0], [0, 0]);
   await rejects(previewPredictions(fixture("flies.mp4")), /not a SLEAP predictions file/);
 });

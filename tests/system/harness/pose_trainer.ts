@@ -1,6 +1,7 @@
 /**
  * A stand-in for sleap-nn that trains like the slow trainer, and also leaves a configuration, metrics
  * and preview images. It predicts by copying a fixture, and fails on a video called `broken`.
+ * Files in the stage's `canned/TEXT` join the results of a video that has TEXT in its name.
  */
 
 import { join } from "node:path";
@@ -41,8 +42,13 @@ export async function poseTrainer(stage: Stage, line: string): Promise<readonly 
   const predict = `#!/bin/sh
 if [ "$1" = track ]; then
   case "$*" in *broken.mp4*) echo "Cannot read the video" >&2; exit 3 ;; esac
+  call="$*"
   while [ "$1" != -o ]; do shift; done
-  exec cp '${fixture("predictions.slp")}' "$2"
+  cp '${fixture("predictions.slp")}' "$2"
+  for canned in '${stage.folder}'/canned/*; do
+    case "$call" in *"\${canned##*/}"*) cp "$canned"/* "\${2%/*}" ;; esac
+  done
+  exit
 fi
 `;
   const script = (await Deno.readTextFile(program)).replace("#!/bin/sh\n", () => predict)

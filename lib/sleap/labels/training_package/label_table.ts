@@ -98,7 +98,15 @@ export class LabelTable {
    *
    * @throws {LabelsRefused} If a column is missing or not numeric.
    */
-  *slices(...names: string[]): Generator<readonly Float64Array[]> {
+  slices(...names: string[]): Generator<readonly Float64Array[]> {
+    return this.slicesBetween([0, this.rows], ...names);
+  }
+
+  /** Like {@linkcode slices}, for the rows from `start` up to `end` that exist. */
+  *slicesBetween(
+    [start, end]: readonly [start: number, end: number],
+    ...names: string[]
+  ): Generator<readonly Float64Array[]> {
     const columns = names.map((name) => this.#numbers(name));
     // Align slices with chunks, because each read decompresses a chunk again.
     const chunkRows = Math.max(
@@ -109,8 +117,9 @@ export class LabelTable {
       SLICE_ROWS_MAX,
       chunkRows * Math.max(1, Math.floor(SLICE_ROWS / chunkRows)),
     );
-    for (let from = 0; from < this.rows; from += step) {
-      const to = Math.min(from + step, this.rows);
+    const stop = Math.min(end, this.rows);
+    for (let from = Math.max(0, start); from < stop; from += step) {
+      const to = Math.min(from + step, stop);
       const numbers = new Map<Column, Float64Array>();
       for (const { dataset, rowBytes } of columns) {
         const together = columns.filter((each) => each.dataset === dataset && !numbers.has(each));

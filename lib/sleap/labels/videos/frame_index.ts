@@ -1,4 +1,4 @@
-/** Counts the frames that MP4 and TIFF files list in their own indexes, which MediaInfo does not report. */
+/** Reads the frames that MP4 and TIFF files list in their own indexes, which MediaInfo does not report. */
 
 import { Buffer } from "node:buffer";
 import { type FileHandle, open } from "node:fs/promises";
@@ -7,6 +7,9 @@ import { type FileHandle, open } from "node:fs/promises";
 const BOXES_MAX = 64;
 /** Higher: a damaged file takes longer; lower: longer stacks have no known length. */
 const PAGES_MAX = 200_000;
+/** Four days at 30 frames a second. Higher: a damaged index takes more memory. */
+const TIMED_FRAMES_MAX = 10_000_000;
+const SAMPLE_TABLE = ["mdia", "minf", "stbl"];
 const TIFF_TAGS = { width: 256, height: 257, samples: 277, depth: 32_997 } as const;
 
 /** The bytes from `start` up to `end`. */
@@ -30,12 +33,70 @@ export interface TiffLayout {
  * for a fragmented file, and `undefined` for other formats.
  */
 export async function indexedFrames(file: FileHandle): Promise<number | undefined> {
+  const { track } = await videoTrack(file) ?? {};
+  const [sizes] = track ? await boxesAt(file, track, [...SAMPLE_TABLE, "stsz"]) : [];
+  return sizes && (await bytesAt(file, sizes.start + 8, 4)).readUInt32BE();
+}
+
+/**
+ * Returns the second at which each frame of an MP4 or MOV file is shown, in order. If a camera drops
+ * frames, these are not evenly spaced. Frames that an edit list hides at the start are left out, as
+ * decoders do. Returns `undefined` for other formats, fragmented files and damaged indexes.
+ */
+export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBuffer> | undefined> {
+  await using file = await open(path);
+  const found = await videoTrack(file);
+  const frames = await indexedFrames(file);
+  if (found === undefined || !frames || frames > TIMED_FRAMES_MAX) return undefined;
+  const read = async (span: Span, ...types: string[]) => {
+    const [box] = await boxesAt(file, span, types);
+    const bytes = box ? Math.min(box.end - box.start, 8 + 8 * TIMED_FRAMES_MAX) : 0;
+    // The padding makes a missing or short box read as zeros.
+    return Buffer.concat([await bytesAt(file, box?.start ?? 0, bytes), Buffer.alloc(48)]);
+  };
+  const ticksPerS = (header: Buffer) => header.readUInt32BE(header[0] === 1 ? 20 : 12);
+  const scale = ticksPerS(await read(found.track, "mdia", "mdhd"));
+  const durations = runValues(await read(found.track, ...SAMPLE_TABLE, "stts"));
+  const offsets = runValues(await read(found.track, ...SAMPLE_TABLE, "ctts"));
+  const { delay, skipped } = firstEdit(await read(found.track, "edts", "elst"));
+  const delayS = delay && delay / ticksPerS(await read(found.movie, "mvhd"));
+  const ticks = new Float64Array(frames);
+  for (let frame = 0, decodedAt = 0; frame < frames; frame++) {
+    const duration = durations.next().value;
+    if (duration === undefined) return undefined;
+    ticks[frame] = decodedAt + (offsets.next().value ?? 0) - skipped;
+    decodedAt += duration;
+  }
+  const times = ticks.sort().filter((tick) => tick >= 0).map((tick) => delayS + tick / scale);
+  return Number.isFinite(times.at(-1)) ? times : undefined;
+}
+
+/** Yields each sample's value from a table of counts and values. */
+function* runValues(table: Buffer): Generator<number, undefined> {
+  const end = Math.min(8 + 8 * table.readUInt32BE(4), table.length - 8);
+  for (let at = 8; at < end; at += 8) {
+    for (let left = table.readUInt32BE(at); left > 0; left--) yield table.readInt32BE(at + 4);
+  }
+}
+
+/** Returns the pause before a track starts, in the movie's ticks, and how many of its own it skips. */
+function firstEdit(list: Buffer): { delay: number; skipped: number } {
+  const size = list[0] === 1 ? 8 : 4;
+  const numberAt = (at: number) =>
+    size === 8 ? Number(list.readBigInt64BE(at)) : list.readInt32BE(at);
+  const start = numberAt(8 + size);
+  // An edit that starts at -1 is a pause.
+  if (start !== -1) return { delay: 0, skipped: start };
+  return { delay: numberAt(8), skipped: numberAt(12 + 3 * size) };
+}
+
+async function videoTrack(file: FileHandle): Promise<{ movie: Span; track: Span } | undefined> {
   const [movie] = await boxesAt(file, { start: 0, end: (await file.stat()).size }, ["moov"]);
-  for (const media of movie ? await boxesAt(file, movie, ["trak", "mdia"]) : []) {
-    const [handler] = await boxesAt(file, media, ["hdlr"]);
-    if (!handler || (await bytesAt(file, handler.start + 8, 4)).toString() !== "vide") continue;
-    const [sizes] = await boxesAt(file, media, ["minf", "stbl", "stsz"]);
-    return sizes && (await bytesAt(file, sizes.start + 8, 4)).readUInt32BE();
+  if (movie === undefined) return undefined;
+  for (const track of await boxesAt(file, movie, ["trak"])) {
+    const [handler] = await boxesAt(file, track, ["mdia", "hdlr"]);
+    const type = handler && (await bytesAt(file, handler.start + 8, 4)).toString();
+    if (type === "vide") return { movie, track };
   }
   return undefined;
 }

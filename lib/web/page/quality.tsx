@@ -1,0 +1,59 @@
+/** Loads a prediction's quality table, and shows the measurements of its videos. */
+
+import type { VNode } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { fetchJson, jobUrl, poll } from "./api.ts";
+import type { PageQuality } from "./job_model.ts";
+import { Facts, Panel } from "./panel.tsx";
+
+/** A quality table, as far as it has been loaded. */
+export interface LoadedQuality {
+  readonly rows: readonly PageQuality[];
+  readonly problem: string;
+}
+
+/** Loads the table whenever `version` changes, but never twice at a time. */
+export function useQuality(id: string, version: string): LoadedQuality {
+  const [quality, setQuality] = useState<LoadedQuality>({ rows: [], problem: "" });
+  const latest = useRef(version);
+  latest.current = version;
+  useEffect(() => {
+    let loaded = "";
+    return poll(async (signal) => {
+      const wanted = latest.current;
+      if (wanted === loaded) return true;
+      const rows = await fetchJson<PageQuality[]>(jobUrl(id, "/quality"), { signal });
+      setQuality({ rows, problem: "" });
+      loaded = wanted;
+      return true;
+    }, (problem) => setQuality(({ rows }) => ({ rows, problem })));
+  }, [id, version === ""]);
+  return quality;
+}
+
+/** The reasons to check a video, or else why it was not measured, or that there are none. */
+export function Verdict({ row: { flags, unmeasured } }: { readonly row: PageQuality }): VNode {
+  if (flags.length > 0) {
+    return <span class="dot verdict flag">{flags.map(({ reason }) => reason).join("; ")}</span>;
+  }
+  return unmeasured === ""
+    ? <span class="dot verdict free">no flags</span>
+    : <span class="muted">not measured: {unmeasured}</span>;
+}
+
+/** One video has one row. Labels may have several. */
+export function QualityPanel({ rows }: Pick<LoadedQuality, "rows">): VNode | null {
+  return rows.length === 0 ? null : (
+    <Panel id="quality" title="Quality">
+      {rows.map((row) => (
+        <div key={row.videoIndex}>
+          {rows.length > 1 && <h3>Video {row.videoIndex + 1}</h3>}
+          <p>
+            <Verdict row={row} />
+          </p>
+          <Facts facts={row.figures} />
+        </div>
+      ))}
+    </Panel>
+  );
+}

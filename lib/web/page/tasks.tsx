@@ -1,0 +1,82 @@
+/** Lists the tasks of a job. The videos of a batch can be sorted by quality. */
+
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { formatRate } from "../../base/text/amount.ts";
+import type { PageQuality, PageTask } from "./job_model.ts";
+import { JobLink, Panel, Table, usePaging } from "./panel.tsx";
+import { Verdict } from "./quality.tsx";
+
+interface TasksProps {
+  readonly tasks: readonly PageTask[];
+  /** Empty unless the job is a batch. */
+  readonly quality: readonly PageQuality[];
+}
+
+type Order = (one: PageQuality | undefined, other: PageQuality | undefined) => number;
+
+const byScore: Order = (one, other) =>
+  (one?.score ?? Number.MAX_VALUE) - (other?.score ?? Number.MAX_VALUE);
+const byFlags: Order = (one, other) =>
+  (other?.severity ?? 0) - (one?.severity ?? 0) || byScore(one, other);
+const ORDERS: Readonly<Record<string, Order>> = {
+  "Worst first": byFlags,
+  "Lowest score first": byScore,
+  "As submitted": () => 0,
+};
+
+export function TasksPanel({ tasks, quality }: TasksProps): VNode {
+  const [state, choose] = useState("");
+  const [order, setOrder] = useState("Worst first");
+  // A task with several videos is shown by its worst.
+  const worst = new Map(quality.toSorted(byFlags).toReversed().map((row) => [row.taskId, row]));
+  const [shown, more] = usePaging(
+    tasks.filter((task) => state === "" || task.state === state)
+      .toSorted((one, other) => ORDERS[order]?.(worst.get(one.jobId), worst.get(other.jobId)) ?? 0),
+    25,
+  );
+  const states = [...new Set([state, ...tasks.map((task) => task.state)])].filter(Boolean).sort();
+  const flagged = [...worst.values()].filter(({ flags }) => flags.length > 0).length;
+  const hasQuality = quality.length > 0;
+  const tools = (
+    <>
+      {hasQuality && (
+        <>
+          <p class="muted">{flagged} of {tasks.length} flagged</p>
+          <select aria-label="Order" onChange={(event) => setOrder(event.currentTarget.value)}>
+            {Object.keys(ORDERS).map((name) => <option key={name}>{name}</option>)}
+          </select>
+        </>
+      )}
+      <select
+        aria-label="Show tasks that are"
+        value={state}
+        onChange={(event) => choose(event.currentTarget.value)}
+      >
+        <option value="">All states</option>
+        {states.map((one) => <option key={one}>{one}</option>)}
+      </select>
+    </>
+  );
+  return (
+    <Panel id="tasks" title="Tasks" tools={tools}>
+      <Table
+        heads={["Input", "State", ...hasQuality ? ["Score"] : [], "Worker", "Time", "Details"]}
+        rows={shown.map((task) => {
+          const row = worst.get(task.jobId);
+          const score = row?.score ?? null;
+          return [
+            <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
+            <span key="state" class="dot" data-state={task.state}>{task.state}</span>,
+            ...hasQuality ? [score !== null && formatRate(score)] : [],
+            task.worker,
+            task.time,
+            task.failure || (task.isActive && task.progress) ||
+            (task.state === "done" && row && <Verdict key="verdict" row={row} />),
+          ];
+        })}
+      />
+      {more}
+    </Panel>
+  );
+}

@@ -1,0 +1,61 @@
+/** Reads the quality table of a prediction, and converts it for the page. */
+
+import type { Job } from "../api/job.ts";
+import type { Room } from "../api/room.ts";
+import type { JobId } from "../base/id.ts";
+import { formatRate } from "../base/text/amount.ts";
+import { parentJobId } from "../protocol/job/task.ts";
+import { cleanText } from "../protocol/name/terminal_text.ts";
+import type { VideoQuality } from "../sleap/quality/video_quality.ts";
+import type { PageQuality } from "./page/job_model.ts";
+
+/** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
+const JOBS_MAX = 16;
+
+/** The quality tables of one dashboard. The caller checks that the jobs are this person's. */
+export class QualityTables {
+  readonly #room: Room;
+  /** Each `Job` caches its records. Its reads run one at a time, so that each is fetched once. */
+  readonly #jobs = new Map<JobId, { readonly job: Job; readonly turn: Promise<unknown> }>();
+
+  constructor(room: Room) {
+    this.#room = room;
+  }
+
+  /**
+   * Returns the rows of a job or task. A task's come from its batch, with which it is compared.
+   *
+   * @throws {Failure} If the room is unreachable.
+   */
+  async rows(id: JobId): Promise<PageQuality[]> {
+    const jobId = parentJobId(id);
+    const { job = this.#room.jobWithId(jobId), turn } = this.#jobs.get(jobId) ?? {};
+    const rows = Promise.resolve(turn).then(() => job.quality());
+    this.#jobs.delete(jobId);
+    this.#jobs.set(jobId, { job, turn: Promise.allSettled([rows]) });
+    for (const old of [...this.#jobs.keys()].slice(0, -JOBS_MAX)) this.#jobs.delete(old);
+    return (await rows).filter(({ taskId }) => id === jobId || taskId === id).map(pageQualityOf);
+  }
+}
+
+function pageQualityOf(row: VideoQuality): PageQuality {
+  const { taskId = "", videoIndex, figures, unmeasured = "", flags, severity } = row;
+  const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;
+  return {
+    taskId,
+    videoIndex,
+    severity,
+    score: figures?.scoreMean ?? null,
+    figures: figures === undefined ? [] : [
+      ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
+      ["Animals per frame", String(figures.animalsPerFrame)],
+      ["Mean score", figures.scoreMean === null ? "" : formatRate(figures.scoreMean)],
+      ["Missing points", percent(figures.missingPoints)],
+      ["Tracks", String(figures.tracks || "")],
+      ["Track breaks", String(figures.trackBreaks ?? "")],
+      ["Jumps", String(figures.jumps ?? "")],
+    ],
+    unmeasured: cleanText(unmeasured),
+    flags: flags.map(({ reason, ranges }) => ({ reason: cleanText(reason), ranges })),
+  };
+}

@@ -1,0 +1,37 @@
+/** Tests the times of a video's frames, and how the player finds a frame among them. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_index.ts";
+import { evenTimes, frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
+import { fixture } from "../../../fixtures/fixture.ts";
+
+async function slotsOf(name: string, fps: number): Promise<number[] | undefined> {
+  const times = await readFrameTimes(fixture(name));
+  return times && [...times].map((seconds) => Math.round(seconds * fps * 100) / 100);
+}
+
+Deno.test("frame times have gaps where a camera dropped frames", async () => {
+  const slots = Array.from({ length: 100 }, (_, at) => at + (at < 30 ? 0 : at < 70 ? 20 : 27));
+  deepEqual(await slotsOf("dropped.mp4", 25), slots);
+});
+
+Deno.test("frame times leave out what an edit list hides, and need an MP4 index", async () => {
+  deepEqual(await slotsOf("videos/trimmed.mp4", 10), Array.from({ length: 13 }, (_, at) => at));
+  for (const name of ["fragments.mp4", "sound.mkv", "stack.tif"]) {
+    equal(await slotsOf(`videos/${name}`, 10), undefined, name);
+  }
+});
+
+Deno.test("a rounded time finds its frame, and a seek lands inside the frame", () => {
+  const times = Float64Array.of(0, 1, 5, 6);
+  deepEqual([-1, 0.999, 1.001, 4.999, 6, 9].map((at) => frameStartingAt(times, at)), [
+    0,
+    1,
+    1,
+    2,
+    3,
+    3,
+  ]);
+  deepEqual([0, 1, 3].map((frame) => seekTime(times, frame)), [0.5, 3, 6.5]);
+  deepEqual([...evenTimes(4, 2)], [0, 0.5, 1, 1.5]);
+});

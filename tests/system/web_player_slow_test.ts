@@ -1,0 +1,328 @@
+/** Tests the dashboard's player, downloads and shared link in a real browser. */
+
+import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { TextWriter, Uint8ArrayReader, ZipReader } from "@zip.js/zip.js";
+import { z } from "zod";
+import type { VideoMeasures } from "../../lib/sleap/quality/quality_record.ts";
+import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
+import { fixture } from "../fixtures/fixture.ts";
+import { posesOf, writeTables } from "../sleap/labels/label_tables.ts";
+import { CHROMIUM } from "./harness/browser.ts";
+import { eventually } from "./harness/condition.ts";
+import { sparePort } from "./harness/daemon.ts";
+import { startDashboard } from "./harness/dashboard.ts";
+import { DrivenBrowser } from "./harness/driven_browser.ts";
+import { poseTrainer } from "./harness/pose_trainer.ts";
+import { slowTraining } from "./harness/slow_trainer.ts";
+import { endsWith, onStage, type Stage } from "./harness/stage.ts";
+
+const SOON_MS = 60_000;
+const LONG_FRAMES = 50_000;
+const HOSTILE = "<img src=x onerror=alert(1)>.mp4";
+
+/** The number that the bars of `dropped.mp4` spell on the canvas, and the frame of the skeletons. */
+const ON_SCREEN = `(() => {
+  const { data } = document.querySelector(".stage canvas").getContext("2d").getImageData(0, 2, 64, 1);
+  const bits = [0, 1, 2, 3, 4, 5, 6, 7].map((bit) => (data[4 * (8 * bit + 4)] > 128) << bit);
+  const label = document.querySelector(".stage svg").ariaLabel;
+  return [bits.reduce((sum, bit) => sum + bit), Number(/\\d+/.exec(label))];
+})()`;
+
+/** Gives `long.mp4` one animal whose head has the frame's number as its x. */
+async function canLongVideo({ folder }: Stage): Promise<void> {
+  const numbers = (length: number, value: (at: number) => number) =>
+    Array.from({ length }, (_, at) => value(at));
+  const { frames = {}, instances } = posesOf(Array.from({ length: LONG_FRAMES }, () => "p"));
+  await Deno.mkdir(join(folder, "canned", "long.mp4"), { recursive: true });
+  await writeTables(join(folder, "canned", "long.mp4", "predictions.slp"), {
+    videos: [{
+      filename: "long.mp4",
+      backend: { filename: "long.mp4", shape: [LONG_FRAMES, 64, 64, 1] },
+    }],
+    tables: {
+      frames,
+      instances: {
+        ...instances,
+        frame_id: numbers(LONG_FRAMES, (at) => at),
+        track: numbers(LONG_FRAMES, () => 0),
+        skeleton: numbers(LONG_FRAMES, () => 0),
+        point_id_start: numbers(LONG_FRAMES, (at) => 2 * at),
+        point_id_end: numbers(LONG_FRAMES, (at) => 2 * at + 2),
+      },
+      pred_points: {
+        x: numbers(2 * LONG_FRAMES, (at) => at % 2 ? 9 : at / 2),
+        y: numbers(2 * LONG_FRAMES, () => 30),
+        visible: numbers(2 * LONG_FRAMES, () => 1),
+      },
+    },
+  });
+}
+
+/** Gives a video the measurements of a worker, with a blank picture in `ranges`. */
+async function canQuality(
+  { folder }: Stage,
+  name: string,
+  score: number,
+  ranges: [number, number][],
+): Promise<void> {
+  const none = { frames: 0, ranges: [] };
+  const video: VideoMeasures = {
+    ...{ name, index: 0, frames_expected: 100, frames_read: 100, stop: 100, is_file_cut: false },
+    ...{ animals_per_frame: 2, animal_counts: [{ animals: 2, frames: 100, ranges: [[0, 99]] }] },
+    ...{ missing_points: 0, score_mean: score, score_p5: score, low_scores: none, body_px: 10 },
+    ...{ jumps: null, tracks: 0, track_breaks: null },
+    picture: {
+      ...{ width: 64, height: 64, brightness: 100, sharpness: 1, frozen: none },
+      blank: { frames: ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0), ranges },
+    },
+  };
+  await Deno.mkdir(join(folder, "canned", name), { recursive: true });
+  await Deno.writeTextFile(
+    join(folder, "canned", name, QUALITY_NAME),
+    JSON.stringify({ format: 1, videos: [video] }),
+  );
+}
+
+async function inviteFor({ lab }: Stage, name: string): Promise<Record<string, string>> {
+  const invite = lab.start(["invite", "--for", name, "--role", "user", "--json"]);
+  return { SLEAP_RTC_INVITE: JSON.parse((await endsWith(invite, 0, SOON_MS)).stdout).invite };
+}
+
+/** Returns the files of a ZIP archive, with their content as text. */
+async function unzip(bytes: Uint8Array): Promise<Map<string, string>> {
+  const reader = new ZipReader(new Uint8ArrayReader(bytes), { useWebWorkers: false });
+  const files = new Map<string, string>();
+  for (const entry of await reader.getEntries()) {
+    if (entry.directory) continue;
+    files.set(entry.filename, await entry.getData(new TextWriter(), { checkCrc32: true }));
+  }
+  return files;
+}
+
+Deno.test({
+  name: "e2e: the dashboard plays and saves results, and shares what its invite may see",
+  ignore: CHROMIUM === undefined,
+  fn: (test) =>
+    onStage("auto", async (stage) => {
+      const { lab, folder } = stage;
+      await using browser = await DrivenBrowser.launch();
+      const { page } = browser;
+      const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+      const open = (name: string) => page.getByRole("link", { name, exact: true }).click();
+      const holds = (condition: string) =>
+        eventually(condition, async () =>
+          await page.evaluate(condition) === true || undefined, SOON_MS);
+      const seesFrame = (frame: number) =>
+        holds(`String(${ON_SCREEN}) === "${frame},${frame}"`);
+      const goTo = async (frame: number) => {
+        await page.getByLabel("Go to frame").fill(String(frame));
+        await page.keyboard.press("Enter");
+      };
+      const save = async (name: string | RegExp) => {
+        const [download] = await Promise.all([
+          page.waitForEvent("download"),
+          page.locator("#files").getByRole("link", { name }).click(),
+        ]);
+        return {
+          name: download.suggestedFilename(),
+          bytes: await Deno.readFile(await download.path()),
+        };
+      };
+      const inspect = async (name: string) => {
+        for (const screen of ["phone", "laptop"] as const) {
+          await browser.use(screen);
+          await browser.shoot(`${name}_${screen}`);
+          if (screen === "phone") {
+            deepEqual(await browser.flaws(), [], name);
+          }
+        }
+      };
+
+      await stage.worker("gpu", await poseTrainer(stage, "Training"));
+      await canLongVideo(stage);
+      await canQuality(stage, "clean.mp4", 0.8, []);
+      await canQuality(stage, "onerror", 0.9, [[60, 79], [10, 14]]);
+      const videos = {
+        "clean.mp4": "dropped.mp4",
+        [HOSTILE]: "dropped.mp4",
+        "long.mp4": "undecodable.mp4",
+        "broken.mp4": "flies.mp4",
+      };
+      for (const [name, source] of Object.entries(videos)) {
+        await Deno.copyFile(fixture(source), join(folder, name));
+      }
+      const [ann, screen] = await Promise.all([
+        inviteFor(stage, "ann"),
+        inviteFor(stage, "screen"),
+      ]);
+      const train = ["train", await stage.package(), "--output", stage.results];
+      await endsWith(
+        lab.start([...train, ...await slowTraining(stage, 2, "mice")], ann),
+        0,
+        SOON_MS,
+      );
+      const track = [
+        "track",
+        ...Object.keys(videos),
+        "--model",
+        stage.results,
+        "--run-name",
+        "day1",
+      ];
+      await lab.start(track, ann).exited(2 * SOON_MS);
+      const share = (env: Record<string, string>) =>
+        startDashboard(
+          stage,
+          ["--share", "--host", "127.0.0.1", "--port", String(sparePort())],
+          env,
+        );
+      const [own, remote] = await Promise.all([
+        startDashboard(stage, [], ann),
+        share({ ...ann, SLEAP_RTC_HOME: join(folder, "server") }),
+      ]);
+      await page.goto(own.at("/"));
+      await open("day1");
+      await browser.sees("Tasks", "long.mp4");
+      const id = page.url().split("/").at(-1) ?? "";
+      const batch = `/jobs/${id}`;
+
+      await test.step("a batch is sorted by its flags, or by score", async () => {
+        const names = () =>
+          page.locator("#tasks a").allTextContents();
+        await browser.sees("Tasks", /2 of 4 flagged.*blank.*no flags.*not measured/);
+        deepEqual(await names(), ["broken.mp4", HOSTILE, "clean.mp4", "long.mp4"]);
+        await inspect("quality");
+        await page.getByLabel("Order").selectOption("Lowest score first");
+        await browser.sees("Tasks", /Details\s*clean.mp4done0.800.*onerror.*0.900/);
+      });
+
+      await test.step("picture and skeletons agree despite dropped frames and wide pixels", async () => {
+        await open(HOSTILE);
+        await page.getByRole("heading", { name: HOSTILE }).waitFor();
+        await click("Frames 60–79");
+        await seesFrame(60);
+        equal(await page.locator(".flagged").count(), 2);
+        await browser.sees("Quality", /blank.*Frames read100 of 100/);
+        for (const frame of [29, 30, 70, 99, 0]) {
+          await goTo(frame);
+          await seesFrame(frame);
+        }
+        const { width = 0, height = 1 } = await page.locator(".stage").boundingBox() ?? {};
+        equal(Math.round(30 * width / height), 40);
+        await page.locator('.bones[d="M20.5,16L11.5,20"]').waitFor({ state: "attached" });
+        doesNotMatch(await page.locator("#predictions").innerText(), /Skeletons only|line up/);
+      });
+
+      await test.step("the keyboard steps and plays, and every frame on screen has its own poses", async () => {
+        await page.getByLabel("Timeline").focus();
+        for (const key of ["End", "ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
+        await seesFrame(97);
+        await page.getByLabel("Speed").selectOption("2");
+        await page.getByLabel("Timeline").press("Home");
+        await seesFrame(0);
+        await page.evaluate(`globalThis.seen = [];
+          new MutationObserver(() => document.querySelector("video").paused || seen.push(${ON_SCREEN}))
+            .observe(document.querySelector(".stage svg"), { attributes: true })`);
+        await page.keyboard.press("Space");
+        await holds("document.querySelector('video').ended");
+        await page.getByRole("button", { name: "Play" }).waitFor();
+        const seen = z.array(z.array(z.number())).parse(await page.evaluate("seen"));
+        notEqual(seen.length, 0);
+        deepEqual(seen.filter(([picture, poses]) => picture !== poses), []);
+        await goTo(41);
+        await seesFrame(41);
+        await inspect("player");
+      });
+
+      await test.step("a video is served in ranges, and files only by number", async () => {
+        const task = page.url().split("/").at(-1);
+        const part = await own.request(`${task}/video`, { headers: { range: "bytes=4-7" } });
+        deepEqual([part.status, await part.text()], [206, "ftyp"]);
+        for (const path of ["files/99", "files/..%2Fconfig.yaml", "poses/x", "images/length"]) {
+          equal(await own.status("GET", `${task}/${path}`), 404, path);
+        }
+        const { name, bytes } = await save(/predictions\.slp$/);
+        match(name, /onerror.*predictions\.slp$/);
+        deepEqual(
+          bytes,
+          await Deno.readFile(
+            join(folder, "predictions", HOSTILE.replace(/mp4$/, "predictions.slp")),
+          ),
+        );
+      });
+
+      await test.step("a long video that cannot be decoded plays as skeletons, a window at a time", async () => {
+        const windows: string[] = [];
+        page.on(
+          "request",
+          (request) => windows.push(.../(?<=poses\/)\d+/.exec(request.url()) ?? []),
+        );
+        await page.goto(own.at(batch));
+        await browser.sees("Tasks", "2 of 4 flagged");
+        await open("long.mp4");
+        await browser.sees("Predictions", "Skeletons only. This browser cannot decode the video");
+        await goTo(LONG_FRAMES - 10);
+        await page.locator(`.joints[d^="M${LONG_FRAMES - 10},30"]`).waitFor({ state: "attached" });
+        await click("Play");
+        await browser.sees("Predictions", `Frame ${LONG_FRAMES - 1} of ${LONG_FRAMES}, 1 animal`);
+        deepEqual(windows.filter((number) => number !== "1"), ["0", "99"]);
+      });
+
+      await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {
+        await page.goto(remote.at(batch));
+        await browser.sees("Tasks", /2 of 4 flagged.*blank/);
+        const { name, bytes } = await save("All results");
+        const files = await unzip(bytes);
+        equal(name, "day1.zip");
+        equal(files.get("not-included.txt"), "broken.mp4: it is failed\n");
+        match(files.get("_img src=x onerror=alert(1)_.mp4/predictions.slp") ?? "", /^.HDF/);
+        equal(await page.locator("#state button").count(), 0);
+        equal(await remote.status("POST", `${id}/download`), 405);
+        await open("clean.mp4");
+        await browser.sees("Predictions", /Frame 0 of 100, 3 animals.*not on the computer/);
+        await inspect("skeletons_only");
+      });
+
+      deepEqual(browser.complaints, []);
+
+      await test.step("on the submitter's computer, another invite sees none of its jobs", async () => {
+        const other = await share(screen);
+        await page.goto(other.at("/"));
+        await browser.sees("Jobs", "No jobs");
+        for (
+          const path of [
+            "",
+            "/log",
+            "/results",
+            "/archive",
+            "/quality",
+            "t1/video",
+            "t1/poses/0",
+            "t1/files/0",
+          ]
+        ) {
+          equal(await other.status("GET", `${id}${path}`), 404, path);
+        }
+        await other.program.end();
+      });
+
+      await test.step("the link lasts across a restart, until it is revoked", async () => {
+        const link = async (flag: string) =>
+          (await endsWith(lab.start(["dashboard", flag], ann), 0, SOON_MS)).stdout.trim();
+        const before = new URL(await link("--link"));
+        const shared = await share(ann);
+        equal(new URL(shared.at("/")).hash, before.hash);
+        await page.goto(shared.at(`${batch}t1`));
+        await goTo(70);
+        await seesFrame(70);
+        const after = await link("--revoke-link");
+        notEqual(new URL(after).hash, before.hash);
+        equal(await shared.status("GET", id), 401);
+        await page.getByRole("alert").getByText("no longer valid").waitFor();
+        ok(!await page.locator(".stage").isVisible());
+        await page.goto(after);
+        await browser.sees("Jobs", "day1");
+      });
+    }),
+});
