@@ -1,16 +1,17 @@
 /**
  * Takes the pictures of `top --web` for the docs, as `dist/screenshots/lab_*.png`. Server, workers and
  * clients are real processes; scripts stand in for the GPUs and the trainer. With `SLEAP_NN`, it also
- * takes `lab_job_*.png`, of a real training on drawn frames.
+ * takes `lab_job_*.png` and `lab_player_*.png`, of a real training and prediction on drawn frames.
  */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { defaultConfigs } from "../../lib/sleap/config/default_config.ts";
-import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 import { DrivenBrowser } from "../system/harness/driven_browser.ts";
+import { pythonOutput } from "../system/harness/paced_sleap_nn.ts";
 import { slowTrainer, slowTraining } from "../system/harness/slow_trainer.ts";
-import { onStage, type Stage } from "../system/harness/stage.ts";
+import { endsWith, onStage, type Stage } from "../system/harness/stage.ts";
 import { smiAnswers, stubSmi } from "../worker/gpu/stub_driver.ts";
 
 /** Name, model, and memory in MB: of each GPU, and in use on each. */
@@ -76,40 +77,51 @@ async function openDashboard(stage: Stage, { page }: DrivenBrowser): Promise<voi
   await page.goto(String(url));
 }
 
-/** Trains the default model with short epochs. */
-async function shootJob(stage: Stage, sleapNn: string): Promise<void> {
+/** Trains the default model on small pictures with short epochs, and tracks a study with it. */
+async function shootStudy(stage: Stage, sleapNn: string): Promise<void> {
+  const path = (name: string) => join(stage.folder, name);
+  const drawing = fileURLToPath(new URL("mouse_study.py", import.meta.url));
+  await pythonOutput(join(dirname(sleapNn), "python"), drawing, stage.folder);
   await stage.worker("atlas", ["--runner", "sleap-nn", "--sleap-nn", sleapNn, "--untried"]);
-  const [labels, config] = [join(stage.folder, "mouse.pkg.slp"), join(stage.folder, "short.yaml")];
-  await writeSamplePackage(labels, { frames: 40, seed: 1, width: 64, height: 64 });
-  const [{ text } = { text: "" }] = defaultConfigs({ animals: 1, nodes: 3 });
-  await Deno.writeTextFile(config, text.replace("per_epoch: 200", "per_epoch: 20"));
-  const training = stage.train(labels, [
-    "--config",
-    config,
-    "--epochs=12",
-    "--learning-rate=0.001",
-  ]);
-  await training.line(
-    ({ event, epoch }) => event === "epoch" && epoch === 5,
-    "epoch 6",
-    5 * MINUTE_MS,
+  const [{ text } = { text: "" }] = defaultConfigs({ animals: 1, nodes: 7 });
+  await Deno.writeTextFile(
+    path("short.yaml"),
+    text.replace("per_epoch: 200", "per_epoch: 60").replace("scale: 1 ", "scale: 0.25 ")
+      .replace("sigma: 2.5", "sigma: 1.5").replace(
+        "augmentations_train: true",
+        "augmentations_train: false",
+      ),
   );
+  const options = ["--config", path("short.yaml"), "--epochs=12", "--learning-rate=0.001"];
+  await endsWith(stage.train(path("mouse.pkg.slp"), options), 0, 10 * MINUTE_MS);
+  const tracking = stage.lab.start(["track", path("day1"), "--model", stage.results]);
+  await endsWith(tracking, 0, 10 * MINUTE_MS);
+
   await using browser = await DrivenBrowser.launch();
+  const { page } = browser;
+  const open = (name: string) => page.locator("#jobs, #tasks").getByRole("link", { name }).click();
+  const shoot = async (name: string) => {
+    for (const screen of ["phone", "laptop"] as const) {
+      await browser.use(screen);
+      await browser.shoot(`lab_${name}_${screen}`);
+    }
+  };
   await openDashboard(stage, browser);
-  await browser.page.getByRole("link", { name: "mouse" }).click();
-  await browser.sees("Preview images", /Epoch \d/);
-  await training.exited(5 * MINUTE_MS);
+  await open("mouse");
   await browser.sees("Metrics", "Median error");
   await browser.sees("Preview images", "Epoch 12");
-  await browser.page.waitForFunction("[...document.images].every((image) => image.complete)");
-  for (const screen of ["laptop", "phone"] as const) {
-    await browser.use(screen);
-    await browser.shoot(`lab_job_${screen}`);
-  }
+  await page.waitForFunction("[...document.images].every((image) => image.complete)");
+  await shoot("job");
+  await page.goBack();
+  await open("day1");
+  await open("cage2.mp4");
+  await page.getByRole("button", { name: /^Frames 6/ }).click();
+  await browser.sees("Predictions", /Frame 6\d of 300, 1 animal/);
+  await shoot("player");
 }
 
 const SLEAP_NN = Deno.env.get("SLEAP_NN");
-if (SLEAP_NN !== undefined) await onStage("auto", (stage) => shootJob(stage, SLEAP_NN));
+if (SLEAP_NN !== undefined) await onStage("auto", (stage) => shootStudy(stage, SLEAP_NN));
 
 await onStage("auto", async (stage) => {
   await startWorkers(stage);
@@ -117,7 +129,6 @@ await onStage("auto", async (stage) => {
   await using browser = await DrivenBrowser.launch();
   await openDashboard(stage, browser);
   await browser.sees("Jobs", /(train \d.*){6}/);
-  await browser.sees("Mesh", /(ms · .*){10}/);
   for (const screen of ["wall", "laptop", "phone"] as const) {
     await browser.use(screen);
     await browser.shoot(`lab_${screen}`);
