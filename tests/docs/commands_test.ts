@@ -8,7 +8,7 @@ import { extractOptionNames } from "@optique/core/usage";
 import project from "../../deno.json" with { type: "json" };
 import { readClickLine } from "../../lib/api/requests/click_line.ts";
 import { readPredictLine } from "../../lib/api/requests/predict_line.ts";
-import { COMMANDS } from "../../lib/cli/command_list.ts";
+import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
 import { GRAMMAR as TRAIN } from "../../lib/cli/sleap_call/train_call.ts";
@@ -23,6 +23,8 @@ const PARSERS = new Map(
 /** Throws if `sleap-rtc` would refuse these arguments. */
 function checkArguments([name, ...args]: readonly string[]): void {
   if (name === undefined || name === "--help") return;
+  const alias = COMMAND_ALIASES.get(name);
+  if (alias !== undefined) return checkArguments([...alias, ...args]);
   if (standInName(name).length > 0) {
     ok(["train", "predict", "track"].includes(args[0] ?? ""), "not a drop-in command");
     if (args[0] === "train") readClickLine(args.slice(1), TRAIN);
