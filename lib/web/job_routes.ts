@@ -1,4 +1,4 @@
-/** Serves the routes under `/api/jobs`. The server has already checked the token and the origin. */
+/** Serves the routes under `/api`. The server has already checked the token and the origin. */
 
 import { Hono } from "hono";
 import { HTTPException } from "hono/http-exception";
@@ -24,6 +24,8 @@ import {
   type PageResults,
   type ResultSource,
 } from "./page/job_model.ts";
+import type { PageTrainedModel } from "./page/model.ts";
+import { pageTrainedModelsOf } from "./page_models.ts";
 import { QualityTables } from "./quality_tables.ts";
 import { RemoteJobs } from "./remote_jobs.ts";
 import { type CachedResults, ResultCache } from "./result_cache.ts";
@@ -53,7 +55,7 @@ export class JobRoutes implements AsyncDisposable {
   readonly #results: ResultCache;
   /** The action in progress on each job. */
   readonly #actions = new Map<JobId, Promise<unknown>>();
-  readonly #app = new Hono().basePath("/api/jobs/:id");
+  readonly #app = new Hono();
 
   constructor(room: Room, feed: RoomFeed, options: RouteOptions) {
     this.#room = room;
@@ -65,7 +67,8 @@ export class JobRoutes implements AsyncDisposable {
     const quality = new QualityTables(options.computer ?? room);
     const sources = { jobs: this.#jobs, remote: this.#remote };
     this.#logs = new LogTails(this.#jobs.log);
-    this.#app
+    this.#app.get("/api/models", async (c) => c.json(await this.#models()));
+    this.#app.basePath("/api/jobs/:id")
       .get("/", async (c) => c.json(await this.#detail(parseJobId(c.req.param("id")))))
       .get("/log", async (c) => {
         const id = parseJobId(c.req.param("id"));
@@ -123,7 +126,8 @@ export class JobRoutes implements AsyncDisposable {
       .post(
         "/:action",
         async (c) => c.json(await this.#act(parseJobId(c.req.param("id")), c.req.param("action"))),
-      )
+      );
+    this.#app
       .onError((error, c) => {
         const isExpected = error instanceof Failure || error instanceof UsageError ||
           error instanceof LabelsRefused;
@@ -144,6 +148,17 @@ export class JobRoutes implements AsyncDisposable {
     await this.#remote[Symbol.asyncDispose]();
     await this.#results[Symbol.asyncDispose]();
     await Promise.allSettled(this.#actions.values());
+  }
+
+  /** An outage of the room is an expected answer, which the page shows above its last list. */
+  async #models(): Promise<PageTrainedModel[] | string> {
+    await this.#feed.current();
+    try {
+      return pageTrainedModelsOf(await this.#room.models());
+    } catch (error) {
+      if (error instanceof Failure) return cleanText(error.message);
+      throw error;
+    }
   }
 
   async #find(id: JobId): Promise<FoundJob> {

@@ -35,6 +35,7 @@ export const bench: Bench = {
     const workers = size.parse(options.get("workers") ?? 100);
     const jobs = size.parse(options.get("jobs") ?? 1_000);
     await using server = new PageServer(await loadPageFiles(), 0);
+    server.serveApi(() => Promise.resolve(Response.json([])));
     await using browser = await DrivenBrowser.launch();
     const { page } = browser;
     const nowMs = Date.now();

@@ -1,7 +1,7 @@
 /**
  * Takes the pictures of `top --web` for the docs, as `dist/screenshots/lab_*.png`. Server, workers and
  * clients are real processes; scripts stand in for the GPUs and the trainer. With `SLEAP_NN`, it also
- * takes `lab_job_*.png` and `lab_player_*.png`, of a real training and prediction on drawn frames.
+ * takes the pages of a real training and prediction on drawn frames.
  */
 
 import { dirname, join } from "node:path";
@@ -71,6 +71,20 @@ async function startJobs(stage: Stage): Promise<void> {
   }
 }
 
+async function publishModels({ folder, lab }: Stage): Promise<void> {
+  for (const [name, animals, frames] of [["mouse-v3", 1, 420], ["flies-v1", 2, 650]] as const) {
+    const steps: string[] = [];
+    for (const { modelType, text } of defaultConfigs({ animals, nodes: 7 })) {
+      const step = join(folder, `${name}.${modelType}.n=${frames}`);
+      await Deno.mkdir(step);
+      await Deno.writeTextFile(join(step, "training_config.yaml"), text);
+      await Deno.writeTextFile(join(step, "best.ckpt"), name);
+      steps.push(step);
+    }
+    await endsWith(lab.start(["models", "publish", ...steps, "--as", name]), 0, MINUTE_MS);
+  }
+}
+
 async function openDashboard(stage: Stage, { page }: DrivenBrowser): Promise<void> {
   const { url } = await stage.lab.start(["top", "--web", "--json"])
     .line(({ event }) => event === "ready", "its address", MINUTE_MS);
@@ -114,8 +128,10 @@ async function shootStudy(stage: Stage, sleapNn: string): Promise<void> {
   await shoot("job");
   await page.goBack();
   await open("day1");
+  await browser.sees("Tasks", "flagged");
+  await shoot("batch");
   await open("cage2.mp4");
-  await page.getByRole("button", { name: /^Frames 6/ }).click();
+  await page.getByRole("button", { name: /^Frames 6/ }).first().click();
   await browser.sees("Predictions", /Frame 6\d of 300, 1 animal/);
   await shoot("player");
 }
@@ -125,10 +141,12 @@ if (SLEAP_NN !== undefined) await onStage("auto", (stage) => shootStudy(stage, S
 
 await onStage("auto", async (stage) => {
   await startWorkers(stage);
+  await publishModels(stage);
   await startJobs(stage);
   await using browser = await DrivenBrowser.launch();
   await openDashboard(stage, browser);
   await browser.sees("Jobs", /(train \d.*){6}/);
+  await browser.sees("Models", "flies-v1");
   for (const screen of ["wall", "laptop", "phone"] as const) {
     await browser.use(screen);
     await browser.shoot(`lab_${screen}`);

@@ -181,7 +181,12 @@ Deno.test({
         startDashboard(stage, [], ann),
         share({ ...ann, SLEAP_RTC_HOME: join(folder, "server") }),
       ]);
+      const publish = ["models", "publish", stage.results, "--as", "shared-v1"];
+      await endsWith(lab.start(publish, ann), 0, SOON_MS);
       await page.goto(own.at("/"));
+      await browser.sees("Models", /shared-v1.*published by ann, on 1 worker/);
+      await browser.sees("Models", "this computer");
+      await inspect("models");
       await open("day1");
       await browser.sees("Tasks", "long.mp4");
       const id = page.url().split("/").at(-1) ?? "";
@@ -290,6 +295,8 @@ Deno.test({
         const other = await share(screen);
         await page.goto(other.at("/"));
         await browser.sees("Jobs", "No jobs");
+        await browser.sees("Models", "shared-v1");
+        equal(await page.locator("#trained tbody tr").count(), 1);
         for (
           const path of [
             "",

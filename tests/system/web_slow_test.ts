@@ -200,7 +200,7 @@ Deno.test({
 
       await test.step("the list leads to the job, whose log is searched and chart zoomed", async () => {
         await page.goto(own.at("/"));
-        await page.getByRole("link", { name: "mice" }).click();
+        await page.locator("#jobs").getByRole("link", { name: "mice" }).click();
         await sees(/running.*Epoch 9 of 9/);
         equal(new URL(page.url()).pathname, `/jobs/${id}`);
         await browser.sees("Log", "Epoch 8");
@@ -280,7 +280,7 @@ Deno.test({
         const track = ["track", "flies.mp4", "broken.mp4", "--model", stage.results];
         await lab.start([...track, "--run-name", "day1"]).exited(2 * SOON_MS);
         await page.goto(own.at("/"));
-        await page.getByRole("link", { name: "day1" }).click();
+        await page.locator("#jobs").getByRole("link", { name: "day1" }).click();
         await sees(/failed.*1 of 2 done, 1 failed.*Rerun failed tasks/);
         await browser.sees("Log", "broken.mp4: Cannot read the video");
         await inspect("batch");
@@ -360,7 +360,7 @@ Deno.test({
         );
         await counts("polyline.train", 2);
         await inspect("pair_card");
-        await page.getByRole("link", { name: "split" }).click();
+        await page.locator("#jobs").getByRole("link", { name: "split" }).click();
         await browser.sees("Models", /gpu-.Epoch 3 of 40\.4500.*gpu-.Epoch 3 of 60\.8500/);
         await counts("#curves canvas", 2);
         await seesPreviews(2);
@@ -385,7 +385,7 @@ Deno.test({
         own = await startDashboard(stage, []);
         await page.goto(own.at("/"));
         await seesCard("serial", /centroiddoneEpoch 4.*val 0\.4000.*runningEpoch 3.*val 0\.8500/);
-        await page.getByRole("link", { name: "serial" }).click();
+        await page.locator("#jobs").getByRole("link", { name: "serial" }).click();
         await counts("#curves canvas", 2);
         await seesPreviews(2);
         await endSecond();

@@ -43,12 +43,13 @@ export function requestAction(id: string, action: PageAction): Promise<PageOutco
 }
 
 /**
- * Calls `ask` every second while the tab is visible, until it returns false. Returns a function
+ * Calls `ask` repeatedly while the tab is visible, until it returns false. Returns a function
  * that stops the polling.
  */
 export function poll(
   ask: (signal: AbortSignal) => Promise<boolean>,
   failed: (problem: string) => void,
+  pauseMs = POLL_MS,
 ): () => void {
   const ended = new AbortController();
   const { signal } = ended;
@@ -59,7 +60,7 @@ export function poll(
       } catch (error) {
         if (!signal.aborted) failed(error instanceof Error ? error.message : String(error));
       }
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   })();
   return () => ended.abort();

@@ -12,6 +12,7 @@ import { QueuePanel } from "./queue.tsx";
 import { Summary } from "./summary.tsx";
 import { ThemeButton } from "./theme.tsx";
 import { TimelinePanel } from "./timeline.tsx";
+import { TrainedModelsPanel } from "./trained_models.tsx";
 import { UsagePanel } from "./usage.tsx";
 import { WorkersPanel } from "./workers.tsx";
 
@@ -73,7 +74,7 @@ function Page(): VNode {
         {JOB_ID !== undefined
           ? <JobPage id={JOB_ID} isLive={isLive} />
           : PATH === "/"
-          ? <Overview model={model} />
+          ? <Overview model={model} isLive={isLive} />
           : PATH === "/network"
           ? <Network model={model} />
           : <ComparePage ids={COMPARED} isLive={isLive} />}
@@ -82,7 +83,9 @@ function Page(): VNode {
   );
 }
 
-function Overview({ model }: { readonly model: PageModel }): VNode {
+function Overview(
+  { model, isLive }: { readonly model: PageModel; readonly isLive: boolean },
+): VNode {
   const { workers, jobs, isLoadingJobs, queue, usage } = model;
   return (
     <>
@@ -91,6 +94,7 @@ function Overview({ model }: { readonly model: PageModel }): VNode {
           jobs,
           isLoadingJobs,
         ])}
+        <TrainedModelsPanel isLive={isLive} />
       </div>
       <div class="stack">
         {useMemo(() => <WorkersPanel workers={workers} />, [workers])}

@@ -148,3 +148,16 @@ export const BLANK_PAGE: PageModel = {
   events: [],
   usage: [],
 };
+
+/** One row of `GET /api/models`. If the room is unreachable, the answer is a string that says so. */
+export interface PageTrainedModel {
+  readonly name: string;
+  /** Its training, if it is on this computer. */
+  readonly jobId: string | null;
+  readonly type: string;
+  readonly trainedAtMs: number;
+  readonly frames: string;
+  readonly error: string;
+  /** Where it is, and who has published it. */
+  readonly place: string;
+}

@@ -32,7 +32,9 @@ export function useQuality(id: string, version: string): LoadedQuality {
 }
 
 /** The reasons to check a video, or else why it was not measured, or that there are none. */
-export function Verdict({ row: { flags, unmeasured } }: { readonly row: PageQuality }): VNode {
+export function QualityVerdict(
+  { row: { flags, unmeasured } }: { readonly row: PageQuality },
+): VNode {
   if (flags.length > 0) {
     return <span class="dot verdict flag">{flags.map(({ reason }) => reason).join("; ")}</span>;
   }
@@ -49,7 +51,7 @@ export function QualityPanel({ rows }: Pick<LoadedQuality, "rows">): VNode | nul
         <div key={row.videoIndex}>
           {rows.length > 1 && <h3>Video {row.videoIndex + 1}</h3>}
           <p>
-            <Verdict row={row} />
+            <QualityVerdict row={row} />
           </p>
           <Facts facts={row.figures} />
         </div>

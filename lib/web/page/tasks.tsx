@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { formatRate } from "../../base/text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, Panel, Table, usePaging } from "./panel.tsx";
-import { Verdict } from "./quality.tsx";
+import { QualityVerdict } from "./quality.tsx";
 
 interface TasksProps {
   readonly tasks: readonly PageTask[];
@@ -72,7 +72,7 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
             task.worker,
             task.time,
             task.failure || (task.isActive && task.progress) ||
-            (task.state === "done" && row && <Verdict key="verdict" row={row} />),
+            (task.state === "done" && row && <QualityVerdict key="verdict" row={row} />),
           ];
         })}
       />
