@@ -13,6 +13,7 @@ import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { readFully } from "../../os/file_bytes.ts";
 import { readJsonFile } from "../../os/json_file.ts";
+import { setListenerNoDelay } from "../../os/no_delay.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { randomName } from "../../os/random_ids.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
@@ -93,6 +94,11 @@ export class DirectPort implements Disposable {
       : undefined;
     const listener = previous ?? DirectPort.#listen(at);
     const { port } = listener.addr;
+    try {
+      setListenerNoDelay(port);
+    } catch (error) {
+      options.log.write("info", `Answers on port ${port} may be 40 ms late: ${reasonOf(error)}`);
+    }
     try {
       if (path !== undefined && port !== saved?.port) {
         await writeWhole(path, `${JSON.stringify({ port, cert, key })}\n`);
