@@ -79,7 +79,7 @@ export function pastRuns(
       if (run.state !== "running") return run;
       const silentMs = Math.max(0, nowMs - written_at_ms);
       if (silentMs > 3 * METER_MS) return { ...run, state: "unknown" };
-      return { ...run, duration_ms: run.duration_ms + silentMs };
+      return run.is_on_cpu ? run : { ...run, duration_ms: run.duration_ms + silentMs };
     });
 }
 

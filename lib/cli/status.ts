@@ -14,7 +14,7 @@ import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { appleGpuModel } from "../protocol/worker/gpu_fit.ts";
 import { isPool } from "../protocol/worker/pool.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
-import { slotsOf } from "../protocol/worker/slots.ts";
+import { cpuJobsOf, slotsOf } from "../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
 import { defineCommand } from "./command/command.ts";
 import { linkSettings } from "./option/link_setting.ts";
@@ -159,6 +159,8 @@ function capacityLines(list: WorkerList): string[] {
     ...workers.map((worker) => {
       const slots = [...Map.groupBy(slotsOf(worker), describeSlot)]
         .map(([text, { length }]) => length === 1 ? text : `${length} x ${text}`);
+      const { length: onCpu } = cpuJobsOf(worker);
+      if (onCpu > 0) slots.push(`${count(onCpu, "task")} finishing on the CPU`);
       return row("", `${nameOf(worker.peer_id)}: ${slots.join("; ")}`);
     }),
     ...trainerLines(workers, nameOf).map((line, at) => row(at === 0 ? "Trainer" : "", line)),

@@ -109,7 +109,8 @@ function usageOf({ list, runs }: SurveyedRoom, nowMs: number): PageUsage[] {
   );
   // The ledger counts a running job only every few minutes.
   const counted = runs.map((run) =>
-    run.state === "running" && running.has(`${run.batch?.last_job_id ?? run.job_id} ${run.worker}`)
+    run.state === "running" && !run.is_on_cpu &&
+      running.has(`${run.batch?.last_job_id ?? run.job_id} ${run.worker}`)
       ? { ...run, duration_ms: run.duration_ms + Math.max(0, nowMs - run.written_at_ms) }
       : run
   );

@@ -35,10 +35,12 @@ export interface Reviewer {
 /** Returns the verdict to report for a run that has ended and still holds its slots. */
 export async function reviewRun(
   run: EndedRun,
-  { self, mounts, watch }: Reviewer,
+  { self, mounts, watch: gpuWatch }: Reviewer,
 ): Promise<Verdict> {
   const { spec, slots, gpuUuids, verdict, remark } = run;
-  if (verdict.type === "done") watch?.succeeded(slots);
+  if (verdict.type === "done") gpuWatch?.succeeded(slots);
+  // A failure in a CPU slot says nothing about the GPUs, and another job may have them.
+  const watch = run.isOnCpu ? undefined : gpuWatch;
   if (verdict.type !== "failed") return verdict;
   const { exitCode, reason } = verdict;
   const outage = await outageDuring(run, mounts);

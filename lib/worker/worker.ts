@@ -32,6 +32,7 @@ import { shutdownMessage, shutdownNotice, type ShutdownPolicy } from "./jobs/shu
 import { MaintenanceNote } from "./maintenance_note.ts";
 import { Management } from "./management.ts";
 import { WorkerAccounting } from "./record/worker_accounting.ts";
+import { SUPERVISOR_PROGRAM } from "./trainer/supervisor_process.ts";
 import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
 import { describeWorker, type WorkerDynamicFacts, type WorkerFacts } from "./worker_description.ts";
@@ -116,7 +117,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     changed: () => describe(),
     tested: (slot) => trainerWatch?.propertiesOf(slot) ?? {},
   });
-  const executables = { ...options.executables, self: selfCommand() };
+  const executables = {
+    ...options.executables,
+    self: selfCommand(),
+    stageRunner: selfCommand(SUPERVISOR_PROGRAM),
+  };
   const selfTest = trialOf(options.runners);
   const versions = trainersOf(executables).map(({ version }) => version);
   await using trainerWatch: TrainerWatch | undefined = selfTest && new TrainerWatch({
@@ -167,6 +172,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     clock: systemClock,
     log,
     gpus: slots.gpus,
+    cpuSlotCount: slots.cpuSlotCount,
     runnerFault: (runner, version) => watchOf(runner)?.fault ?? watchOf(runner)?.faultOf(version),
     review: (run) =>
       reviewRun(run, { self: peerId, mounts: options.mounts, watch: watchOf(run.spec.runner) }),
@@ -183,6 +189,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     status: (work) => {
       slots.work = work;
       publishWork(work);
+      management.noteActivity();
+    },
+    cpuJobs: (jobs) => {
+      slots.cpuJobs = jobs;
+      describe();
       management.noteActivity();
     },
     expect: (freeAt) => slots.expect(freeAt),
@@ -214,6 +225,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     hold,
     needsRestart,
     tasks: failover.properties,
+    cpuJobs: slots.cpuJobs,
     gpus: slots.properties,
     trainer: trainerWatch?.properties ?? {},
     brokenTrainers: versions.filter((version) => trainerWatch?.faultOf(version) !== undefined),

@@ -8,7 +8,13 @@ import type { WorkerManager } from "../pool/slurm/worker_manager.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import { capabilityProperties } from "../protocol/worker/capability.ts";
 import { holdProperties, type WorkerHold } from "../protocol/worker/hold.ts";
-import { gpuMemoryMb, type Metadata, type Properties } from "../protocol/worker/worker.ts";
+import { cpuJobProperties } from "../protocol/worker/slots.ts";
+import {
+  type CurrentJob,
+  gpuMemoryMb,
+  type Metadata,
+  type Properties,
+} from "../protocol/worker/worker.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import type { Executables } from "../sleap/runner/runner_command.ts";
 import { trainersOf } from "../sleap/runner/trainer_choice.ts";
@@ -41,6 +47,8 @@ export interface WorkerFacts {
 export interface WorkerDynamicFacts {
   /** Properties that advertise its runs and the tasks that it keeps. */
   readonly tasks: Properties;
+  /** The runs in its CPU slots. */
+  readonly cpuJobs?: readonly CurrentJob[];
   readonly hold?: WorkerHold | undefined;
   /** Whether its program was replaced while it ran. */
   readonly needsRestart?: boolean;
@@ -56,7 +64,8 @@ export interface WorkerDynamicFacts {
 export function describeWorker(
   facts: WorkerFacts,
   rtc: BackendName,
-  { gpus, trainer, brokenTrainers = [], hold, needsRestart, tasks }: WorkerDynamicFacts,
+  { gpus, trainer, brokenTrainers = [], hold, needsRestart, tasks, cpuJobs = [] }:
+    WorkerDynamicFacts,
 ): Metadata {
   const { name, tags, runners, mounts, executables, sandbox } = facts;
   const commands = Object.keys(executables.commands ?? {});
@@ -72,6 +81,7 @@ export function describeWorker(
       ...summaryOf(gpus),
       ...trainer,
       ...tasks,
+      ...cpuJobProperties(cpuJobs),
       ...holdProperties(hold),
       ...(needsRestart && { needs_restart: true }),
       ...facts.manager?.properties,

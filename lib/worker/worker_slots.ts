@@ -1,5 +1,6 @@
 /** Tracks each of a worker's slots for publication: its GPU, its job and when it will be free. */
 
+import { availableParallelism } from "node:os";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import type { Clock, Instant } from "../base/time.ts";
@@ -8,7 +9,8 @@ import {
   type PublishedFreeTime,
   shouldPublishFreeTime,
 } from "../protocol/worker/free_time.ts";
-import type { Properties, SlotWork } from "../protocol/worker/worker.ts";
+import { CPU_SLOTS_MAX } from "../protocol/worker/slots.ts";
+import type { CurrentJob, Properties, SlotWork } from "../protocol/worker/worker.ts";
 import { type GpuSlot, GpuWatch } from "./gpu/gpu_watch.ts";
 import { gpuProperties, type GpuStatus } from "./gpu/status_throttle.ts";
 import { JobGpu } from "./jobs/job_gpu.ts";
@@ -43,6 +45,8 @@ export class WorkerSlots {
   readonly gpus: readonly JobGpu[];
   /** The status of each slot; `undefined` until the first change. */
   work: readonly SlotWork[] | undefined;
+  /** The runs in CPU slots. */
+  cpuJobs: readonly CurrentJob[] = [];
   readonly #slots: readonly Slot[];
   readonly #options: WorkerSlotsOptions;
 
@@ -70,7 +74,13 @@ export class WorkerSlots {
 
   /** The jobs that hold slots. */
   get jobIds(): readonly JobId[] {
-    return [...new Set(this.work?.flatMap(({ current_job: job }) => job?.job_id ?? []))];
+    const onGpus = this.work?.flatMap(({ current_job: job }) => job ?? []) ?? [];
+    return [...new Set([...onGpus, ...this.cpuJobs].map(({ job_id }) => job_id))];
+  }
+
+  /** Each GPU needs a core to decode its frames. Tracking and exports use one core each. */
+  get cpuSlotCount(): number {
+    return Math.min(Math.max(1, availableParallelism() - this.#slots.length), CPU_SLOTS_MAX);
   }
 
   positionsOf(jobId: JobId): number[] {

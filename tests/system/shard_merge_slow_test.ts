@@ -6,6 +6,7 @@ import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { removeTree } from "../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
+import { GPU_UNNEEDED } from "../../lib/sleap/runner/runner.ts";
 import { lacks } from "../requirements.ts";
 import {
   dropFrames,
@@ -97,7 +98,7 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
     assert.equal(await pythonOutput(PYTHON, "-c", seek, join(folder, "dropped.mp4")), "False\n");
   });
   for (const { name, shards, video = "dropped.mp4", fields, ...expected } of CASES) {
-    const { damage, version, notice = /^$/ } = expected;
+    const { damage, version, notice = new RegExp(`^${GPU_UNNEEDED}\n$`) } = expected;
     await test.step(name, async () => {
       const job = { kind: "track", runner: "sleap-nn", run_name: "run", package: video };
       const spec = { ...job, models: ["paced-model"], ...fields };

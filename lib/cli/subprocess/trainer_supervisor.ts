@@ -2,7 +2,8 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { option } from "@optique/core/primitives";
+import { withDefault } from "@optique/core/modifiers";
+import { flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "../command/command.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -11,6 +12,10 @@ const parser = object({
   run: option("--run", path({ metavar: "FOLDER", type: "directory", mustExist: true }), {
     description: message`The folder with the plan of the run`,
   }),
+  takesMore: withDefault(
+    flag("--more", { description: message`Read the folders of further runs from standard input` }),
+    false,
+  ),
 });
 
 export const trainerSupervisorCommand = defineCommand({
@@ -24,7 +29,7 @@ export const trainerSupervisorCommand = defineCommand({
   async run(given) {
     const { RunFolder } = await import("../../files/jobs/run_folder.ts");
     const { runTrainerSupervisor } = await import("../../worker/trainer/trainer_supervisor.ts");
-    await runTrainerSupervisor(new RunFolder(given.run));
+    await runTrainerSupervisor(new RunFolder(given.run), given.takesMore);
     return EXIT.ok;
   },
 });

@@ -4,6 +4,7 @@ import type { RoomOptions } from "../../api/connection/job_context.ts";
 import type { JobHandOver } from "../../api/submit/hand_over.ts";
 import type { JobId } from "../../base/id.ts";
 import { readTextStream } from "../../os/disk/text_file.ts";
+import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
@@ -97,22 +98,17 @@ const ROWS_DEFAULT = 24;
 
 /** Returns the {@linkcode Io} of the current process. */
 export function systemIo(): Io {
-  const encoder = new TextEncoder();
   const hasSize = terminalSize().columns > 0;
   const isTerminal = Deno.stdout.isTerminal() && hasSize;
   const noColor = Deno.env.get("NO_COLOR") ?? "";
-  const write = (stream: { writeSync(bytes: Uint8Array): number }, text: string) => {
-    let rest = encoder.encode(text);
-    while (rest.length > 0) rest = rest.subarray(stream.writeSync(rest));
-  };
   let interruption: AbortController | undefined;
   let insistence: AbortController | undefined;
   let stdin: Promise<string> | undefined;
   const interrupter = () => interruption ??= listen(() => insistence);
   return {
-    out: (line) => write(Deno.stdout, `${line}\n`),
-    err: (line) => write(Deno.stderr, `${line}\n`),
-    draw: (text) => write(Deno.stdout, text),
+    out: lineWriter(Deno.stdout),
+    err: lineWriter(Deno.stderr),
+    draw: (text) => writeTextSync(Deno.stdout, text),
     env: (name) => Deno.env.get(name),
     // A command may read its room settings twice.
     stdin: () => stdin ??= readStdin(),
@@ -142,7 +138,7 @@ export function systemIo(): Io {
     holdTerminal: (listener) =>
       holdTerminal({
         keyboard: Deno.stdin,
-        draw: (text) => write(Deno.stdout, text),
+        draw: (text) => writeTextSync(Deno.stdout, text),
         atEnd: (release) => {
           globalThis.addEventListener("unload", release);
           return () => globalThis.removeEventListener("unload", release);

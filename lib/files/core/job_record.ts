@@ -67,6 +67,10 @@ export interface RecoveredJob extends LogPosition {
   readonly isSupervised: boolean;
   /** The slots of its trainer's GPUs, among those that the restarted worker offers. */
   readonly slots?: readonly number[] | undefined;
+  /** Whether it had moved to a CPU slot. */
+  readonly isOnCpu?: boolean;
+  /** The warm process that runs its programs, if any. */
+  readonly warmPid?: number | undefined;
   /** Absent if the job has finished or never started. */
   readonly order?: JobOrder;
 }

@@ -174,11 +174,12 @@ export class JobFolder {
   /** Writes the job's stages for the process that runs them, and returns the file's path. */
   writePlan(stages: readonly Stage[]): string {
     const path = join(this.path, PLAN_NAME);
-    const plan = stages.map(({ title, isCleanup, optional, retry, model, command }) => ({
+    const plan = stages.map(({ title, isCleanup, isCpuOnly, optional, retry, model, command }) => ({
       title,
       executable: command.executable,
       args: command.args,
       is_cleanup: isCleanup,
+      is_cpu_only: isCpuOnly,
       optional,
       retry,
       stop_files: model === undefined ? undefined : this.modelStopFiles(model),

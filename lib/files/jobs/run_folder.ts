@@ -3,6 +3,7 @@
  * It holds the plan, process IDs, output, stop request and exit status, and outlives both.
  */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { writeWhole } from "../../os/disk/whole_file.ts";
@@ -41,6 +42,9 @@ export type StopRequest = z.infer<typeof stopRequestSchema>;
 /** A separate folder, so that a sandboxed trainer can see it and nothing else in `run`. */
 const REQUESTS_NAME = "asked";
 const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
+
+/** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
+export type RunMark = "gpu_unneeded" | "on_cpu";
 
 /** What an ended run had left behind when it was last checked. */
 const leftoverSchema = z.object({ reason: z.string() });
@@ -140,6 +144,15 @@ export class RunFolder {
   /** Records how the trainer ended. The caller must hold the lock. */
   async writeEnd(end: RunEnd): Promise<void> {
     await this.#write("end.json", end);
+  }
+
+  hasMark(mark: RunMark): boolean {
+    return existsSync(join(this.path, mark));
+  }
+
+  /** A mark is not flushed, because a power cut ends the run anyway. */
+  writeMark(mark: RunMark): void {
+    Deno.writeTextFileSync(join(this.path, mark), "");
   }
 
   /** Describes what the ended run has left behind, or `undefined` if nothing. */

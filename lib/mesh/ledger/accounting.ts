@@ -88,6 +88,8 @@ export class Accounting {
         return this.#answerHold(input.linkId, input.asked, time);
       case "job_started":
         return this.#start(input.run, time);
+      case "job_left_gpu":
+        return this.#meter(input.jobId, "running", time, true);
       case "job_ended":
         return this.#meter(input.jobId, input.state, time);
       case "woke":
@@ -135,18 +137,22 @@ export class Accounting {
   }
 
   /** Updates a job's record. A job whose trainer never started has none. */
-  #meter(jobId: JobId, state: RunRecord["state"], time: ClockPair): void {
+  #meter(jobId: JobId, state: RunRecord["state"], time: ClockPair, leavesGpu = false): void {
     const running = this.#running.get(jobId);
     if (running === undefined) return;
-    const duration_ms = running.run.duration_ms + Math.round(time.now - running.countedTo);
-    const { batch } = running.run;
+    const { is_on_cpu, ...before } = running.run;
+    const duration_ms = before.duration_ms +
+      (is_on_cpu ? 0 : Math.round(time.now - running.countedTo));
+    const onCpu = state === "running" && (is_on_cpu || leavesGpu) && { is_on_cpu: true } as const;
+    const { batch } = before;
     const counted = batch && state === "done" &&
       { batch: { ...batch, succeeded: batch.succeeded + 1 } };
-    const run = this.#write({ ...running.run, duration_ms, state, ...counted }, time);
+    const run = this.#write({ ...before, duration_ms, state, ...onCpu, ...counted }, time);
     if (state === "running") return void this.#running.set(jobId, { run, countedTo: time.now });
     this.#running.delete(jobId);
     const after = formatDuration(duration_ms - (batch?.earlier_ms ?? 0));
-    this.#log("job_ended", `${jobId} from ${run.person} ended after ${after}: ${state}`);
+    const where = is_on_cpu ? " on the GPU" : "";
+    this.#log("job_ended", `${jobId} from ${run.person} ended after ${after}${where}: ${state}`);
   }
 
   #answerHold(linkId: LinkId, asked: AskedHold, time: ClockPair): void {

@@ -25,6 +25,8 @@ export type AccountingInput =
   | { readonly type: "heard"; readonly linkId: LinkId; readonly message: LedgerMessage }
   | { readonly type: "hold_asked"; readonly linkId: LinkId; readonly asked: AskedHold }
   | { readonly type: "job_started"; readonly run: StartedRun }
+  /** The job continues in a CPU slot, whose time is not counted. */
+  | { readonly type: "job_left_gpu"; readonly jobId: JobId }
   | { readonly type: "job_ended"; readonly jobId: JobId; readonly state: RunRecord["state"] }
   /** The timer has fired. */
   | { readonly type: "woke" }

@@ -36,6 +36,8 @@ const runSchema = z.object({
   /** Whether it was scheduled with high priority. */
   is_high: z.boolean(),
   state: z.enum(["running", "done", "failed", "cancelled", "lost"]),
+  /** Set while the run continues without its GPUs, so that `duration_ms` grows no further. */
+  is_on_cpu: z.literal(true).exactOptional(),
   /**
    * Set if the record adds up consecutive runs of a large batch. Then `job_id` and `run_name` are the first
    * run's, `state` is the last run's, and `duration_ms` is the sum.

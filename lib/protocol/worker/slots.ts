@@ -1,6 +1,16 @@
 /** Reads the slots and jobs of a worker's entry, the same way for one GPU as for several. */
 
-import type { CurrentJob, SlotWork, WorkerEntry } from "./worker.ts";
+import { decodeJson } from "../name/decode.ts";
+import {
+  type CurrentJob,
+  currentJobSchema,
+  type Properties,
+  type SlotWork,
+  type WorkerEntry,
+} from "./worker.ts";
+
+/** Maximum CPU slots of a worker. Higher: a larger entry, and more idle Python processes. */
+export const CPU_SLOTS_MAX = 8;
 
 /** An unoccupied slot. */
 export const FREE_SLOT: SlotWork = { status: "available", current_job: null };
@@ -33,15 +43,16 @@ export function slotsOf<Worker extends Slotted>(worker: Worker): readonly Worker
 export interface SlottedJob extends CurrentJob {
   /** False while its slots are only reserved. */
   readonly isStarted: boolean;
-  /** How many slots it holds. */
+  /** How many GPUs it holds: 0 in a CPU slot. */
   readonly gpus: number;
 }
 
 /** The jobs that hold slots of `worker`, each once. */
 export function jobsOf(
-  worker: Pick<WorkerEntry, "status" | "current_job" | "slots">,
+  worker: Slotted & Pick<WorkerEntry, "current_job">,
 ): readonly SlottedJob[] {
-  if (worker.slots === undefined && worker.current_job === null) return [];
+  const onCpu = cpuJobsOf(worker);
+  if (worker.slots === undefined && worker.current_job === null) return onCpu;
   const jobs = new Map<string, SlottedJob>();
   for (const { status, current_job: job } of worker.slots ?? [worker]) {
     if (job === null || status === "left") continue;
@@ -49,5 +60,24 @@ export function jobsOf(
     const gpus = (jobs.get(key)?.gpus ?? 0) + 1;
     jobs.set(key, { isStarted: status !== "reserved", gpus, ...job });
   }
-  return [...jobs.values()];
+  // A run that is moving is in both places for a moment.
+  return [...jobs.values(), ...onCpu.filter((job) => !jobs.has(`${job.job_id} ${job.client_id}`))];
+}
+
+/** The property that lists the runs in CPU slots, each as JSON. Earlier releases ignore it. */
+const CPU_JOBS = "cpu_jobs";
+
+/** Returns the property that advertises the runs in a worker's CPU slots. */
+export function cpuJobProperties(jobs: readonly CurrentJob[]): Properties {
+  return jobs.length === 0 ? {} : { [CPU_JOBS]: jobs.map((job) => JSON.stringify(job)) };
+}
+
+/** The runs of `worker` that have released their GPUs. */
+export function cpuJobsOf({ status, metadata }: Slotted): readonly SlottedJob[] {
+  const listed = metadata.properties[CPU_JOBS];
+  if (!Array.isArray(listed) || status === "left") return [];
+  return listed.slice(0, CPU_SLOTS_MAX).flatMap((text) => {
+    const job = decodeJson(text, currentJobSchema);
+    return job.ok ? [{ isStarted: true, gpus: 0, ...job.value }] : [];
+  });
 }

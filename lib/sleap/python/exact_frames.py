@@ -312,8 +312,8 @@ def follows_labels(args: Sequence[str], frames: "Sequence[int] | None") -> bool:
     return is_selected or ("--gui" in args and not is_from_start)
 
 
-def predict_exactly(args: Sequence[str]) -> None:
-    """Runs a prediction of sleap-nn. Its frames are in ascending order."""
+def predict_exactly(args: Sequence[str]) -> "ExactVideo | None":
+    """Runs a prediction of sleap-nn, whose frames are in ascending order. Returns its reader."""
     path, text = value_of(args, "--data_path") or "", value_of(args, "--frames")
     frames = None if text is None else parse_frames(text)
     is_labels = path.endswith(".slp")
@@ -323,7 +323,8 @@ def predict_exactly(args: Sequence[str]) -> None:
     elif "--model_paths" in args and not follows_labels(args, frames):
         video = open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
-        return run_sleap_nn(args)
+        run_sleap_nn(args)
+        return None
     wanted = range(LAST_FRAME + 1) if frames is None else frames
     # SLEAP takes a video of another length for another video, so labels keep the header's.
     stop = min(wanted[-1] + 1, video.claimed) if is_labels else wanted[-1] + 1
@@ -337,8 +338,10 @@ def predict_exactly(args: Sequence[str]) -> None:
                 sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
             args = with_frames(args, wanted[: bisect.bisect_left(wanted, video.stop)])
         try:
-            return run_sleap_nn(args)
+            run_sleap_nn(args)
         except IndexError:
             if not video.ended_early:
                 raise
+        else:
+            return video
         video.note("Some frames are damaged and do not decode. Predicting again without them.")

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
         replace_reader,
         run_sleap_nn,
     )
+    from gpu_unneeded import give_up_gpu  # noqa: TC004
 
 BLOCK_ROWS = 100_000
 TABLES = ("frames", "instances", "pred_points")
@@ -181,6 +182,7 @@ def main(text: str, video: str, output: str, *rest: str) -> None:
         print(order["notice"], doubt, flush=True)
         predict_exactly(["predict", "--data_path", video, "-o", output, *rest[order["count"] :]])
         return
+    give_up_gpu()
     for note in dict.fromkeys(note for shard in shards for note in shard.get("notes", [])):
         print(FRAME_NOTE, note, file=sys.stderr)
     shards = [shard for shard in shards if shard["start"] < shard["stop"]]

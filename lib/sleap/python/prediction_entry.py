@@ -7,12 +7,12 @@ a plain list, which may be longer than a command line can be.
 import gc
 import importlib
 import sys
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
-    from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
-    from quick_exit import run_and_exit  # noqa: TC004
+    from exact_frames import value_of, with_frames  # noqa: TC004
 
 
 def read_frames_file(path: str) -> list[int]:
@@ -21,7 +21,7 @@ def read_frames_file(path: str) -> list[int]:
     return [frame for ends in ranges for frame in range(int(ends[0]), int(ends[-1]) + 1)]
 
 
-def main() -> None:
+def main(predict: Callable[[list[str]], object]) -> None:
     # The imports create a million lasting objects. Searching them for garbage takes seconds.
     gc.disable()
     importlib.import_module("sleap_nn.cli")
@@ -31,7 +31,4 @@ def main() -> None:
     frames = value_of(args, "--frames") or ""
     if frames.startswith("@"):
         args = with_frames(args, read_frames_file(frames[1:]))
-    predict_exactly(args)
-
-
-run_and_exit(main)
+    predict(args)

@@ -27,7 +27,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    # At run time, that file's text precedes this one.
+    # At run time, the text of these files precedes this one.
+    from fork_safety import is_cuda_initialized, postpone_cuda  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
 
 # How often an idle server checks that its packages are still the installed ones.
@@ -35,7 +36,6 @@ RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
 POLL_S = 0.01
 PR_SET_PDEATHSIG = 1
-CUDA_ERROR_NOT_INITIALIZED = 3
 STREAMS = (1, 2)
 
 
@@ -56,8 +56,7 @@ def captured(stream: int, texts: dict[int, bytes]) -> Iterator[None]:
 def preload(modules: list[str]) -> dict[int, bytes]:
     """Returns what the imports printed, which belongs in the log of every task."""
     printed: dict[int, bytes] = {}
-    # Makes `torch.cuda.is_available()` leave CUDA uninitialized.
-    os.environ["PYTORCH_NVML_BASED_CUDA_CHECK"] = "1"
+    postpone_cuda()
     gc.disable()
     with captured(1, printed), captured(2, printed):
         for module in modules:
@@ -95,14 +94,6 @@ def parse_configs_once() -> None:
         return pickle.loads(parsed[text])
 
     OmegaConf.load = staticmethod(load)
-
-
-def is_cuda_initialized() -> bool:
-    try:
-        driver = ctypes.CDLL("libcuda.so.1", mode=os.RTLD_NOLOAD)
-    except OSError:
-        return False
-    return bool(driver.cuDeviceGetCount(ctypes.byref(ctypes.c_int())) != CUDA_ERROR_NOT_INITIALIZED)
 
 
 def signal_group(pid: int, number: int) -> None:

@@ -34,6 +34,7 @@ export function resultStages(
   const stage = (title: string, loss: string, scratch: string, args: readonly string[]): Stage => ({
     title,
     command: pythonCommand(python, ["-c", ...args]),
+    isCpuOnly: true,
     optional: { loss, warnings, scratch },
   });
   const restoring = stage(

@@ -9,6 +9,12 @@ import { decode } from "../../protocol/name/decode.ts";
 import type { BatchRetry } from "./out_of_memory.ts";
 import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.ts";
 
+/**
+ * The line by which a run says that the rest of its work needs no GPU. The worker keeps it out of the
+ * log. `gpu_unneeded.py` has the same text.
+ */
+export const GPU_UNNEEDED = "sleap-rtc: the GPU is no longer needed";
+
 /** How a failure of an optional stage is handled. */
 export interface OptionalStage {
   /** Describes the missing output, as the start of a sentence. */

@@ -54,6 +54,8 @@ export interface Executables {
   readonly frameCacheBytes?: number;
   /** This program, and the arguments before its subcommand. */
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
+  /** A part of this program that starts faster, and runs `job-stages`. Default: `self`. */
+  readonly stageRunner?: Executables["self"];
 }
 
 /** The variables a trainer sees: some of the worker's own, and some that we set. */

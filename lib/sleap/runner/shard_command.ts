@@ -1,6 +1,7 @@
 /** The commands that predict one shard of a video, and that merge all of its shards. */
 
 import { frameRanges } from "../../base/frames.ts";
+import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
@@ -52,7 +53,11 @@ export function shardStage(
     };
     const rest = [...shardFolders(count).map(inputOf), ...models, ...predictionOptionArgs(spec)];
     const retry = predictionRetry(spec, output);
-    return { title: "Merging the shards", command: command(MERGE_SHARDS, order, rest), retry };
+    return {
+      title: "Merging the shards",
+      command: command(GIVE_UP_GPU + MERGE_SHARDS, order, rest),
+      retry,
+    };
   }
   const [range] = spec.frames === undefined ? [] : frameRanges(spec.frames);
   const order = {

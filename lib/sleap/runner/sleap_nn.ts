@@ -12,7 +12,12 @@ import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
-import { PREDICTION_ENTRY, RANK_ENTRY, SLEAP_NN_ENTRY } from "./python_entry.ts";
+import {
+  LATE_TRACKING_ENTRY,
+  PREDICTION_ENTRY,
+  RANK_ENTRY,
+  SLEAP_NN_ENTRY,
+} from "./python_entry.ts";
 import { isMeasured, QUALITY_PROGRAM, qualityStages } from "./quality_stage.ts";
 import { resultObjection, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
@@ -36,7 +41,7 @@ import {
   trainingRetry,
 } from "./sleap_nn_command.ts";
 import { type Tracking, trackingSchema, type Training, trainingSchema } from "./sleap_nn_job.ts";
-import { canShard, knownBugFault, versionFault } from "./sleap_nn_version.ts";
+import { canShard, canTrackLate, knownBugFault, versionFault } from "./sleap_nn_version.ts";
 import { FRAME_NOTE, PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
 
 const PROGRAM = {
@@ -325,13 +330,21 @@ function predictionStages(
   paths: RunnerPaths,
   executables: Executables,
 ): Stage[] {
-  return predictionsOf(spec).map((prediction, index) => {
-    const job = { ...prediction, package: spec.package, models, index };
+  return predictionsOf(spec).map((prediction, index, { length }) => {
+    const job = {
+      ...prediction,
+      package: spec.package,
+      models,
+      index,
+      isLast: index === length - 1,
+    };
     return {
       title: spec.kind === "train" ? PREDICTION_TITLE : "Predicting",
       command: predictionCommand(job, paths, executables),
-      // Tracking existing predictions uses no batches.
-      ...(models.length > 0 && { retry: predictionRetry(prediction, paths.output) }),
+      // Tracking existing predictions uses no batches and no GPU.
+      ...(models.length > 0
+        ? { retry: predictionRetry(prediction, paths.output) }
+        : { isCpuOnly: true }),
       ...(pythonOf(executables) === undefined && seeksInVideo(job) && { note: INEXACT_SEEK }),
     };
   });
@@ -346,7 +359,10 @@ function seeksInVideo(job: PredictionSettings & Pick<Tracking, "package" | "mode
 }
 
 function predictionCommand(
-  job: PredictionSettings & Pick<Tracking, "package" | "models"> & { readonly index: number },
+  job: PredictionSettings & Pick<Tracking, "package" | "models"> & {
+    readonly index: number;
+    readonly isLast: boolean;
+  },
   paths: RunnerPaths,
   executables: Executables,
 ): RunnerCommand {
@@ -359,7 +375,10 @@ function predictionCommand(
   });
   const file = `${paths.texts}/${numberedName(FRAMES_FILE, job.index)}`;
   const frames = hasFile ? ["--frames", `@${file}`] : [];
-  return commandOf(executables, [...args, ...frames], ["-c", PREDICTION_ENTRY]);
+  const tracksLate = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
+    canTrackLate(versionOf(executables)) && !executables.programs[PROGRAM.name]?.isFromSource;
+  const entry = tracksLate ? LATE_TRACKING_ENTRY : PREDICTION_ENTRY;
+  return commandOf(executables, [...args, ...frames], ["-c", entry]);
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {

@@ -103,6 +103,11 @@ export function canShard(version: string | undefined): boolean {
   return predictionProgramOf(version) === "predict";
 }
 
+/** Returns whether a release tracks and saves with the calls that `late_tracking.py` postpones. */
+export function canTrackLate(version: string | undefined): boolean {
+  return ["0.3.3", "0.3.4", "0.3.5"].includes(version ?? "");
+}
+
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */
 export function omitsEmptyFrames(version: string): boolean {
   return isOlder(version, "0.3.2");

@@ -72,12 +72,12 @@ function directStage([first, ...others]: readonly Stage[]): Stage | undefined {
 function planCommand(
   stages: readonly Stage[],
   options: readonly string[],
-  { self }: Executables,
+  { self, stageRunner = self }: Executables,
 ): RunnerCommand {
   const environments = stages.map(({ command }) => command.environment);
   return {
-    executable: self.executable,
-    args: [...self.leading, "job-stages", ...options],
+    executable: stageRunner.executable,
+    args: [...stageRunner.leading, "job-stages", ...options],
     environment: {
       inherit: [...new Set([...environments.flatMap(({ inherit }) => inherit), "DENO_DIR"])],
       set: Object.assign({}, ...environments.map(({ set }) => set)),

@@ -1,5 +1,6 @@
 /** The commands that shorten the start of sleap-nn: caches, and a process that has imported it. */
 
+import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import PREPARE_CACHES from "../python/prepare_caches.py" with { type: "text" };
 import QUICK_EXIT from "../python/quick_exit.py" with { type: "text" };
@@ -65,7 +66,7 @@ export function serverCommand(
 }
 
 function serverArgs(folder: string): string[] {
-  return ["-c", IGNORE_CWD + QUICK_EXIT + SERVER, folder, ...PREDICTION_MODULES];
+  return ["-c", IGNORE_CWD + QUICK_EXIT + FORK_SAFETY + SERVER, folder, ...PREDICTION_MODULES];
 }
 
 /**

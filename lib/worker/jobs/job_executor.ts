@@ -7,7 +7,9 @@ import { join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
+import type { RecoveredJob } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import type { RunFolder, RunMark } from "../../files/jobs/run_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { readMemory } from "../../os/memory.ts";
@@ -32,6 +34,8 @@ import type { JobInput } from "../core/jobs/job_input.ts";
 import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
+import { SupervisorPool } from "../trainer/supervisor_process.ts";
+import { awaitHandover } from "./gpu_handover.ts";
 import type { JobGpu } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type RunOrigin } from "./job_run.ts";
@@ -43,8 +47,16 @@ import { WarmSlot } from "./warm_slot.ts";
 /** How long a task's label reader is kept for the batch's next task. Higher: more idle memory. */
 const READER_KEPT_MS = 10 * SECOND_MS;
 
+/**
+ * How long a task's CPU work must last before the next task starts a further Python for it. Lower: a
+ * quick export costs the batch seconds of imports; higher: the GPU idles that long, once per batch.
+ */
+const COLD_HANDOVER_MS = 2 * SECOND_MS;
+
 /** The folder of the warm processes, within the worker's. */
 const WARM_NAME = "warm";
+/** Stands for the GPU in the names of warm slots, if the worker has none. */
+const NO_GPU = "cpu";
 
 /** Whether a stopping worker ends its trainers, or leaves them running for its next start. */
 export type ShutdownMode = "end_job" | "leave_job";
@@ -71,6 +83,8 @@ export interface EndedRun extends Pick<ExecutedJob, "spec" | "slots"> {
   /** Reads the list of its input files. */
   readonly inputs: () => Promise<Manifest | undefined>;
   readonly gpuUuids: readonly string[];
+  /** Whether it had given up those GPUs. */
+  readonly isOnCpu?: boolean;
   readonly verdict: Verdict;
   /** Adds a line to the job's log. */
   readonly remark: (text: string) => void;
@@ -88,6 +102,10 @@ export class JobExecutor {
   readonly #reviews = new Map<JobId, (verdict: Verdict) => void>();
   /** Keyed by folder name. */
   readonly #warm = new Map<string, WarmSlot>();
+  /** The warm slots of the runs from before a restart, until those are adopted. */
+  readonly #recoveredWarm = new Map<JobId, WarmSlot>();
+  readonly #supervisors = new SupervisorPool();
+  readonly #onCpu = new Set<JobId>();
   readonly #stopped = new AbortController();
   /** The trainer version of the last prediction, which the next one probably needs too. */
   #lastVersion: string | undefined;
@@ -108,10 +126,16 @@ export class JobExecutor {
     return [...trainers, ...this.#warm.values()].flatMap((each) => each?.pid ?? []);
   }
 
-  /** Finds the warm processes from before a restart. */
-  async takeUp(): Promise<void> {
+  /** Finds the warm processes from before a restart, and which of the jobs `left` runs in each. */
+  async takeUp(left: readonly RecoveredJob[]): Promise<void> {
     const names = await namesIn(join(this.#options.folder, WARM_NAME));
     await Promise.all(names.map((name) => this.#warmSlot(name).takeUp()));
+    for (const { jobId, warmPid } of left) {
+      const slot = warmPid && this.#warm.values().find(({ pid }) => pid === warmPid);
+      if (!slot) continue;
+      slot.hold();
+      this.#recoveredWarm.set(jobId, slot);
+    }
   }
 
   /** Keeps a standby in each idle slot while `isWanted` holds, until the worker stops. */
@@ -119,7 +143,8 @@ export class JobExecutor {
     const { executables, gpus = [] } = this.#options;
     if (!PLATFORM.forksTrainers || trainersOf(executables).every(({ python }) => !python)) return;
     const uuids = gpus.map(({ card }) => card.uuid);
-    const slots = this.#warmSlotsOf(uuids);
+    const slots = (uuids.length === 0 ? [NO_GPU] : uuids)
+      .map((gpu) => this.#warmSlot(warmSlotName(gpu, 1)));
     const start = async (slot: number) => {
       const gpuUuids = uuids.slice(slot, slot + 1);
       await slots[slot]?.startStandby({ ...withTrainer(executables, this.#lastVersion), gpuUuids });
@@ -154,6 +179,12 @@ export class JobExecutor {
     if (how === "cancel") this.#reviews.get(jobId)?.({ type: "cancelled" });
   }
 
+  /** Records that a run has moved to a CPU slot. */
+  leftGpu({ jobId, run }: JobFolder): void {
+    this.#onCpu.add(jobId);
+    this.#mark(jobId, run, "on_cpu");
+  }
+
   /** Ends the jobs, or leaves them running for the worker's next start. */
   async stop(how: ShutdownMode): Promise<void> {
     this.#stopped.abort();
@@ -165,12 +196,7 @@ export class JobExecutor {
     }
     await Promise.all([...this.#warm.values()].map((slot) => slot.stop()));
     await Promise.all(runs.map(({ verdict }) => verdict));
-  }
-
-  /** They are named by GPU, since positions may change when the worker restarts. */
-  #warmSlotsOf(gpuUuids: readonly string[]): WarmSlot[] {
-    return (gpuUuids.length === 0 ? ["cpu"] : gpuUuids)
-      .map((name) => this.#warmSlot(encodeURIComponent(name)));
+    await this.#supervisors.close();
   }
 
   #warmSlot(name: string): WarmSlot {
@@ -179,6 +205,50 @@ export class JobExecutor {
     const slot = this.#warm.get(name) ?? new WarmSlot(join(folder, WARM_NAME, name), options);
     this.#warm.set(name, slot);
     return slot;
+  }
+
+  /** A run in a CPU slot keeps its warm process, so a GPU may have several. Returns its idle ones. */
+  #idleWarmSlots(gpu: string): WarmSlot[] {
+    const slots: WarmSlot[] = [];
+    for (let number = 1;; number++) {
+      const name = warmSlotName(gpu, number);
+      if (slots.length > 0 && !this.#warm.has(name)) return slots;
+      const slot = this.#warmSlot(name);
+      if (!slot.isBusy) slots.push(slot);
+    }
+  }
+
+  /** Chooses a warm slot on each of a run's GPUs, preferably one whose process `job` can use. */
+  #warmSlotsFor(jobId: JobId, job: string, gpus: readonly string[]): WarmSlot[] {
+    const recovered = this.#recoveredWarm.get(jobId);
+    if (recovered !== undefined && this.#recoveredWarm.delete(jobId)) return [recovered];
+    return gpus.flatMap((gpu) => {
+      const idle = this.#idleWarmSlots(gpu);
+      return idle.find((slot) => slot.hasProcessFor(job)) ?? idle.slice(0, 1);
+    });
+  }
+
+  /** Without a mark, the run keeps its GPUs after a restart, and the next one waits for it. */
+  #mark(jobId: JobId, run: RunFolder, mark: RunMark): void {
+    try {
+      run.writeMark(mark);
+    } catch (error) {
+      this.#tasks.warn("Cannot record that a job needs no GPU", error, jobId);
+    }
+  }
+
+  /** Asks for a CPU slot once the run's GPUs are free, unless it has `ended` by then. */
+  #handOver(folder: JobFolder, pid: number, afterMs: number, ended: AbortSignal): void {
+    const { jobId, run } = folder;
+    this.#mark(jobId, run, "gpu_unneeded");
+    this.#tasks.begin("Cannot release a job's GPU", jobId, async () => {
+      if (afterMs > 0) await pause(afterMs, ended);
+      const isReady = await awaitHandover({
+        isGpuFree: async () => !await this.#options.leftovers.gpuHolderOf(folder, pid, 0),
+        availableBytes: () => readMemory().availableBytes,
+      }, ended);
+      if (isReady && !ended.aborted) this.#dispatch({ type: "gpu_use", jobId, isNeeded: false });
+    });
   }
 
   #gpusOf(slots: readonly number[]): readonly JobGpu[] {
@@ -192,7 +262,10 @@ export class JobExecutor {
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
-    const warm = this.#warmSlotsOf(gpuUuids);
+    const warmNames = slots.map((_, at) => gpuUuids[at] ?? NO_GPU);
+    const warm = this.#warmSlotsFor(jobId, job, warmNames);
+    const ended = new AbortController();
+    if (slots.length === 0) this.#onCpu.add(jobId);
     const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
     if (mayFork) this.#lastVersion = boundVersion(spec);
     for (const slot of warm) {
@@ -210,6 +283,8 @@ export class JobExecutor {
       from,
       labels: reader.labels,
       warm: warm[0],
+      // On Windows, the last processes of a run end only with its supervisor.
+      supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
       handlers: {
         started: (pid) =>
           log.write("info", `Training started for ${ownerName(owner)}`, {
@@ -220,6 +295,13 @@ export class JobExecutor {
         printed: ({ stream, text }, reported) =>
           this.#dispatch({ type: "printed", jobId, stream, text, reported }),
         remarked: remark,
+        gpuUnneeded: (pid) => {
+          const isNextCold = hasSiblings && warm[0]?.pid !== undefined &&
+            !warmNames.flatMap((name) => this.#idleWarmSlots(name))
+              .some((slot) => slot.hasProcessFor(job));
+          const afterMs = isNextCold ? COLD_HANDOVER_MS : 0;
+          if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, afterMs, ended.signal);
+        },
         epoch: (epoch, reported) => this.#dispatch({ type: "epoch_ended", jobId, epoch, reported }),
         warned: (warning) => log.write("warning", warning, { job_id: jobId }),
       },
@@ -233,6 +315,10 @@ export class JobExecutor {
     this.#tasks.begin("Cannot report a job's final status", jobId, async () => {
       using _awake = stayAwake();
       const verdict = await run.verdict;
+      // A review may test the run's GPUs, so it must not lose them now.
+      ended.abort();
+      this.#dispatch({ type: "gpu_use", jobId, isNeeded: true });
+      const isOnCpu = this.#onCpu.delete(jobId);
       for (const slot of warm) {
         if (verdict === undefined) slot.leave();
         else await slot.release(verdict.type === "done" && !verdict.isStoppedEarly);
@@ -248,6 +334,7 @@ export class JobExecutor {
         inputs,
         slots,
         gpuUuids,
+        isOnCpu,
         verdict,
         remark,
       });
@@ -266,6 +353,11 @@ export class JobExecutor {
       this.#reviews.delete(jobId);
     }
   }
+}
+
+/** Slots are named by GPU, since positions may change when the worker restarts. */
+function warmSlotName(gpu: string, number: number): string {
+  return encodeURIComponent(gpu) + (number === 1 ? "" : `+${number}`);
 }
 
 /** Returns the highest memory use among `gpus` in MB, or `undefined` if none reports it. */

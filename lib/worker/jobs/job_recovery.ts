@@ -68,7 +68,8 @@ async function leftJobIn(
     ...known,
     startedAt: clock.now() - ageMs,
     isSupervised,
-    slots: slotsIn(plan, gpus),
+    ...(folder.run.hasMark("on_cpu") ? { isOnCpu: true } : { slots: slotsIn(plan, gpus) }),
+    ...(plan.warm_pid !== undefined && { warmPid: plan.warm_pid }),
     order,
   };
 }

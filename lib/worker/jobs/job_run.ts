@@ -13,12 +13,14 @@ import type { JobEnding } from "../../protocol/job/run.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
+import { GPU_UNNEEDED } from "../../sleap/runner/runner.ts";
 import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
+import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import { stoppedModels } from "./model_stop.ts";
 import { rewriteResultPaths } from "./result_paths.ts";
 import type { WarmSlot } from "./warm_slot.ts";
@@ -34,6 +36,8 @@ export interface JobRunHandlers {
   /** A notice from the worker for the job's log. */
   remarked(text: string): void;
   epoch(epoch: Epoch, reported: ReportedOutput): void;
+  /** The rest of the run's work needs no GPU. `pid` is its trainer's. Called at most once. */
+  gpuUnneeded(pid: number): void;
   /** A problem that does not end the run. */
   warned(warning: string): void;
 }
@@ -49,6 +53,8 @@ export interface JobRunOptions {
   readonly labels: ForeignLabels;
   /** Provides a process that the run may share with the other tasks of its job. */
   readonly warm?: WarmSlot | undefined;
+  /** Set if its supervisor may go on to another run. */
+  readonly supervisors?: SupervisorPool | undefined;
 }
 
 /** How a run starts. */
@@ -77,6 +83,9 @@ export class JobRun {
   /** Aborted by `end` and `leave`, so that a trainer that has not started never does. */
   readonly #aborted = new AbortController();
   #isLeft = false;
+  #needsGpu = true;
+  /** Set from the trainer's start until `gpuUnneeded` is called. */
+  #trainerPid: number | undefined;
 
   /** Starts or reattaches to the trainer of `spec`. `folder` has its inputs. */
   constructor(folder: JobFolder, spec: JobSpec, options: JobRunOptions) {
@@ -158,6 +167,7 @@ export class JobRun {
     const folder = this.#folder;
     try {
       const own = stagesOf(runnerJobOf(spec), paths, executables);
+      this.#needsGpu = own.some(({ isCpuOnly }) => !isCpuOnly);
       const shared = await warm?.attach(own, folder, handlers.remarked);
       const stages = shared?.stages ?? own;
       for (const note of new Set(own.flatMap(({ note }) => note ?? []))) handlers.remarked(note);
@@ -192,18 +202,24 @@ export class JobRun {
   }
 
   #processOptions(spec: JobSpec): JobProcessOptions {
-    const { executables, handlers, labels } = this.#options;
+    const { executables, handlers, labels, supervisors } = this.#options;
     const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
     return {
       folder: this.#folder.run,
+      supervisors,
       logs: this.#folder.logsFor(spec),
       handlers: {
         started: (pid) => {
           handlers.started(pid);
+          this.#trainerPid = pid;
+          if (!this.#needsGpu || this.#folder.run.hasMark("gpu_unneeded")) this.#giveUpGpu();
           // It loads while the trainer runs, so that neither the GPU nor the results wait for it.
           if (spec.kind === "track" || isRealTrainer) labels.begin();
         },
-        printed: handlers.printed,
+        printed: (line, reported) => {
+          if (line.text !== GPU_UNNEEDED) return handlers.printed(line, reported);
+          this.#giveUpGpu();
+        },
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, reported) => {
           const row = { epoch, train_loss: trainLoss, val_loss: valLoss };
           if (isDiverged) return handlers.epoch({ ...row, is_diverged: true }, reported);
@@ -213,6 +229,14 @@ export class JobRun {
         warned: handlers.warned,
       },
     };
+  }
+
+  /** The line may be read before the trainer's ID is known, and again after a restart. */
+  #giveUpGpu(): void {
+    this.#needsGpu = false;
+    if (this.#trainerPid === undefined) return;
+    this.#options.handlers.gpuUnneeded(this.#trainerPid);
+    this.#trainerPid = undefined;
   }
 
   #unstartedVerdict(): Verdict {

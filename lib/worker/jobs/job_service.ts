@@ -23,7 +23,7 @@ import type { PathMap } from "../../protocol/job/mount.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
-import type { SlotWork } from "../../protocol/worker/worker.ts";
+import type { CurrentJob, SlotWork } from "../../protocol/worker/worker.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import type { JobInquiry, PendingRequest } from "../core/jobs/job_question.ts";
@@ -76,6 +76,10 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly observe?: (effect: JobEffect) => void;
   /** Publishes the status of each slot to the room. */
   readonly status: (slots: readonly SlotWork[]) => void;
+  /** How many runs may continue without a GPU. Default: none. */
+  readonly cpuSlotCount?: number;
+  /** Publishes the runs in CPU slots to the room. */
+  readonly cpuJobs?: (jobs: readonly CurrentJob[]) => void;
   /** Called after every step with the time when each slot is expected to be free. */
   readonly expect?: (freeAt: readonly (Instant | undefined)[]) => void;
 }
@@ -171,8 +175,8 @@ export class JobService {
   async recover(): Promise<void> {
     const { clock, gpus, log } = this.#options;
     await this.#cache.refresh();
-    await this.#bench.takeUp();
     const { left, unreadable } = await findStoredJobs(this.#archive, clock, log, gpus);
+    await this.#bench.takeUp(left);
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });
@@ -325,6 +329,10 @@ export class JobService {
         return this.#bench.end(effect.jobId, effect.how);
       case "status":
         return status(effect.slots);
+      case "left_gpu":
+        return this.#bench.leftGpu(this.#store.folderOf(effect.jobId));
+      case "cpu_jobs":
+        return this.#options.cpuJobs?.(effect.jobs);
       case "drained":
         return this.#drained.resolve();
       case "wake":

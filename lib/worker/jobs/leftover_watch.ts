@@ -86,6 +86,21 @@ export class LeftoverWatch {
     if (holder !== undefined) await this.#obstruct(jobId, run, holder, check);
   }
 
+  /** Describes what the run whose trainer is `pid` still uses of its GPUs after `waitMs`, if anything. */
+  async gpuHolderOf(
+    { jobId, run }: Pick<JobFolder, "jobId" | "run">,
+    pid: number,
+    waitMs: number | undefined,
+  ): Promise<string | undefined> {
+    const { gpus = [] } = this.#options;
+    const plan = gpus.length === 0 ? undefined : await run.plan();
+    if (plan === undefined) return undefined;
+    const trainerPid = plan.warm_pid ?? pid;
+    const ended = { trainerPid, usedBeforeMb: plan.gpu_memory_used_mb, waitMs };
+    const holders = slotsIn(plan, gpus).map((slot) => gpus[slot]?.holderOf(jobId, ended));
+    return (await Promise.all(holders)).find((holder) => holder !== undefined);
+  }
+
   stop(): void {
     this.#stopped.abort();
   }
@@ -141,13 +156,8 @@ export class LeftoverWatch {
       return `${who} of ${jobId} survived SIGKILL and may still be using the GPU; check ps -g ` +
         `${pid} on the worker`;
     }
-    const { gpus = [] } = this.#options;
-    const plan = await run.plan();
-    if (plan === undefined) return undefined;
-    const trainerPid = plan.warm_pid ?? pid;
-    const ended = { trainerPid, usedBeforeMb: plan.gpu_memory_used_mb, waitMs };
-    const holders = slotsIn(plan, gpus).map((slot) => gpus[slot]?.holderOf(jobId, ended));
-    return (await Promise.all(holders)).find((holder) => holder !== undefined);
+    // The memory that is now in use there belongs to the next job.
+    return run.hasMark("on_cpu") ? undefined : await this.gpuHolderOf({ jobId, run }, pid, waitMs);
   }
 }
 

@@ -114,6 +114,11 @@ export class WarmSlot {
     return this.#running !== undefined || isPaused ? "blocked" : "absent";
   }
 
+  /** Whether it has a standby, or the process of the job with that {@linkcode WarmJob.id}. */
+  hasProcessFor(job: string): boolean {
+    return this.#running !== undefined && (this.#running.isStandby || this.#job?.id === job);
+  }
+
   /** Starts a standby for predictions with these programs and GPUs, unless the slot is in use. */
   startStandby(executables: Executables): Promise<void> {
     return this.#tidy(async () => {

@@ -129,10 +129,13 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
       const { jobId: job_id, owner, spec: { run_name } } = effect;
       const facts = {
         person: personOf(owner),
-        gpus: effect.slots.length,
+        gpus: Math.max(1, effect.slots.length),
         is_high: this.#wasHigh(job_id),
       };
       this.#step({ type: "job_started", run: { job_id, run_name, ...facts } });
+      if (effect.slots.length === 0) this.#step({ type: "job_left_gpu", jobId: job_id });
+    } else if (effect.type === "left_gpu") {
+      this.#step({ type: "job_left_gpu", jobId: effect.jobId });
     } else if (effect.type === "note" && isVerdict(effect.event)) {
       const { job_id: jobId, type } = effect.event;
       this.#step({ type: "job_ended", jobId, state: STATES[type] });

@@ -3,7 +3,6 @@
  * and logs are read from files, so reading can resume after a restart.
  */
 
-import { join } from "node:path";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type {
   PrintedLine,
@@ -12,27 +11,28 @@ import type {
   RunPlan,
   StopRequest,
 } from "../../files/jobs/run_folder.ts";
+import { pause } from "../../os/pause.ts";
 import { variableKey, type Variables, withVariables } from "../../os/platform/environment.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { bootId, isSafeToSignal, type ProcessIdentity } from "../../os/process_identity.ts";
-import { selfCommand } from "../../os/self_command.ts";
 import { INHERITED, isInherited } from "../../sleap/runner/inherited_variable.ts";
 import type { EnvironmentPlan, RunnerCommand } from "../../sleap/runner/runner_command.ts";
 import type { EpochRow } from "../../sleap/runner/training_log.ts";
 import { JournalFollower } from "./journal_follower.ts";
 import { LogFollower } from "./log_follower.ts";
+import { superviseOnce, type SupervisorPool } from "./supervisor_process.ts";
 
 /** Polling interval for the output. Polling also works on file systems without notifications. */
 const POLL_MS = 50;
 /** The training log is read once in this many polls. */
 const POLLS_PER_LOG_READ = 4;
+/** A known trainer's ID is read again once in this many polls. */
+const POLLS_PER_TRAINER_READ = 20;
 /** Polling interval for the exit of an adopted supervisor. */
 const SUPERVISOR_POLL_MS = 1_000;
 /** Timeout for a supervisor to start its trainer. A machine that is low on memory is slow. */
 const START_MS = 60_000;
-/** The supervisor's entry point when run from source. The binary uses a subcommand instead. */
-const SUPERVISOR_PROGRAM = join("lib", "worker", "trainer", "supervisor_program.ts");
 /** The variables that the supervisor inherits: a trainer's, and those that Deno needs. */
 const INHERITED_BY_SUPERVISOR = [...INHERITED, "DENO_DIR"];
 
@@ -51,6 +51,8 @@ export interface JobProcessOptions {
   /** The candidate log paths of each stage. The first that exists is followed. */
   readonly logs: readonly (readonly string[])[];
   readonly handlers: JobProcessHandlers;
+  /** If absent, a new run's supervisor exits with it. */
+  readonly supervisors?: SupervisorPool | undefined;
 }
 
 /** Builds the supervisor's plan, with the environment resolved. Unset variables are omitted. */
@@ -73,9 +75,8 @@ export class JobProcess {
   readonly #journal: JournalFollower;
   readonly #log: LogFollower;
   readonly #left = Promise.withResolvers<void>();
-  /** Resolves when the supervisor is gone. */
+  /** Resolves when the supervisor has finished with the run, or is gone. */
   readonly #supervisorGone: Promise<void>;
-  #timer: ReturnType<typeof setTimeout> | undefined;
   #trainer: ProcessIdentity | undefined;
 
   private constructor(
@@ -106,27 +107,21 @@ export class JobProcess {
     options: JobProcessOptions,
   ): Promise<JobProcess> {
     await options.folder.create(plan);
-    const { executable, leading } = selfCommand(SUPERVISOR_PROGRAM);
-    const supervisor = new Deno.Command(executable, {
-      args: [...leading, "trainer-supervisor", "--run", options.folder.path],
-      cwd: options.folder.path,
-      clearEnv: true,
-      env: jobVariables({ inherit: INHERITED_BY_SUPERVISOR, set: {} }, Deno.env.toObject()),
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-      // Its own session, so that it survives our exit and a Ctrl-C in our terminal.
-      detached: true,
-    }).spawn();
+    const environment = jobVariables(
+      { inherit: INHERITED_BY_SUPERVISOR, set: {} },
+      Deno.env.toObject(),
+    );
+    const supervisor = await options.supervisors?.supervise(options.folder, environment) ??
+      superviseOnce(options.folder, environment);
     return new JobProcess(options, { outputBytes: 0, rows: 0 }, async (left) => {
       const late = setTimeout(async () => {
         if (await options.folder.trainer() === undefined) signalGroup(supervisor.pid, "SIGKILL");
       }, START_MS);
       left.then(() => {
         clearTimeout(late);
-        supervisor.unref();
+        supervisor.leave();
       });
-      await supervisor.status;
+      await supervisor.over;
     });
   }
 
@@ -174,15 +169,17 @@ export class JobProcess {
     const { folder } = this.#options;
     let isGone = false;
     let isLeft = false;
-    this.#supervisorGone.then(() => isGone = true);
-    this.#left.promise.then(() => isLeft = true);
+    // Racing these promises in each poll would keep a reaction per poll until the run ends.
+    const woken = new AbortController();
+    this.#supervisorGone.then(() => isGone = true).then(() => woken.abort());
+    this.#left.promise.then(() => isLeft = true).then(() => woken.abort());
     using _seat = await folder.follow();
     try {
       for (let poll = 0;; poll++) {
         // Read the end before the output: no output is written after the end, so none is missed.
-        const end = isGone ? await settled(folder) : await folder.end();
+        const end = isGone ? await settled(folder) : undefined;
         // The supervisor starts another process if the first runs out of GPU memory.
-        if (this.#trainer === undefined || poll % POLLS_PER_LOG_READ === 0) {
+        if (this.#trainer === undefined || isGone || poll % POLLS_PER_TRAINER_READ === 0) {
           await this.#findTrainer();
         }
         if (isLeft) return undefined;
@@ -190,12 +187,9 @@ export class JobProcess {
         if (end !== undefined || poll % POLLS_PER_LOG_READ === 0) this.#log.read();
         if (end !== undefined) {
           this.#log.end();
-          // Wait for the supervisor to exit, so that it does not outlive the job.
-          await this.#supervisorGone;
           return end;
         }
-        await Promise.race([this.#pause(), this.#left.promise, this.#supervisorGone]);
-        clearTimeout(this.#timer);
+        await pause(POLL_MS, woken.signal);
       }
     } catch (error) {
       // A trainer that cannot be monitored must not keep running.
@@ -204,7 +198,6 @@ export class JobProcess {
       throw error;
     } finally {
       this.#left.resolve();
-      clearTimeout(this.#timer);
       this.#journal.close();
       this.#log.close();
     }
@@ -214,10 +207,6 @@ export class JobProcess {
     const known = this.#trainer;
     this.#trainer = await this.#options.folder.trainer() ?? known;
     if (known === undefined && this.#trainer) this.#options.handlers.started(this.#trainer.pid);
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#timer = setTimeout(resolve, POLL_MS));
   }
 }
 

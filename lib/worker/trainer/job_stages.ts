@@ -19,7 +19,7 @@ import {
   retryNotice,
 } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
-import type { OptionalStage } from "../../sleap/runner/runner.ts";
+import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
 import { CLEANUP_FAILED } from "../../sleap/runner/stage_title.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
@@ -31,6 +31,7 @@ const planSchema = z.object({
     executable: z.string(),
     args: z.array(z.string()),
     is_cleanup: z.boolean().optional(),
+    is_cpu_only: z.boolean().optional(),
     optional: z.object({ loss: z.string(), warnings: z.string().optional(), scratch: z.string() })
       .optional(),
     /** Set if the stage trains one of several models. */
@@ -58,8 +59,9 @@ export interface StageOptions {
 const ERROR_LENGTH_MAX = 400;
 
 /**
- * Pause between stages. A signal reaches the stage and us together, but the stage's exit may be
- * seen first. Higher: stages start later; lower: a loaded machine may start one too many.
+ * Pause between stages, while any that is left needs the GPU. A signal reaches the stage and us
+ * together, but the stage's exit may be seen first. Higher: stages start later; lower: a loaded
+ * machine may start one too many.
  */
 const SETTLE_MS = 250;
 
@@ -90,9 +92,12 @@ export async function runStages(
     let exitCode = 0;
     let isOver = false;
     const { stages } = decoded.value;
+    const cpuOnlyFrom = stages.findLastIndex((stage) => !stage.is_cpu_only) + 1;
     for (const [index, stage] of stages.entries()) {
       const { title, is_cleanup: isCleanup, optional, stop_files: stopFiles } = stage;
       if (isOver && !isCleanup) continue;
+      // After a failure, the worker may have to test the GPU.
+      if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
       out(title);
       const { code, signal } = await runStage(stage, output, {
@@ -115,7 +120,9 @@ export async function runStages(
         exitCode = 0;
       }
       const isAnySkippable = stages.slice(index + 1).some((stage) => !stage.is_cleanup);
-      if (isAnySkippable) await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+      if (isAnySkippable && index + 1 < cpuOnlyFrom) {
+        await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+      }
       isOver = exitCode !== 0 || isEnding || isAskedToStop();
     }
     return exitCode;

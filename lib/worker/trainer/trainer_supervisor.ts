@@ -3,15 +3,17 @@
  * supervisor is a separate process that outlives the worker.
  */
 
-import type {
-  PrintedLine,
-  RunEnd,
+import { z } from "zod";
+import {
+  type PrintedLine,
+  type RunEnd,
   RunFolder,
-  RunPlan,
-  StopRequest,
+  type RunPlan,
+  type StopRequest,
 } from "../../files/jobs/run_folder.ts";
 import { systemClock } from "../../os/clock.ts";
 import { explainStartError } from "../../os/executable.ts";
+import { writeTextSync } from "../../os/line_writer.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { bindDescendants, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
@@ -37,16 +39,45 @@ const STRAYS_KILL_AFTER_MS = 2_000;
  * Runs {@linkcode superviseTrainer} and catches repeated termination signals. A scheduler signals
  * every process of its job, including the worker, and the end must still be recorded.
  *
+ * @param takesMore Whether further runs follow, as `supervisor_process.ts` describes.
  * @throws {Error} If the folder cannot be read or written.
  */
-export async function runTrainerSupervisor(folder: RunFolder): Promise<void> {
+export async function runTrainerSupervisor(folder: RunFolder, takesMore = false): Promise<void> {
+  bindDescendants();
+  if (await superviseWithSignals(folder) || !takesMore || !reportIdle()) return;
+  let text = "";
+  for await (const chunk of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {
+    text += chunk;
+    if (!text.endsWith("\n")) continue;
+    const next = new RunFolder(z.string().parse(JSON.parse(text)));
+    text = "";
+    // The last run's folder may be removed.
+    Deno.chdir(next.path);
+    // A read of the standard input is still pending, and would keep this process alive.
+    if (await superviseWithSignals(next) || !reportIdle()) Deno.exit();
+  }
+}
+
+/** Tells the worker that the run is over. Returns false if the worker is gone. */
+function reportIdle(): boolean {
+  try {
+    writeTextSync(Deno.stdout, "\n");
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.BrokenPipe) return false;
+    throw error;
+  }
+}
+
+/** Returns whether a signal came. Between runs, signals end this process as usual. */
+async function superviseWithSignals(folder: RunFolder): Promise<boolean> {
   const asked = new AbortController();
   const end = () => asked.abort();
-  bindDescendants();
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   for (const signal of signals) Deno.addSignalListener(signal, end);
   try {
     await superviseTrainer(folder, asked.signal);
+    return asked.signal.aborted;
   } finally {
     for (const signal of signals) Deno.removeSignalListener(signal, end);
   }
@@ -223,8 +254,7 @@ class SupervisedTrainer {
   #print(stream: PrintedLine["stream"], lines: readonly string[]): void {
     if (lines.length === 0) return;
     const text = lines.map((line) => `${JSON.stringify({ stream, text: line })}\n`).join("");
-    let rest = new TextEncoder().encode(text);
-    while (rest.length > 0) rest = rest.subarray(this.#journal.writeSync(rest));
+    writeTextSync(this.#journal, text);
   }
 
   /** Ends the trainer's remaining children, which would keep its group and its output open. */

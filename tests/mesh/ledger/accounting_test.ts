@@ -57,6 +57,19 @@ Deno.test("a job has one record across restarts, whatever the wall clock does", 
   deepEqual(second.hours(), [3]);
 });
 
+Deno.test("time in a CPU slot is not GPU time, also after a restart", () => {
+  const started = { type: "job_started", run: runRecord(0, 0) } as const;
+  const first = life();
+  first.step(started, 0);
+  first.step({ type: "job_left_gpu", jobId: jobOf("1") }, 2);
+  first.step({ type: "woke" }, 5);
+  const second = life(first.ledger);
+  second.step(started, 10);
+  second.step({ type: "job_ended", jobId: jobOf("1"), state: "done" }, 11);
+  deepEqual(second.hours(), [2]);
+  ok(second.ledger.records.every((record) => !("is_on_cpu" in record)));
+});
+
 const BATCH = jobIdSchema.parse("job-aaaaaaaaaaaa");
 
 function startOfTask(number: number, run = 1): Extract<AccountingInput, { type: "job_started" }> {

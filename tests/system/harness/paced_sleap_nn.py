@@ -3,7 +3,8 @@
 `predict` decodes the video with sleap-io, as sleap-nn does, and turns each picture's brightness into
 points. A model's best.ckpt holds the frames per second. `train` is better the closer its learning
 rate is to 0.01, and fails above 0.5. Both wait while the file `held` exists beside the program,
-and run out of GPU memory if their batch is larger than the file `batch_max` there allows.
+and run out of GPU memory if their batch is larger than the file `batch_max` there allows. Tracking
+obeys the files `held_tracking` and `tracking_rate`. It is called by the same names as in sleap-nn.
 """
 
 import argparse
@@ -11,6 +12,7 @@ import json
 import math
 import sys
 import time
+import types
 from pathlib import Path
 
 import numpy as np
@@ -18,8 +20,8 @@ import sleap_io as sio
 import yaml
 
 
-def wait_while_held():
-    while Path(sys.prefix, "held").exists():
+def wait_while_held(name="held"):
+    while Path(sys.prefix, name).exists():
         time.sleep(0.05)
 
 
@@ -49,7 +51,42 @@ def detect(args):
     return sio.Labels(frames, videos=[video], skeletons=[skeleton], provenance=provenance)
 
 
+def apply_tracking(labels, _config, _progress):
+    wait_while_held("held_tracking")
+    rate = Path(sys.prefix, "tracking_rate")
+    if rate.exists():
+        time.sleep(len(labels) / float(rate.read_text()))
+    # A track ends at each empty frame, so tracking the shards one by one gives other names.
+    tracks = []
+    for frame in labels:
+        tracks = tracks[: len(frame)]
+        for order, instance in enumerate(frame):
+            if order == len(tracks):
+                tracks.append(sio.Track(f"track_{len(labels.tracks)}"))
+                labels.tracks.append(tracks[-1])
+            instance.track = tracks[order]
+    return labels
+
+
+def save_predictions(labels, path):
+    labels.save(path, embed=False)
+
+
+def _run_guarded(work, gui):
+    return work()
+
+
+def _make_rich_progress():
+    return types.SimpleNamespace(stop=lambda: None)
+
+
+def _rich_task_callback(_bar, _title):
+    return None
+
+
 def predict(args):
+    from sleap_nn.inference import predictor, run
+
     is_labels = args.data_path.endswith(".slp")
     if is_labels and args.model_paths:
         allocate(args.batch_size)
@@ -58,18 +95,10 @@ def predict(args):
         labels.provenance = {"model_paths": args.model_paths}
     if args.tracking:
         labels.provenance["tracking_config"] = "by order"
-        # A track ends at each empty frame, so tracking the shards one by one gives other names.
-        tracks = []
-        for frame in labels:
-            tracks = tracks[: len(frame)]
-            for order, instance in enumerate(frame):
-                if order == len(tracks):
-                    tracks.append(sio.Track(f"track_{len(labels.tracks)}"))
-                    labels.tracks.append(tracks[-1])
-                instance.track = tracks[order]
+        labels = predictor.apply_tracking(labels, None, None)
     if args.no_empty_frames:
         labels.clean(frames=True, skeletons=False)
-    labels.save(args.o, embed=False)
+    run.save_predictions(labels, args.o)
 
 
 def train(args, words):

@@ -34,6 +34,10 @@ export async function installPacedSleapNn(
     "base.pth": await packagesOf(base),
     "sleap_nn/__init__.py": "",
     "sleap_nn/cli.py": SOURCE,
+    "sleap_nn/inference/__init__.py": "",
+    "sleap_nn/inference/predictor.py": "from sleap_nn.cli import apply_tracking\n",
+    "sleap_nn/inference/provenance.py": "",
+    "sleap_nn/inference/run.py": "from sleap_nn.cli import save_predictions\n",
     [`sleap_nn-${version}.dist-info/METADATA`]: "",
     // These hide the real packages, whose import takes many seconds.
     ...Object.fromEntries(
@@ -51,9 +55,15 @@ export async function installPacedSleapNn(
   return program;
 }
 
-/** Pauses the stand-in `program` until the result is disposed of. */
-export function holdPaced(program: string): Disposable {
-  const held = join(dirname(dirname(program)), "held");
+/** Makes the stand-in `program` track at that rate. */
+export function paceTracking(program: string, framesPerSecond: number): Promise<void> {
+  const path = join(dirname(dirname(program)), "tracking_rate");
+  return Deno.writeTextFile(path, String(framesPerSecond));
+}
+
+/** Pauses the stand-in `program`, or only one `step` of it, until the result is disposed of. */
+export function holdPaced(program: string, step?: "tracking"): Disposable {
+  const held = join(dirname(dirname(program)), step === undefined ? "held" : `held_${step}`);
   Deno.writeTextFileSync(held, "");
   return { [Symbol.dispose]: () => Deno.removeSync(held) };
 }

@@ -39,7 +39,8 @@ export async function endTrainers(stage: Stage): Promise<void> {
   );
 }
 
-function jobFolders(workers: string): readonly string[] {
+/** Lists the folders of all jobs of all `workers`. */
+export function jobFolders(workers: string): readonly string[] {
   const below = (folder: string) =>
     [...Deno.readDirSync(folder)].map(({ name }) => join(folder, name));
   return below(workers).flatMap((worker) => below(join(worker, "jobs")));

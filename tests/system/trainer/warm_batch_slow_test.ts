@@ -1,10 +1,14 @@
 /** Checks that a worker that keeps sleap-nn loaded predicts exactly as sleap-nn does. */
 
-import { doesNotMatch, match } from "node:assert/strict";
+import { doesNotMatch, equal, match } from "node:assert/strict";
+import { join } from "node:path";
+import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
+import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import { lacks } from "../../requirements.ts";
 import { report, sized } from "../../support/test_size.ts";
 import { awaitStandby, compareBatch } from "../harness/batch_comparison.ts";
 import { PIPELINES, SleapNnLab } from "../harness/sleap_nn_lab.ts";
+import { jobFolders } from "../harness/supervised_run.ts";
 
 // PyTorch rounds differently with another number of threads.
 Deno.env.set("OMP_NUM_THREADS", "1");
@@ -18,13 +22,19 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     ignore: lacks("sleap-nn"),
   }, async () => {
     await using lab = await SleapNnLab.open();
-    const videos = await lab.videos(sized(2, 3), 40);
+    // The last video stays long, so it is tracked after its prediction's process has exited.
+    const videos = await lab.videos(sized(2, 3), 1_000);
+    await lab.videos(videos.length - 1, 40);
     const models: string[] = [];
     for (const head of heads) models.push(await lab.model(head));
     const worker = await lab.addWorkerWithStandby();
     await awaitStandby(worker, 1);
     report(await compareBatch(lab, { videos, models, folder: lab.path("batch"), loop: "shell" }));
     doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
-    match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip2\.mp4",40,40,1,/);
+    match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip1\.mp4",40,40,1,/);
+    const printed = jobFolders(lab.path("home", "workers"))
+      .map((job) => Deno.readTextFileSync(new RunFolder(join(job, "run")).output)).join("");
+    // Each task says so before its last stage, and the long one also before it tracks.
+    equal(printed.split(GPU_UNNEEDED).length - 1, videos.length + 1, printed);
   });
 }

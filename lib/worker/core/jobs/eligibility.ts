@@ -17,6 +17,8 @@ export interface Offer {
   readonly runners: readonly string[];
   /** Number of slots, one per GPU. Defaults to 1. */
   readonly slotCount?: number | undefined;
+  /** How many runs may continue without a GPU. Defaults to 0. */
+  readonly cpuSlotCount?: number | undefined;
   readonly executables: Omit<Executables, "self">;
 }
 

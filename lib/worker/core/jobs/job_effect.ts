@@ -14,7 +14,7 @@ import type {
   JobStopModel,
 } from "../../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../protocol/link/transfer_message.ts";
-import type { SlotWork } from "../../../protocol/worker/worker.ts";
+import type { CurrentJob, SlotWork } from "../../../protocol/worker/worker.ts";
 import type { JobInquiry, PendingFetch, PendingLookup, PendingRequest } from "./job_question.ts";
 
 export type JobEffect =
@@ -102,7 +102,7 @@ export type JobEffect =
   | {
     readonly type: "run";
     readonly jobId: JobId;
-    /** Indexes of the job's slots. */
+    /** Indexes of the job's slots. Empty if it was recovered in a CPU slot. */
     readonly slots: readonly number[];
     readonly owner: JobOwner;
     readonly spec: JobSpec;
@@ -114,6 +114,10 @@ export type JobEffect =
   | { readonly type: "release"; readonly jobId: JobId }
   /** Remove a job that had not started before the restart, but keep its complete uploads. */
   | { readonly type: "dismiss"; readonly jobId: JobId }
+  /** The run continues in a CPU slot. Record that before its GPUs are offered again. */
+  | { readonly type: "left_gpu"; readonly jobId: JobId }
+  /** Publish the runs in CPU slots to the room. */
+  | { readonly type: "cpu_jobs"; readonly jobs: readonly CurrentJob[] }
   /** Publish the status of each slot to the room. */
   | { readonly type: "status"; readonly slots: readonly SlotWork[] }
   /** The drain has finished: no job or client is left to wait for, or the deadline has passed. */

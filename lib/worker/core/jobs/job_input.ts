@@ -81,6 +81,8 @@ export type JobInput =
   }
   /** A notice from the worker for the job's log. */
   | { readonly type: "remarked"; readonly jobId: JobId; readonly text: string }
+  /** Whether a run may give up its GPUs. That is revoked when its trainer ends. */
+  | { readonly type: "gpu_use"; readonly jobId: JobId; readonly isNeeded: boolean }
   /** The job has ended. No further input about it follows. */
   | { readonly type: "ended"; readonly jobId: JobId; readonly verdict: Verdict }
   /** An obstacle to new jobs has appeared or cleared in these slots (default: all). */

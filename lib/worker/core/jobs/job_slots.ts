@@ -4,6 +4,9 @@
  *
  * A multi-GPU job runs in its first slot, the lead. Its other slots stay idle and report the lead's
  * status.
+ *
+ * A run that needs its GPUs no longer moves to a _CPU slot_, which exists only while it has that run.
+ * If there are too many, the run keeps its GPUs until one ends, so CPU work cannot pile up.
  */
 
 import type { JobId, PeerId } from "../../../base/id.ts";
@@ -33,6 +36,7 @@ const RECOVERING: Refused = {
 
 /** A job that holds a slot. */
 interface HeldJob extends JobOwnership {
+  /** Empty in a CPU slot. */
   readonly slots: readonly number[];
   /** The position reached in its trainer's output; absent before the first report. */
   readonly reported?: ReportedOutput | undefined;
@@ -42,22 +46,27 @@ export class JobSlots {
   readonly #emit: JobOutbox;
   readonly #clients: ClientTable;
   readonly #slots: readonly JobSlot[];
+  readonly #cpuSlotCount: number;
+  readonly #cpuSlots = new Map<JobId, JobSlot>();
+  /** The runs that wait for a CPU slot, in order. */
+  readonly #movable = new Set<JobId>();
   readonly #held = new Map<JobId, HeldJob>();
   /** The latest status of each slot. */
-  readonly #statuses = new Map<JobSlot, Extract<SlotEffect, { type: "status" }>>();
+  readonly #statuses = new WeakMap<JobSlot, Extract<SlotEffect, { type: "status" }>>();
   /** The status last published to the room, as JSON. */
   #publishedJson = "";
   /** Jobs from before a restart that have not been adopted yet. */
   #survivors: readonly Survivor[] = [];
 
-  constructor(emit: JobOutbox, clients: ClientTable, count: number) {
+  constructor(emit: JobOutbox, clients: ClientTable, count: number, cpuSlotCount = 0) {
+    this.#cpuSlotCount = cpuSlotCount;
     this.#slots = Array.from({ length: count }, () => new JobSlot());
     this.#emit = emit;
     this.#clients = clients;
   }
 
   get isBusy(): boolean {
-    return this.#slots.some(({ jobId }) => jobId !== undefined);
+    return this.#cpuSlots.size > 0 || this.#slots.some(({ jobId }) => jobId !== undefined);
   }
 
   /** Whether any slot has no job. */
@@ -88,6 +97,7 @@ export class JobSlots {
   /** Applies an input to every slot, or to those in `only`. */
   stepAll(input: SlotInput, now: Instant, only?: readonly number[]): void {
     const steps = this.#slots.filter((_, position) => only?.includes(position) ?? true)
+      .concat(only === undefined ? [...this.#cpuSlots.values()] : [])
       .flatMap((slot) => slot.step(input, now).map((effect) => ({ slot, effect })));
     // Record all statuses first, so that the room gets them in one update.
     for (const { slot, effect } of steps) {
@@ -160,14 +170,37 @@ export class JobSlots {
   adoptNext(now: Instant): boolean {
     for (const survivor of this.#survivors) {
       const free = this.#leads.flatMap(({ jobId }, slot) => jobId === undefined ? [slot] : []);
-      const { slots: own = [] } = survivor;
-      const slots = own.length > 0 ? own : free.slice(0, 1);
-      if (slots.length === 0 || !slots.every((slot) => free.includes(slot))) continue;
+      const { slots: own = [], isOnCpu = false } = survivor;
+      const slots = isOnCpu ? [] : own.length > 0 ? own : free.slice(0, 1);
+      const isFree = slots.length > 0 && slots.every((slot) => free.includes(slot));
+      if (!isOnCpu && !isFree) continue;
       this.#survivors = this.#survivors.filter((other) => other !== survivor);
       this.#adopt(survivor, slots, now);
       return true;
     }
     return false;
+  }
+
+  setGpuUse(jobId: JobId, isNeeded: boolean): void {
+    const hasGpu = this.runningJob(jobId) !== undefined && !this.#cpuSlots.has(jobId);
+    if (hasGpu && !isNeeded) this.#movable.add(jobId);
+    else this.#movable.delete(jobId);
+  }
+
+  /** Frees the GPUs of the runs that do not need them, as far as there are CPU slots. */
+  moveToCpu(now: Instant): void {
+    for (const jobId of this.#movable) {
+      const lead = this.#slotOf(jobId);
+      if (lead === undefined || this.#cpuSlots.size >= this.#cpuSlotCount) return;
+      this.#movable.delete(jobId);
+      this.#held.set(jobId, { ...this.#jobOf(jobId), slots: [] });
+      this.#cpuSlots.set(jobId, lead.successor());
+      this.#log("The job has released its GPU and continues on the CPU", { job_id: jobId });
+      this.#emit({ type: "left_gpu", jobId });
+      // In this order, the room sees the run at all times.
+      this.#publishCpuJobs();
+      this.#step(lead, { type: "moved" }, now);
+    }
   }
 
   end(jobId: JobId, verdict: Verdict, now: Instant): void {
@@ -177,6 +210,8 @@ export class JobSlots {
     this.#log(`Training ended: ${verdict.type}`, { job_id: jobId, ...reason });
     this.step(jobId, { type: "ended", verdict }, now);
     this.#held.delete(jobId);
+    this.#movable.delete(jobId);
+    if (this.#cpuSlots.delete(jobId)) this.#publishCpuJobs();
     this.#emit({ type: "release", jobId });
   }
 
@@ -192,6 +227,10 @@ export class JobSlots {
   #adopt(survivor: Survivor, slots: readonly number[], now: Instant): void {
     const { jobId, owner, spec, sequence, startedAt, told: reported } = survivor;
     this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots, reported });
+    if (slots.length === 0) {
+      this.#cpuSlots.set(jobId, new JobSlot());
+      this.#publishCpuJobs();
+    }
     this.#emit({ type: "take_up", jobId, slots });
     const adopted = { client: owner.client_id, jobId, spec, sequence, startedAt: startedAt ?? now };
     this.step(jobId, { type: "adopted", ...adopted }, now);
@@ -213,7 +252,7 @@ export class JobSlots {
 
   #slotOf(jobId: JobId): JobSlot | undefined {
     const [first] = this.#held.get(jobId)?.slots ?? [];
-    return first === undefined ? undefined : this.#slots[first];
+    return first === undefined ? this.#cpuSlots.get(jobId) : this.#slots[first];
   }
 
   #step(slot: JobSlot, input: SlotInput, now: Instant): void {
@@ -267,6 +306,12 @@ export class JobSlots {
     const reported = JSON.stringify(slots);
     if (reported !== this.#publishedJson) this.#emit({ type: "status", slots });
     this.#publishedJson = reported;
+  }
+
+  #publishCpuJobs(): void {
+    const jobs = [...this.#cpuSlots.keys()]
+      .map((job_id) => ({ job_id, ...this.#jobOf(job_id).owner }));
+    this.#emit({ type: "cpu_jobs", jobs });
   }
 
   #jobOf(jobId: JobId): HeldJob {

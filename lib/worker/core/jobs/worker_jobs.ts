@@ -49,7 +49,7 @@ export class WorkerJobs {
   constructor({ offer, serveMs = SERVE_MS }: WorkerJobsOptions) {
     const emit = (effect: JobEffect) => void this.#effects.push(effect);
     const clients = new ClientTable(emit);
-    const slots = new JobSlots(emit, clients, offer.slotCount ?? 1);
+    const slots = new JobSlots(emit, clients, offer.slotCount ?? 1, offer.cpuSlotCount);
     this.#clients = clients;
     this.#slots = slots;
     this.#inquiries = new JobInquiries({ emit, clients, slots, offer });
@@ -101,6 +101,8 @@ export class WorkerJobs {
       case "printed":
       case "epoch_ended":
         return this.#slots.reportOutput(input.jobId, input, input.reported, now);
+      case "gpu_use":
+        return this.#slots.setGpuUse(input.jobId, input.isNeeded);
       case "ended":
         return this.#slots.end(input.jobId, input.verdict, now);
       case "obstructed":
@@ -237,11 +239,12 @@ export class WorkerJobs {
     this.#effects.push({ type: "receive", linkId, jobId: job_id, ...files });
   }
 
-  /** Adopts the recovered jobs whose slots are free, and advances the drain. */
+  /** Adopts the recovered jobs whose slots are free, fills the CPU slots, and advances the drain. */
   #reconcile(now: Instant): void {
     while (!this.#isStopping && this.#slots.adoptNext(now)) {
       this.#slots.cancelRevoked(this.#isRevoked, now);
     }
+    this.#slots.moveToCpu(now);
     this.#drain.reconcile({
       isBusy: this.#slots.isBusy,
       mayWantResults: this.#clients.mayWantResults,

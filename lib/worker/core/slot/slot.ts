@@ -74,6 +74,13 @@ export class JobSlot {
     return obstacle === undefined ? undefined : { code: "closed", reason: obstacle };
   }
 
+  /** Returns a new slot that continues the running job. `moved` must follow, and frees this one. */
+  successor(): JobSlot {
+    const slot = new JobSlot();
+    [slot.#state, slot.#closed] = [this.#state, this.#closed];
+    return slot;
+  }
+
   /** Applies one input and returns the effects to perform, in order. */
   step(input: SlotInput, now: Instant): SlotEffect[] {
     this.#expire(now);
@@ -114,6 +121,8 @@ export class JobSlot {
         return this.#remark(input.text);
       case "ended":
         return this.#end(input.verdict, now);
+      case "moved":
+        return this.#free();
       case "obstructed":
         return this.#obstruct(input.by, input.reason);
       case "cleared":

@@ -59,6 +59,8 @@ export type SlotInput =
   /** A notice from the worker for the job's log. */
   | { readonly type: "remarked"; readonly text: string }
   | { readonly type: "ended"; readonly verdict: Verdict }
+  /** The running job continues in the slot's successor. */
+  | { readonly type: "moved" }
   /** Blocks new leases for now, for example while a stray process holds the GPU. */
   | { readonly type: "obstructed"; readonly by: SlotObstacle; readonly reason: string }
   /** Removes an obstacle. */

@@ -52,8 +52,8 @@ export class WorkerScene {
   /** The latest effect that requested a disk operation. */
   asked: Extract<JobEffect, { type: "examine" | "look_up" | "list_results" }> | undefined;
 
-  constructor(slotCount = 1) {
-    const offer = { runners: ["demo"], executables: { programs: {} }, slotCount };
+  constructor(slotCount = 1, cpuSlotCount = 0) {
+    const offer = { runners: ["demo"], executables: { programs: {} }, slotCount, cpuSlotCount };
     this.#jobs = new WorkerJobs({ offer, serveMs: SERVE_MS });
   }
 
@@ -145,10 +145,13 @@ function line(effect: JobEffect): string {
       );
       return `status ${slots.join(", ")}`;
     }
+    case "cpu_jobs":
+      return ["cpu_jobs", ...effect.jobs.map(({ job_id }) => job_id)].join(" ");
     case "wake":
       return `wake ${effect.at}`;
     case "prepare":
     case "take_up":
+    case "left_gpu":
     case "discard":
     case "release":
     case "dismiss":

@@ -1,0 +1,71 @@
+/** Tests that tracking leaves the GPU to the next task, also across a restart of the worker. */
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { z } from "zod";
+import { lacks } from "../requirements.ts";
+import { eventually } from "./harness/condition.ts";
+import { onLaptop, said, STEP_MS } from "./harness/failover_scene.ts";
+import {
+  holdPaced,
+  installPacedSleapNn,
+  pacedModel,
+  pythonOutput,
+} from "./harness/paced_sleap_nn.ts";
+import { endsWith, onStage } from "./harness/stage.ts";
+
+const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
+const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
+const rowsSchema = z.array(z.looseObject({ job_id: z.string(), state: z.string() }));
+
+Deno.test("e2e: a task that tracks holds no GPU, survives a restart, and can be cancelled", {
+  ignore: lacks("sleap-io") || Deno.build.os !== "linux",
+}, () =>
+  onStage("auto", async (stage) => {
+    const path = (name: string) => join(stage.folder, name);
+    const ask = async (...args: string[]) => {
+      const command = onLaptop(stage, ...args);
+      await endsWith(command, 0, STEP_MS);
+      return command.lines.at(-1) ?? {};
+    };
+    const program = await installPacedSleapNn(stage.folder, PYTHON);
+    const trainer = ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"];
+    const worker = await stage.worker("gpu", trainer);
+    await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "3", "1000");
+    const model = await pacedModel(stage.folder, 1e9);
+    const options = ["--data_path", path("clip1.mp4"), "--model_paths", model, "--tracking"];
+    await pythonOutput(program, "predict", ...options, "-o", path("direct.slp"));
+
+    const held = holdPaced(program, "tracking");
+    const videos = ["clip1.mp4", "clip2.mp4", "clip3.mp4"].map(path);
+    const job = ["--model", model, "--tracking", "--export", "csv", "--output", stage.results];
+    const track = onLaptop(stage, "track", ...videos, ...job);
+    const jobId = String((await said(track, "submitted"))["job_id"]);
+    await said(track, "started");
+    const states = async () =>
+      rowsSchema.parse((await ask("jobs", jobId))["jobs"])
+        .toSorted((one, other) => one.job_id.localeCompare(other.job_id)).map(({ state }) => state);
+    const overlaps = () =>
+      eventually("two running tasks on one GPU", async () => {
+        const now = await states();
+        ok(!now.includes("failed"), track.text.stdout);
+        return (now[0] === "running" && now[1] === "running") || undefined;
+      }, STEP_MS);
+    await overlaps();
+
+    worker.program.signal("SIGKILL");
+    await worker.program.exited(STEP_MS);
+    await stage.worker("gpu", trainer);
+    await overlaps();
+    const status = await endsWith(stage.lab.start(["status"]), 0, STEP_MS);
+    match(status.stdout, /\d tasks? finishing on the CPU/);
+    await ask("cancel", `${jobId}t2`);
+    held[Symbol.dispose]();
+    await track.exited(STEP_MS);
+
+    deepEqual(await states(), ["succeeded", "cancelled", "succeeded"]);
+    const dump = (file: string) => pythonOutput(PYTHON, ANIMALS, "dump", file);
+    equal(await dump(join(stage.results, "clip1.predictions.slp")), await dump(path("direct.slp")));
+    // No task has run twice.
+    equal(z.array(z.unknown()).parse((await ask("history"))["jobs"]).length, 3);
+  }));
