@@ -1,11 +1,9 @@
 /** Measures a large batch on two workers, from submission to the last download. Linux only. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
-import { bundleArguments } from "../../lib/base/bundled.ts";
 import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import { TASKS_MAX } from "../../lib/protocol/job/task.ts";
@@ -14,6 +12,7 @@ import { processesOf } from "../../tests/system/harness/process_table.ts";
 import { endsWith, Stage } from "../../tests/system/harness/stage.ts";
 import { Workload } from "../../tests/system/harness/workload.ts";
 import type { Bench, Measurement } from "./bench.ts";
+import { installBundle } from "./lab/bundles.ts";
 import { ProcessMeter } from "./lab/process_meter.ts";
 import { childrenProcessorMs } from "./lab/processor_time.ts";
 
@@ -45,17 +44,6 @@ export const bench: Bench = {
     }
   },
 };
-
-/** Returns a program that starts the bundle as the npm and Python packages do. */
-async function installBundle(stack: AsyncDisposableStack): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bundle-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const [bundle, program] = [join(folder, "bundle"), join(folder, "sleap-rtc")];
-  execFileSync(Deno.execPath(), ["task", "--quiet", "bundle", bundle]);
-  const command = [Deno.execPath(), ...bundleArguments(bundle)].map((word) => `'${word}'`);
-  await Deno.writeTextFile(program, `#!/bin/sh\nexec ${command.join(" ")} "$@"\n`, { mode: 0o755 });
-  return program;
-}
 
 async function* study(videos: number, bin: string): AsyncGenerator<Measurement> {
   await using stack = new AsyncDisposableStack();

@@ -1,15 +1,18 @@
 /** Measures the cost per task on the laptop and the worker, and whether it grows with the batch. */
 
 import { join, resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
-import { MINUTE_MS } from "../../lib/base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { median, p95, rounded } from "../../tests/support/statistics.ts";
 import { eventually } from "../../tests/system/harness/condition.ts";
 import { onLaptop } from "../../tests/system/harness/failover_scene.ts";
+import { processesOf, type ProcessRow } from "../../tests/system/harness/process_table.ts";
 import { endsWith, Stage } from "../../tests/system/harness/stage.ts";
 import { Workload } from "../../tests/system/harness/workload.ts";
 import type { Bench } from "./bench.ts";
 import { ProcessMeter } from "./lab/process_meter.ts";
+import { childrenProcessorMs } from "./lab/processor_time.ts";
 
 const PHASE_MS = 30 * MINUTE_MS;
 
@@ -28,7 +31,7 @@ export const bench: Bench = {
     for (let round = 1; round <= rounds; round++) {
       const all = [];
       for (const tasks of sizes) {
-        const measured = await measure(tasks, bin && resolve(bin));
+        const measured = await measureTasks(tasks, bin && resolve(bin));
         all.push(measured);
         yield { round, ...measured };
       }
@@ -47,12 +50,26 @@ export const bench: Bench = {
   },
 };
 
-async function measure(tasks: number, bin: string | undefined) {
+/** The costs of one batch. */
+export type TaskCosts = Readonly<
+  Record<
+    | "tasks"
+    | `${"laptop" | "worker" | "children" | `${"laptop" | "worker"}_handover`}_cpu_ms_per_task`
+    | `${"laptop" | "worker"}_peak_mb`
+    | `gap_${"p50" | "p95"}_ms`,
+    number
+  >
+>;
+
+/** Runs one batch. The worker's children are its supervisors and the stand-ins. */
+export async function measureTasks(tasks: number, bin: string | undefined): Promise<TaskCosts> {
   await using stack = new AsyncDisposableStack();
   const stage = stack.use(await Stage.open({ bin }));
   const { folder } = stage;
   const workload = await Workload.create(stage, { trainings: 0, videos: tasks });
-  const worker = stack.use(new ProcessMeter((await stage.worker("gpu", workload.trainer)).program));
+  const { program } = await stage.worker("gpu", workload.trainer);
+  const worker = stack.use(new ProcessMeter(program));
+  const childrenStartMs = childrenProcessorMs(program.pid);
   const workerStartMs = worker.cpuMs;
   const output = join(folder, "predictions");
   const track = workload.track((...args) => onLaptop(stage, ...args), "--output", output);
@@ -64,6 +81,13 @@ async function measure(tasks: number, bin: string | undefined) {
   await workload.release();
   await endsWith(track, 0, PHASE_MS);
   await workload.assertPredicted(output);
+  const workerCpuMs = worker.cpuMs - workerStartMs;
+  const isSupervisor = ({ command }: ProcessRow) => command.includes("trainer-supervisor");
+  const isIdle = () => !processesOf(folder).some(isSupervisor) || undefined;
+  await eventually("the exit of the last supervisor", isIdle, PHASE_MS);
+  // Its time is counted once the worker has collected its exit status.
+  await delay(SECOND_MS);
+  const childrenCpuMs = childrenProcessorMs(program.pid) - childrenStartMs;
   const finished = workload.timesMs("finished");
   const gaps = workload.timesMs("started").slice(1).map((at, index) =>
     at - Number(finished[index])
@@ -72,7 +96,8 @@ async function measure(tasks: number, bin: string | undefined) {
     tasks,
     laptop_cpu_ms_per_task: rounded(laptop.cpuMs / tasks),
     laptop_handover_cpu_ms_per_task: rounded(handover.laptop / tasks),
-    worker_cpu_ms_per_task: rounded((worker.cpuMs - workerStartMs) / tasks),
+    worker_cpu_ms_per_task: rounded(workerCpuMs / tasks),
+    children_cpu_ms_per_task: rounded(childrenCpuMs / tasks),
     worker_handover_cpu_ms_per_task: rounded(handover.worker / tasks),
     laptop_peak_mb: rounded(laptop.peakMb),
     worker_peak_mb: rounded(worker.peakMb),

@@ -7,9 +7,9 @@ export function processorMs(pid: number): number {
   return sumOfTimes(pid, 14);
 }
 
-/** The same for the children that this process has waited for: fields 16 and 17. */
-export function childrenProcessorMs(): number {
-  return sumOfTimes(Deno.pid, 16);
+/** The same for the children that a process has waited for: fields 16 and 17. */
+export function childrenProcessorMs(pid = Deno.pid): number {
+  return sumOfTimes(pid, 16);
 }
 
 function sumOfTimes(pid: number, field: number): number {
