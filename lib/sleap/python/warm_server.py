@@ -13,6 +13,7 @@ import gc
 import importlib
 import inspect
 import json
+import mmap
 import os
 import pickle
 import select
@@ -34,6 +35,8 @@ if TYPE_CHECKING:
 # How often an idle server checks that its packages are still the installed ones.
 RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
+# A model's parsed configuration takes some 50 kB. Only the used pages take memory.
+PARSED_BYTES_MAX = 16 * 1024 * 1024
 POLL_S = 0.01
 PR_SET_PDEATHSIG = 1
 STREAMS = (1, 2)
@@ -58,6 +61,9 @@ def preload(modules: list[str]) -> dict[int, bytes]:
     printed: dict[int, bytes] = {}
     postpone_cuda()
     gc.disable()
+    # PyTorch's idle threads otherwise spin, which slows a prediction on the CPU several times
+    # if other work runs beside it.
+    os.environ.setdefault("OMP_WAIT_POLICY", "PASSIVE")
     with captured(1, printed), captured(2, printed):
         for module in modules:
             # Versions differ in their modules. A task that needs a missing one reports that itself.
@@ -75,21 +81,29 @@ def preload(modules: list[str]) -> dict[int, bytes]:
 
 
 def parse_configs_once() -> None:
-    """A prediction parses each model's configuration five times, which is half of a short task."""
+    """A prediction parses each model's configuration five times, which is half of a short task.
+
+    The job's later tasks get the results through shared memory. Forks run one at a time.
+    """
     try:
         from omegaconf import OmegaConf
     except ImportError:
         return
     plain_load = OmegaConf.load
-    parsed: dict[bytes, bytes] = {}
+    store = mmap.mmap(-1, PARSED_BYTES_MAX)
+    store.write(pickle.dumps({}))
 
     def load(file_: Any) -> Any:
         if not isinstance(file_, (str, os.PathLike)):
             return plain_load(file_)
         with open(file_, "rb") as file:
             text = file.read()
+        parsed: dict[bytes, bytes] = pickle.loads(store)
         if text not in parsed:
             parsed[text] = pickle.dumps(plain_load(file_))
+            stored = pickle.dumps(parsed)
+            if len(stored) <= len(store):
+                store[: len(stored)] = stored
         # Each caller gets a copy that it may change.
         return pickle.loads(parsed[text])
 

@@ -26,6 +26,11 @@ const PREDICTION_MODULES = [
   "pytorch_lightning",
   "wandb",
   "av",
+  "av.subtitles.stream",
+  "rich._emoji_codes",
+  "sleap_nn.inference.centroid_convert",
+  "sleap_nn.inference.layers.exported",
+  "torch.utils.serialization",
 ] as const;
 
 /** The additional imports of a training. */

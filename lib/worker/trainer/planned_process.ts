@@ -6,7 +6,7 @@ import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { withVariables } from "../../os/platform/environment.ts";
 import { signalFollowers, signalGroup, startGroup } from "../../os/platform/process_group.ts";
 
-/** Shells and bubblewrap report death by a signal as this value plus the signal's number. */
+/** Shells, bubblewrap and `job-stages` report death by a signal as this value plus the signal's number. */
 export const SIGNAL_EXIT_BASE = 128;
 
 /** A process group started from a plan. */
@@ -38,9 +38,10 @@ export class PlannedProcess {
     this.#isSandboxed = sandbox.length > 0;
     this.stdout = child.stdout;
     this.stderr = child.stderr;
+    const isRelayed = this.#isSandboxed || args.includes("job-stages");
     this.status = child.status.then(({ code, signal }) => ({
       code,
-      signal: signal ?? (this.#isSandboxed ? signalOf(code) : null),
+      signal: signal ?? (isRelayed ? signalOf(code) : null),
     }));
   }
 
@@ -64,7 +65,7 @@ export class PlannedProcess {
   }
 }
 
-/** Decodes the signal from a sandbox's exit code. */
+/** Decodes the signal from such an exit code. */
 function signalOf(code: number): string | null {
   const [name] =
     Object.entries(constants.signals).find(([, number]) => SIGNAL_EXIT_BASE + number === code) ??

@@ -10,6 +10,7 @@ import type { JobId } from "../../../lib/base/id.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
+import { selfPlaces } from "../../../lib/os/self_command.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { WarmSlot } from "../../../lib/worker/jobs/warm_slot.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
@@ -51,6 +52,8 @@ def cli():
             "jobs": os.listdir(".."),
         }, file)
 `;
+/** The first import of the quality stage ends it, since the stand-in writes no real predictions. */
+const PACKAGES = { "sleap_nn/cli.py": CLI, "h5py.py": "raise SystemExit" };
 const resultSchema = z.object({
   import: z.string(),
   is_fork: z.boolean(),
@@ -137,9 +140,9 @@ function test(
   const ignore = Deno.build.os !== "linux" || lacks("python", "bwrap", "user namespaces");
   Deno.test(`warm process: ${what}`, { ignore }, () =>
     withFolder(async (folder) => {
-      const { python, packages } = await pythonWith(folder, { "sleap_nn/cli.py": CLI, ...files });
+      const { python, packages } = await pythonWith(folder, { ...PACKAGES, ...files });
       const sandbox = isSandboxed && await Sandbox.open((name) => Deno.env.get(name), {
-        self: [],
+        self: selfPlaces((name) => Deno.env.get(name)),
         commands: undefined,
         secrets: { folders: [join(folder, "worker")], files: [join(packages, INVITE)] },
       });
@@ -168,7 +171,8 @@ test("only the tasks of one job and owner share it, and each sees only itself", 
     is_input_writable: false,
     jobs: [task(2)],
   });
-  deepEqual(scene.log(task(2)).toSorted(), ["a warning", "begun"]);
+  const printed = new Set(scene.log(task(2)));
+  deepEqual(printed, new Set(["Predicting", "a warning", "begun", "Measuring the quality"]));
   const other = await scene.lab.client(OTHER);
   const ofOtherOwner = await scene.predict(other, task(3));
   equal(isAlive(pid), false);
@@ -269,19 +273,25 @@ test("a task survives a restart of the worker", async (scene) => {
   notEqual((await scene.predict(client, task(2))).import, first.import);
 });
 
-test("a configuration is parsed once for each text, and callers get copies", async (scene) => {
-  await scene.predict(await scene.lab.client(), task(1));
-  ok(scene.log(task(1)).includes("loaded a a b, parsed 2"), scene.log(task(1)).join("\n"));
-}, {
-  files: {
-    "omegaconf.py": `
+test(
+  "a configuration is parsed once for each text and job, and callers get copies",
+  async (scene) => {
+    const client = await scene.lab.client();
+    for (const [id, parsed] of [[task(1), 2], [task(2), 0], [task(1, "b"), 2]] as const) {
+      await scene.predict(client, id);
+      ok(scene.log(id).includes(`loaded a a b, parsed ${parsed}`), scene.log(id).join("\n"));
+    }
+  },
+  {
+    files: {
+      "omegaconf.py": `
 class OmegaConf:
     parsed = 0
     def load(path):
         OmegaConf.parsed += 1
         return [open(path).read()]
 `,
-    "sleap_nn/cli.py": `${CLI}
+      "sleap_nn/cli.py": `${CLI}
 plain_cli = cli
 def cli():
     from omegaconf import OmegaConf
@@ -293,8 +303,9 @@ def cli():
     print("loaded", " ".join(loaded) + ", parsed", OmegaConf.parsed)
     plain_cli()
 `,
+    },
   },
-});
+);
 
 test("tasks start their own Python if the imports fail", async (scene) => {
   const client = await scene.lab.client();
