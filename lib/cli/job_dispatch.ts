@@ -34,6 +34,7 @@ export async function sendJob(
     const { showJob } = await import("./job/shown_job.ts");
     const earlier = prepared.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ?? [];
     using _foreground = earlier.length > 0 ? await inForeground(earlier, io) : undefined;
-    return await showJob(job, { detachment: new Detachment() }, shown, io);
+    const isPrediction = description.kind === "track";
+    return await showJob(job, { detachment: new Detachment(), isPrediction }, shown, io);
   });
 }

@@ -82,7 +82,7 @@ async function countResultPredictions(
 ): Promise<PredictionCount | undefined> {
   const paths = predictionsIn(results);
   if (paths.length === 0) return undefined;
-  const { countForeignPredictions } = await import("../../sleap/labels/foreign_labels.ts");
+  const { countForeignPredictions } = await import("../../sleap/labels/result_reader.ts");
   try {
     return await countForeignPredictions(paths);
   } catch (error) {

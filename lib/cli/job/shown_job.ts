@@ -5,6 +5,7 @@ import type { Job } from "../../api/job.ts";
 import type { JobEnd } from "../../api/view/job_end.ts";
 import type { JobId } from "../../base/id.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import {
   batchFailure,
   batchNotice,
@@ -25,6 +26,8 @@ export interface ShowOptions extends Omit<FollowOptions, "watch" | "watchBatch">
   readonly detachment?: Detachment;
   /** Formats the last line. The default suits a job that has just finished. */
   readonly report?: ResultsReport;
+  /** Set for a prediction, so that the reader of its results starts while it runs. */
+  readonly isPrediction?: boolean;
 }
 
 /**
@@ -34,12 +37,18 @@ export interface ShowOptions extends Omit<FollowOptions, "watch" | "watchBatch">
  */
 export async function showJob(
   job: Job,
-  { detachment, report, ...options }: ShowOptions,
+  { detachment, report, isPrediction, ...options }: ShowOptions,
   given: DisplayFlags,
   io: Io,
 ): Promise<number> {
   const screens = new JobScreens([io], given, detachment);
-  const { watch, watchBatch } = screens;
+  // One reader checks the results, and then counts their animals.
+  await using reader = borrowResultReader();
+  const { watchBatch } = screens;
+  const watch: typeof screens.watch = (event) => {
+    if (isPrediction && event.type === "started") reader.labels.begin();
+    screens.watch(event);
+  };
   const end = await job.follow({ ...options, watch, watchBatch }).finally(() => screens.close())
     .catch((error: unknown) => {
       screens.printError(error, io);

@@ -12,7 +12,7 @@ import { MINUTE_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
 import { type ReviewQuery, type ReviewSource, reviewSourceSchema } from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
-import { joinCounts, type PredictionCount } from "./prediction_summary.ts";
+import type { PredictionCount } from "./prediction_summary.ts";
 import {
   type PoseRange,
   type PoseWindow,
@@ -161,12 +161,6 @@ export class ForeignLabels implements AsyncDisposable {
     if (got.isSpent) await this[Symbol.asyncDispose]();
     throw new LabelsRefused(got.reason);
   }
-}
-
-/** Counts the predictions in all `files` together. */
-export async function countForeignPredictions(files: readonly string[]): Promise<PredictionCount> {
-  await using labels = new ForeignLabels();
-  return joinCounts(await Promise.all(files.map((file) => labels.countPredictions(file))));
 }
 
 /** Starts the thread. `ended` resolves to the reason for its exit. */

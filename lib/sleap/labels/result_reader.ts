@@ -1,6 +1,7 @@
 /** Shares a reader among the tasks of a batch. Starting its thread costs more than the rest of a task. */
 
 import { ForeignLabels } from "./foreign_labels.ts";
+import { joinCounts, type PredictionCount } from "./prediction_summary.ts";
 
 /** One use of a shared reader. The thread ends when the last use is disposed of. */
 export interface ResultReader extends AsyncDisposable {
@@ -26,4 +27,10 @@ export function borrowResultReader(group = "downloads"): ResultReader {
       await reader.labels[Symbol.asyncDispose]();
     },
   };
+}
+
+/** Counts the predictions in all downloaded `files` together. */
+export async function countForeignPredictions(files: readonly string[]): Promise<PredictionCount> {
+  await using reader = borrowResultReader();
+  return joinCounts(await Promise.all(files.map((file) => reader.labels.countPredictions(file))));
 }
