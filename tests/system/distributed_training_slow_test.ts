@@ -30,5 +30,6 @@ Deno.test("e2e: two processes train one model together inside the sandbox", {
 
     const { epochs, files } = trained(output);
     match(output.stdout, /All distributed processes registered. Starting with 2 processes/);
+    match(output.stdout, /Caching the frames in memory/);
     deepEqual([epochs, files.filter(({ path }) => path.endsWith("/best.ckpt")).length], [2, 1]);
   }));
