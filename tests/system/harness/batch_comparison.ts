@@ -40,7 +40,7 @@ export async function compareBatch(
 ): Promise<Record<string, number>> {
   const [loop, job] = [join(folder, "loop"), join(folder, "job")];
   const resultOf = (video: string, where: string) =>
-    join(where, `${basename(video, ".mp4")}.predictions.slp`);
+    join(where, `${videos.length > 1 ? `${basename(video, ".mp4")}.` : ""}predictions.slp`);
   const modelArgs = (flag: string) => [...models.flatMap((model) => [flag, model]), "--tracking"];
   const commands = videos.map((video) => [
     ...["predict", "--data_path", video, "-o", resultOf(video, loop)],
