@@ -4,6 +4,7 @@ import { z } from "zod";
 import { awaitStandby, compareBatch } from "../../tests/system/harness/batch_comparison.ts";
 import { PIPELINES } from "../../tests/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
+import { installBundle } from "./lab/bundles.ts";
 import { openSleapNnLab, pipelinesOf, SLEAP_NN_OPTIONS } from "./lab/sleap_nn_options.ts";
 
 const countSchema = z.coerce.number().int().min(1).max(10_000);
@@ -14,6 +15,7 @@ export const bench: Bench = {
   rounds: 1,
   options: {
     ...SLEAP_NN_OPTIONS,
+    bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
     videos: { value: "N", summary: "Number of videos (default: 20)" },
     frames: { value: "N", summary: "Frames in each (default: 40)" },
     loop: {
@@ -30,7 +32,9 @@ export const bench: Bench = {
     const frames = countSchema.parse(options.get("frames") ?? "40");
     const pipelines = pipelinesOf(options);
     const loop = z.enum(["python", "shell"]).parse(options.get("loop") ?? "python");
-    await using lab = await openSleapNnLab(options);
+    await using stack = new AsyncDisposableStack();
+    const bin = options.get("bin") ?? await installBundle(stack);
+    const lab = stack.use(await openSleapNnLab(new Map([...options, ["bin", bin]])));
     const videos = await lab.videos(count, frames);
     const worker = await lab.addWorkerWithStandby();
     let jobs = 0;

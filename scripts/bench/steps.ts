@@ -1,27 +1,38 @@
-/** Compares the steps of a training on an H.264 video with and without the frame cache. */
+/** Compares the steps of a training on an H.264 video with those in an earlier release. */
 
 import { z } from "zod";
 import { compareCaching } from "../../tests/system/harness/cache_comparison.ts";
+import { SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
-import { openSleapNnLab, SLEAP_NN_OPTIONS } from "./lab/sleap_nn_options.ts";
+import { COMPARED_OPTIONS, comparedPrograms } from "./lab/bundles.ts";
 
-/** Fails unless both trainings give the same weights. */
+const LENGTH = { epochs: 3, steps: 8 };
+
+/** Both get the same configuration. Fails unless they train the same weights. */
 export const bench: Bench = {
-  summary: "Steps of a real training on a video, with and without the frame cache",
+  summary: "Steps of a real training on a video, beside a release without the frame cache",
   rounds: 1,
   options: {
-    ...SLEAP_NN_OPTIONS,
+    ...COMPARED_OPTIONS,
+    "sleap-nn": { value: "PATH", summary: "A real sleap-nn (default: SLEAP_NN)" },
     side: { value: "PIXELS", summary: "The video's width and height (default: 1024)" },
   },
   async *run({ rounds, options }) {
     const side = z.coerce.number().int().min(64).multipleOf(16).parse(
       options.get("side") ?? "1024",
     );
-    await using lab = await openSleapNnLab(options);
-    await lab.addWorkers("gpu");
+    await using stack = new AsyncDisposableStack();
+    const { bin, baseline } = await comparedPrograms(options, stack);
+    const open = async (bin: string) => {
+      const lab = stack.use(await SleapNnLab.open({ sleapNn: options.get("sleap-nn"), bin }));
+      await lab.addWorkers("gpu");
+      return lab;
+    };
+    const [lab, earlier] = [await open(bin), await open(baseline)];
+    const size = { side, ...LENGTH };
     for (let round = 1; round <= rounds; round++) {
-      const size = { side, epochs: 3, steps: 8 };
-      yield { round, ...size, ...await compareCaching(lab, lab.path(`round${round}`), size) };
+      const measured = await compareCaching(lab, lab.path(`round${round}`), size, earlier);
+      yield { round, ...size, ...measured };
     }
   },
 };

@@ -1,4 +1,4 @@
-/** Compares a training that leaves its pipeline to the worker with one that turns caching off. */
+/** Compares a training that leaves its pipeline to the worker with one that does not cache. */
 
 import { deepEqual, equal } from "node:assert/strict";
 import { join } from "node:path";
@@ -24,16 +24,18 @@ export interface CacheComparison {
 /**
  * Trains both as jobs, with one seed, augmentation and shuffling. The step times are sleap-nn's own.
  *
- * @throws {AssertionError} Unless only the first is cached, and their weights are equal.
+ * @param earlier The lab of a release without the cache. Without one, a configuration turns it off.
+ * @throws {AssertionError} Unless only one is cached, and their weights are equal.
  */
 export async function compareCaching(
   lab: SleapNnLab,
   folder: string,
   { side, epochs, steps }: CacheComparison,
+  earlier?: SleapNnLab,
 ): Promise<Record<string, number>> {
   await Deno.mkdir(folder);
   await lab.runPython(PROGRAM, "draw", folder, String(side));
-  const train = async (name: string, pipeline: object) => {
+  const train = async (where: SleapNnLab, name: string, pipeline = {}) => {
     const config = join(folder, `${name}.yaml`);
     const text = JSON.stringify({
       data_config: {
@@ -56,10 +58,12 @@ export async function compareCaching(
     });
     await Deno.writeTextFile(config, text);
     const options = ["--config", config, "--run-name", "model", "--output", join(folder, name)];
-    return await lab.remote("train", join(folder, "labels.slp"), ...options);
+    return await where.remote("train", join(folder, "labels.slp"), ...options);
   };
-  const uncachedMs = await train("uncached", { data_pipeline_fw: "torch_dataset" });
-  const cachedMs = await train("cached", {});
+  const uncachedMs = earlier === undefined
+    ? await train(lab, "uncached", { data_pipeline_fw: "torch_dataset" })
+    : await train(earlier, "uncached");
+  const cachedMs = await train(lab, "cached");
   const models = ["uncached", "cached"].map((name) => join(folder, name, "model"));
   const read = await lab.runPython(PROGRAM, "read", ...models);
   const [uncached, cached] = z.tuple([modelSchema, modelSchema]).parse(JSON.parse(read));
