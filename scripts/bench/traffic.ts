@@ -1,6 +1,6 @@
 /** Compares the signaling server's traffic with the room registry on and off, for the same workload. */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { z } from "zod";
 import { WORKERS_MAX } from "../../lib/base/limits.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
@@ -31,18 +31,24 @@ interface Workload {
   readonly workers: number;
   /** The number of `discover` commands, and of jobs, to run. */
   readonly commands: number;
+  readonly bin: string | undefined;
 }
 
 /** Real workers and commands, with one line for each part of the workload and one for the sum. */
 export const bench: Bench = {
   summary: "Server traffic with the room registry on and off",
   rounds: 5,
-  options: { workers: { value: "N", summary: "Workers in the room (default: 5)" } },
+  options: {
+    workers: { value: "N", summary: "Workers in the room (default: 5)" },
+    bin: { value: "PATH", summary: "An installed program (default: the sources)" },
+  },
   async *run({ rounds, options }) {
     const workers = z.coerce.number().int().min(1).max(WORKERS_MAX)
       .parse(options.get("workers") ?? "5");
-    const off = await runWorkload({ workers, commands: rounds }, false);
-    const on = await runWorkload({ workers, commands: rounds }, true);
+    const bin = options.get("bin");
+    const workload = { workers, commands: rounds, bin: bin && resolve(bin) };
+    const off = await runWorkload(workload, false);
+    const on = await runWorkload(workload, true);
     for (const part of PARTS) {
       yield { part, ...compare(off[part], on[part]) };
     }
@@ -59,12 +65,12 @@ function compare(off: Traffic, on: Traffic): Measurement {
   ]));
 }
 
-async function runWorkload({ workers, commands }: Workload, hasRegistry: boolean) {
+async function runWorkload({ workers, commands, bin }: Workload, hasRegistry: boolean) {
   await using cleanup = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
   cleanup.defer(() => Deno.remove(folder, { recursive: true }));
   const serverEnvironment = { ENABLE_ROOM_REGISTRY: String(hasRegistry) };
-  const lab = await Lab.open(folder, "auto", undefined, { serverEnvironment });
+  const lab = await Lab.open(folder, "auto", bin, { serverEnvironment });
   cleanup.defer(() => lab.close());
   const meter = cleanup.use(await TrafficMeter.open(lab.room.server));
   const start = (line: string, env = {}) =>

@@ -285,6 +285,12 @@ export class Session {
     this.#memory.noteCall(worker, false);
   }
 
+  /** Stops skipping the port of `worker` if a connection to it has just been quick enough. */
+  notePortTime(worker: PeerId, tookMs: number): void {
+    const { callMs } = this.#options.directLimits ?? DIRECT_LIMITS;
+    if (tookMs < callMs) this.#memory.noteCall(worker, true);
+  }
+
   /** The port of `worker`, if this session has reached it and may start a link there. */
   reachedPort(worker: PeerId): PortAddress | undefined {
     return this.#reached.has(worker) ? this.callablePort(worker) : undefined;

@@ -214,7 +214,9 @@ export class WorkerLink {
   }
 
   async #dialPort(message: DirectPortMessage): Promise<LinkBackend | undefined> {
+    const startedAt = systemClock.now();
     const path = await dialPort(message);
+    if (path !== undefined) this.#session.notePortTime(this.worker, systemClock.now() - startedAt);
     this.#session.notePort(this.worker, path !== undefined);
     return path;
   }

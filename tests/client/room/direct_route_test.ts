@@ -173,7 +173,7 @@ Deno.test("workers first: old removals are refreshed with one request, for all c
     ok((scene.file.read()?.checked_minute ?? 0) >= before + 10);
   }));
 
-Deno.test("workers first: a silent port is given up, and then skipped", () =>
+Deno.test("workers first: a silent port is given up, and skipped until it is reached", () =>
   Scene.with(async (scene) => {
     using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const moved = { addresses: ["127.0.0.1"], port: silent.addr.port };
@@ -187,6 +187,18 @@ Deno.test("workers first: a silent port is given up, and then skipped", () =>
     scene.change((room) => ({ ...room, workers: room.workers.map((w) => ({ ...w, missed })) }));
     equal((await scene.discover()).cost[0], 1);
     deepEqual(scene.file.read()?.workers[0]?.missed, missed);
+
+    const session = await scene.open();
+    const worker = scene.file.read()?.admin;
+    ok(worker !== undefined);
+    const options = { ...scene.options, iceServers: [] };
+    await using _link = await WorkerClient.open(worker, {
+      session,
+      backend: scene.backend,
+      options,
+    });
+    await until("the port's recovery", () => scene.file.read()?.workers[0]?.missed === undefined);
+    equal((await scene.discover()).cost[0], 0);
   }));
 
 Deno.test("workers first: a deleted room refuses a client that knows its worker", () =>
