@@ -235,7 +235,7 @@ export class MeshNode {
     if (this.#arrived && server.keepsRegistry) this.#parts.adminDuties.reconcile(now);
     dialler.reconcile(now);
     if (queue.reconcile(now)) server.presenceChanged();
-    if (server.takeUnsentPresence()) this.#sendPresence();
+    if (server.takeUnsentPresence(own)) this.#sendPresence();
     this.#parts.sync.publish(own.entry);
     this.#parts.compaction.reconcile(now);
     const isSuspected = this.#parts.peerListener.takeSuspected();

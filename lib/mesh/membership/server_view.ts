@@ -5,6 +5,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
+import type { Metadata } from "../../protocol/worker/worker.ts";
 
 /** Freshness limits for the server's view. */
 export interface ServerTiming {
@@ -26,6 +27,8 @@ export class ServerView {
   readonly #peers = new Set<PeerId>();
   #keepsRegistry = true;
   #hasUnsentPresence = false;
+  /** The last presence sent since registering, as JSON. */
+  #sentPresence: string | undefined;
 
   constructor(timing: ServerTiming) {
     this.#timing = timing;
@@ -109,6 +112,7 @@ export class ServerView {
     keepsRegistry = true,
   ): void {
     this.#reachable = true;
+    this.#sentPresence = undefined;
     this.#keepsRegistry = keepsRegistry;
     this.adminChanged(adminPeerId, term);
     this.#peers.clear();
@@ -122,12 +126,15 @@ export class ServerView {
 
   /**
    * Whether to send this worker's presence now; true once per change. A change made while unregistered
-   * waits for the next registration, which may already be in flight with an older copy.
+   * waits for the next registration, which may already be in flight with an older copy. Many
+   * changes, such as a job's progress, leave the presence as it was, and are not sent.
    */
-  takeUnsentPresence(): boolean {
+  takeUnsentPresence(own: { readonly presence: Metadata }): boolean {
     if (!this.#reachable || !this.#hasUnsentPresence) return false;
     this.#hasUnsentPresence = false;
-    return true;
+    const before = this.#sentPresence;
+    this.#sentPresence = JSON.stringify(own.presence);
+    return this.#sentPresence !== before;
   }
 
   /** Records a granted claim, or that the admin's socket closed. */
