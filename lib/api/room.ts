@@ -22,7 +22,7 @@ import {
 } from "./connection/job_context.ts";
 import { Job } from "./job.ts";
 import { LocalModels } from "./models/local_models.ts";
-import { listPublished, type PublishedModel } from "./models/published_models.ts";
+import { listPublished, type PublishedModel, requirePublished } from "./models/published_models.ts";
 import type {
   JobStatus,
   PublicJobFilter,
@@ -102,7 +102,7 @@ export class Room implements PublicRoom {
     (await this.list(filter)).map(publicStatus);
 
   readonly models = async ({ project }: PublicModelFilter = {}): Promise<PublicModel[]> => {
-    const published = publishedRows(await this.publishedModels());
+    const published = publishedRows(await listPublished((await this.#open()).keeper));
     return [...(await this.#localModels.list(project)).map(localRow), ...published]
       .toSorted((one, other) => other.trainedAtMs - one.trainedAtMs);
   };
@@ -188,10 +188,10 @@ export class Room implements PublicRoom {
   /**
    * Returns the room's publications.
    *
-   * @throws {Failure} If the room is unreachable.
+   * @throws {Failure} If the room is unreachable, or no worker that would know them is online.
    */
   async publishedModels(): Promise<PublishedModel[]> {
-    return await listPublished((await this.#open()).keeper);
+    return await requirePublished((await this.#open()).keeper);
   }
 
   /**

@@ -8,6 +8,7 @@ import { argument, flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PublicModel } from "../api/public/contract.ts";
+import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import { count } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
@@ -95,7 +96,7 @@ async function list(given: Given, io: Io): Promise<void> {
   const { localRow } = await import("../api/public/model_rows.ts");
   const models = given.local
     ? (await (await openLocalModels(io)).list(project)).map(localRow)
-    : await withRoom(given, io, (room) => room.models({ project })).catch((error: unknown) => {
+    : await withRoom(given, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
       if (!json && (error instanceof Failure || error instanceof ConfigError)) {
         io.err("The room cannot be asked. Add --local to list only this project's models.");
       }
@@ -103,6 +104,16 @@ async function list(given: Given, io: Io): Promise<void> {
     });
   if (json) return io.out(jsonText({ models: models.map(modelJson) }));
   for (const line of modelTableLines(models, io)) io.out(line);
+}
+
+async function askRoom(room: Room, project: string, io: Io): Promise<PublicModel[]> {
+  const models = await room.models({ project });
+  if (models.some(({ published }) => published)) return models;
+  await room.publishedModels().catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    io.err(cleanText(`Published models are not listed. ${error.message}`));
+  });
+  return models;
 }
 
 async function publish(given: Given, io: Io): Promise<void> {

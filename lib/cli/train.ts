@@ -13,6 +13,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { defineCommand } from "./command/command.ts";
+import { shellWord } from "./command/room_hint.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
 import { legacyOption, withLegacy } from "./legacy/option.ts";
@@ -143,7 +144,7 @@ async function saveConfigs(folder: string, given: Given, io: Io): Promise<number
   const { writeDefaultConfigs } = await import("../api/requests/config_export.ts");
   const configs = await writeDefaultConfigs(given, folder);
   const words = [given.file, ...given.moreFiles, ...configs.flatMap((file) => ["--config", file])];
-  const command = words.map((word) => /\s/.test(word) ? `"${word}"` : word).join(" ");
+  const command = words.map(shellWord).join(" ");
   if (given.json) io.out(jsonText({ configs: configs.map((file) => resolve(file)) }));
   else {
     io.out(cleanText(`Saved ${configs.join(" and ")}. After editing, run:`));

@@ -41,6 +41,20 @@ export async function listPublished(keeper: LocalKeeper): Promise<PublishedModel
   );
 }
 
+/**
+ * Returns all publications, for looking one up. An empty list then means that there are none.
+ *
+ * @throws {Failure} If the room is unreachable, or no worker that would know them is online.
+ */
+export async function requirePublished(keeper: LocalKeeper): Promise<PublishedModel[]> {
+  const all = await listPublished(keeper);
+  const { presence } = keeper.scheduler;
+  if (all.length > 0 || presence.workers.some(({ peer_id }) => presence.keepsModels(peer_id))) {
+    return all;
+  }
+  throw new Failure("no_worker", "No worker that stores models is online. Start or update one.");
+}
+
 /** Returns the best publication of each content that a name has. More than one makes it ambiguous. */
 export function contentsOf(name: string, all: readonly PublishedModel[]): PublishedModel[] {
   const named = all.filter(({ model }) => model.name === name);

@@ -34,6 +34,7 @@ import {
   findPublished,
   listPublished,
   type PublishedModel,
+  requirePublished,
   unknownModel,
 } from "./published_models.ts";
 
@@ -117,7 +118,7 @@ export async function withdrawModel(
   text: string,
   { keeper, options }: JobContext,
 ): Promise<PublishedModel> {
-  const all = await listPublished(keeper);
+  const all = await requirePublished(keeper);
   const found = findPublished(text, all) ?? unknownModel(text);
   // The same files may have been published under that name more than once.
   const active = all.filter(({ id, model, state }) =>

@@ -62,7 +62,9 @@ export async function separateModels(
     if (await asUsageError(path, () => isModelFolder(path, modelFiles, mayBeFromGlob))) {
       models.push(path);
     } else if (mayBeFromGlob && /[\\/]models$/.test(parent) && !FOLDER_VIDEO.test(path)) {
-      throw badInput(`${path} is among the models but is not one. Name each model with --model.`);
+      throw badInput(
+        `${path} is among the models but is not one. Use --model latest, or name each folder.`,
+      );
     } else files.push(path);
   }
   if (files.length > 0) return { files, models };

@@ -64,7 +64,7 @@ export async function prepareTracking(
   const { training } = flags;
   if (flags.models.length === 0 && training === undefined && flags.options["tracking"] !== true) {
     throw new UsageError(
-      "No model was given. Add --model FOLDER with a trained model, or use --tracking to " +
+      "No model was given. Add --model FOLDER or --model latest, or use --tracking to " +
         "track existing predictions.",
     );
   }

@@ -19,7 +19,7 @@ import { jobAccess } from "../../protocol/member/job_access.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import { listPublished, publishedInputs } from "../models/published_models.ts";
+import { publishedInputs, requirePublished } from "../models/published_models.ts";
 import {
   downloadedModels,
   expectedModels,
@@ -44,7 +44,7 @@ export async function findTrainingModels(
 ): Promise<TrainingModels> {
   const id = jobOfRunId(given);
   if (isPublicationId(id)) {
-    return publishedInputs(id, await listPublished((await room.open()).keeper), runner);
+    return publishedInputs(id, await requirePublished((await room.open()).keeper), runner);
   }
   const known = await room.store.runs.find(id);
   if (known?.home !== undefined && known.standing === "done") {

@@ -59,7 +59,8 @@ export async function selectModels(
   const more = rivals.length > LISTED_MAX ? ` and ${rivals.length - LISTED_MAX} more` : "";
   throw new InputRefused(
     `These models cannot be used together: ${listed.join(", ")}${more}. ` +
-      "Name one model, or one centroid model and one centered-instance model.",
+      "Name one model, or one centroid model and one centered-instance model. " +
+      "`sleap-rtc models` lists their names.",
   );
 }
 
