@@ -74,12 +74,17 @@ export async function askKeeperSpace(
   return spaces;
 }
 
-/** Returns the sentence with the batch's size. */
-export function batchSizeText({ videos, bytes, isPartial }: BatchSize): string {
+/**
+ * Returns the sentence with the batch's size.
+ *
+ * @param hasModels False if the models come from the workers, and so are not counted.
+ */
+export function batchSizeText({ videos, bytes, isPartial }: BatchSize, hasModels: boolean): string {
+  const models = hasModels ? " and the models" : "";
   const total = formatBytes(bytes.values().reduce((sum, one) => sum + one));
   const inputs = isPartial
-    ? `${count(videos, "labels file")} and the models, without their videos`
-    : `${count(videos, "video")} and the models`;
+    ? `${count(videos, "labels file")}${models}, without their videos`
+    : `${count(videos, "video")}${models}`;
   return `Total size: ${total} (${inputs})`;
 }
 

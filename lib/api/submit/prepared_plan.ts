@@ -120,7 +120,7 @@ export async function prepareBatch(
       const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
       const place = { ...context, outputFolder: first.place.folder };
       const request = buildRequest(description, job, job, place);
-      context.tell(batchSizeText(size));
+      context.tell(batchSizeText(size, job.after === undefined));
       tellKeeping = async (keeper, signal) =>
         context.tell(keepingText(size, await askKeeperSpace(size, request, keeper, signal)));
     }

@@ -55,9 +55,10 @@ for (const [what, size, spaces, expected] of CASES) {
 }
 
 Deno.test("a batch's size includes mounted videos, and says when videos are not counted", () => {
-  equal(batchSizeText(batch(500)), "Total size: 2.0 TB (2000 videos and the models)");
+  equal(batchSizeText(batch(500), true), "Total size: 2.0 TB (2000 videos and the models)");
+  equal(batchSizeText(batch(), false), "Total size: 2.0 TB (2000 videos)");
   equal(
-    batchSizeText({ ...batch(), isPartial: true }),
+    batchSizeText({ ...batch(), isPartial: true }, true),
     "Total size: 2.0 TB (2000 labels files and the models, without their videos)",
   );
 });
