@@ -105,9 +105,10 @@ async function chooseModel(
   const all = !modelNameSchema.safeParse(text).success
     ? []
     : await published().catch((cause: unknown) => {
-      if (
-        own !== undefined || !(cause instanceof Failure || cause instanceof ConfigError)
-      ) throw cause;
+      if (!(cause instanceof Failure || cause instanceof ConfigError)) throw cause;
+      // A model of one's own also runs on older workers, and can wait for one.
+      if (own !== undefined && cause instanceof Failure && cause.kind === "no_worker") return [];
+      if (own !== undefined) throw cause;
       throw new UsageError(
         `The model folder ${text} does not exist, and published models cannot be listed: ${cause.message}`,
         { cause, kind: "bad_input" },

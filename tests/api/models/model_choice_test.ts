@@ -159,6 +159,12 @@ test("an existing path wins, and an unknown name is a bad input even without a r
   });
 });
 
+test("a run name needs no worker that stores models", async (project) => {
+  project.train(FIRST, "a.bottomup.n=22");
+  project.published = new Failure("no_worker", "No worker");
+  equal(await project.choose("flies"), "a.bottomup.n=22");
+});
+
 test("a name that is both a run and a publication must mean the same files", async (project) => {
   const other = publication("flies", "one");
   project.published = [other];
