@@ -37,7 +37,7 @@ class RoomTest(unittest.TestCase):
         self.assertIn("epoch", "\n".join(map(str, self.room.logs(job.id[:9]))).lower())
         self.assertEqual(self.room.rerun(job.id).result(timeout=60).epochs, 3)
         videos = [shutil.copy(LABELS, name) for name in ("b.pkg.slp", "a.pkg.slp")]
-        results = self.room.map(videos, model=model, runner="demo")
+        results = list(self.room.map(videos, model=model, runner="demo"))
         self.assertEqual([result.predictions[0].name[0] for result in results], ["b", "a"])
         summaries = [(one.animals_per_frame, one.tracks, one.missing_parts) for one in results]
         self.assertEqual(summaries, [(1, 0, [])] * 2)
