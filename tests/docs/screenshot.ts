@@ -91,7 +91,7 @@ async function openDashboard(stage: Stage, { page }: DrivenBrowser): Promise<voi
   await page.goto(String(url));
 }
 
-/** Trains the default model on small pictures with short epochs, and tracks a study with it. */
+/** Trains a small model with short epochs, and tracks a study with it. */
 async function shootStudy(stage: Stage, sleapNn: string): Promise<void> {
   const path = (name: string) => join(stage.folder, name);
   const drawing = fileURLToPath(new URL("mouse_study.py", import.meta.url));
@@ -101,7 +101,8 @@ async function shootStudy(stage: Stage, sleapNn: string): Promise<void> {
   await Deno.writeTextFile(
     path("short.yaml"),
     text.replace("per_epoch: 200", "per_epoch: 60").replace("scale: 1 ", "scale: 0.25 ")
-      .replace("sigma: 2.5", "sigma: 1.5").replace(
+      .replace("sigma: 2.5", "sigma: 1.5").replace("filters_rate: 2.0", "filters_rate: 1.5")
+      .replace(
         "augmentations_train: true",
         "augmentations_train: false",
       ),
