@@ -219,6 +219,9 @@ export class SimulatedJobService implements WatchedJobService {
         return later(effect.at - now(), () => this.#push({ type: "woke", slot: effect.slot }));
       case "drained":
         return drained();
+      // Simulated trainers need their GPUs to the end.
+      case "left_gpu":
+      case "cpu_jobs":
       case "log":
         return;
     }

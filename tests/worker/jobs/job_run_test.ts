@@ -38,6 +38,7 @@ for (const [what, end, verdict] of ends) {
           remarked: silent,
           epoch: silent,
           warned: silent,
+          gpuUnneeded: silent,
         },
         from: {
           type: "new",
