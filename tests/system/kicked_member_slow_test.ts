@@ -144,7 +144,10 @@ Deno.test("e2e: workers learn of a removal that the server withholds", () =>
     await using withholding = new WithholdingServer(stage.lab.room.server);
     const args = ["room", "kick", "ann", "--server", withholding.url];
     const { removed, told } = await owner(stage, args, kickedSchema);
-    assert.deepEqual([removed, withholding.asked], [[], 1]);
+    assert.equal(withholding.asked, 1);
+    // The server names nobody, but the owner knows which peers the removal covers.
+    const workers = removed.filter((id) => /^(ann-)?gpu-/.test(id));
+    assert.ok(workers.length === 1 && workers[0]?.startsWith("ann-gpu-"), String(removed));
     assert.ok(told === first?.peerId || told === second?.peerId);
     // The server still admits her, but the workers do not.
     assert.match(failed(await endsWith(running, 7)).message, /owner has revoked this invite/);

@@ -52,6 +52,7 @@ def detect(args):
 
 
 def apply_tracking(labels, _config, _progress):
+    print(f"Tracking {len(labels)} frames", flush=True)
     wait_while_held("held_tracking")
     rate = Path(sys.prefix, "tracking_rate")
     if rate.exists():
