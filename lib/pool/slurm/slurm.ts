@@ -83,7 +83,8 @@ export class Slurm implements Scheduler {
     const read = async (program: string, ...args: string[]) =>
       (await this.#run(program, args)).output;
     const { cpus, partition } = placement;
-    const nodes = ["--all", "--exact", "--noheader", `--partition=${partition}`];
+    // `sinfo` refuses `--all` with a partition, and shows a hidden one that is named.
+    const nodes = ["--exact", "--noheader", `--partition=${partition}`];
     const resources = resourceOptions({
       options,
       environment,
