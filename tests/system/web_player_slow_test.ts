@@ -320,9 +320,13 @@ Deno.test({
         const before = new URL(await link("--link"));
         const shared = await share(ann);
         equal(new URL(shared.at("/")).hash, before.hash);
-        await page.goto(shared.at(`${batch}t1`));
-        await goTo(70);
-        await seesFrame(70);
+        // Each seek competes with the loading of the video.
+        for (const frame of [70, 29, 41, 99]) {
+          await page.goto("about:blank");
+          await page.goto(shared.at(`${batch}t1`));
+          await goTo(frame);
+          await seesFrame(frame);
+        }
         const after = await link("--revoke-link");
         notEqual(new URL(after).hash, before.hash);
         equal(await shared.status("GET", id), 401);

@@ -5,7 +5,7 @@
  */
 
 import type { RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { fetchAnswer, jobUrl } from "./api.ts";
 import { evenTimes, frameStartingAt, seekTime } from "./frame_times.ts";
 import type { PagePredictions } from "./job_model.ts";
@@ -64,7 +64,8 @@ export function usePlayback(id: string, predictions: PagePredictions, speed: num
     setPlace({ frame: to });
   };
 
-  useEffect(() => {
+  // A deferred effect would undo a seek that is made just as the video loads.
+  useLayoutEffect(() => {
     show(position);
     const element = video.current;
     if (picture === undefined || element === null) return undefined;
@@ -78,6 +79,12 @@ export function usePlayback(id: string, predictions: PagePredictions, speed: num
       );
       request = element.requestVideoFrameCallback(present);
     });
+    // The first frame may be reported before it can be copied, and a paused video reports no other.
+    element.addEventListener("seeked", () => {
+      if (!element.paused || element.seeking) return;
+      paint(canvas.current, element);
+      setPlace(({ frame, sought }) => ({ frame: sought ?? frame }));
+    }, { signal });
     element.addEventListener("ended", () => setPlaying(false), { signal });
     return () => {
       listening.abort();
