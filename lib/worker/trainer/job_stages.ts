@@ -93,13 +93,16 @@ export async function runStages(
     let isOver = false;
     const { stages } = decoded.value;
     const cpuOnlyFrom = stages.findLastIndex((stage) => !stage.is_cpu_only) + 1;
+    // A job of one step does not announce it. A stage whose loss is only logged is no further step.
+    const isOneStep = stages.length > 1 &&
+      stages.slice(1).every(({ optional }) => optional && optional.warnings === undefined);
     for (const [index, stage] of stages.entries()) {
       const { title, is_cleanup: isCleanup, optional, stop_files: stopFiles } = stage;
       if (isOver && !isCleanup) continue;
       // After a failure, the worker may have to test the GPU.
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
-      out(title);
+      if (index > 0 || !isOneStep) out(title);
       const { code, signal } = await runStage(stage, output, {
         stopLimitMs,
         isRetry: isRetry && index === 0,

@@ -172,7 +172,7 @@ test("only the tasks of one job and owner share it, and each sees only itself", 
     jobs: [task(2)],
   });
   const printed = new Set(scene.log(task(2)));
-  deepEqual(printed, new Set(["Predicting", "a warning", "begun", "Measuring the quality"]));
+  deepEqual(printed, new Set(["a warning", "begun", "Measuring the quality"]));
   const other = await scene.lab.client(OTHER);
   const ofOtherOwner = await scene.predict(other, task(3));
   equal(isAlive(pid), false);

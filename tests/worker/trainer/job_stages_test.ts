@@ -31,6 +31,9 @@ async function planOf(folder: string, scripts: readonly string[]): Promise<strin
       ...script.endsWith("# optional") && {
         optional: { loss: "No table", warnings: `${folder}/warnings`, scratch: `${folder}/half` },
       },
+      ...script.endsWith("# measure") && {
+        optional: { loss: "Not measured", scratch: `${folder}/half` },
+      },
     };
   });
   const plan = join(folder, "stages.json");
@@ -98,6 +101,16 @@ for (const [what, scripts, code, left] of runs) {
     match(lines.join(), /^Stage 1/);
   });
 }
+
+test("a job's only step has no title in the log", async (folder) => {
+  const titlesOf = async (scripts: string[]) => {
+    const lines: string[] = [];
+    await runStages(await planOf(folder, scripts), { ...SILENT, out: (line) => lines.push(line) });
+    return lines.length;
+  };
+  equal(await titlesOf(["exit 3", "true # measure"]), 0);
+  equal(await titlesOf(["exit 3", "true # optional", "true # measure"]), 1);
+});
 
 test("the warning says what is missing and how its stage ended", async (folder) => {
   const plan = await planOf(folder, ["kill -KILL $$ # optional", "exit 3 # optional"]);
