@@ -67,8 +67,8 @@ const PLANTED: Record<number, Planted[]> = {
     [
       "a task starts before its keeper has the results",
       "keeper/core/task_decision.ts",
-      ".filter(({ copies }) => copies.includes(self))",
-      "",
+      ".find(({ copies }) => copies.includes(self))",
+      ".at(0)",
     ],
   ],
   4: [
