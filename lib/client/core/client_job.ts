@@ -19,11 +19,11 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import type { JobEvent, JobFromClient } from "../../protocol/link/job_message.ts";
+import { type JobEvent, type JobFromClient, NOT_STARTED_REASON } from "../../protocol/link/job_message.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "./client_effect.ts";
 import type { ClientJobInput } from "./client_input.ts";
 import type { ClientActivity, JobStage } from "./client_state.ts";
-import { ANSWER_MS, ATTEMPT_EVERY_MS, OFFER_MS, START_ANSWER_MS } from "./client_timing.ts";
+import { ANSWER_MS, ATTEMPT_EVERY_MS, EARLY_FOLLOW_MS, OFFER_MS, START_ANSWER_MS } from "./client_timing.ts";
 import type { JobOperation } from "./job_operation.ts";
 import {
   type Answer,
@@ -178,6 +178,10 @@ export class ClientJob {
       case "job_follow":
       case "job_cancel":
       case "job_stop":
+        // A keeper records a run, and so tells its followers, just before it starts it.
+        if (this.#options.aim.type === "follow" && refusal.reason === NOT_STARTED_REASON) {
+          return this.#wait({ name: "early", until: now + EARLY_FOLLOW_MS });
+        }
         if (this.#stage !== "starting") {
           return this.#endUnserved(followRefusalFailure(refusal, activity.question.type));
         }
@@ -201,6 +205,9 @@ export class ClientJob {
   #onJobEvent(event: JobEvent, now: Instant): void {
     const { aim, state } = this.#options;
     const activity = this.#activity;
+    // A reused link may still be subscribed to the job. The events that count follow the answer.
+    if (activity.name === "asking" && activity.question.type !== "job_start") return;
+    if (activity.name === "early") return;
     try {
       state.apply(event);
     } catch (error) {
@@ -233,6 +240,8 @@ export class ClientJob {
     switch (activity.name) {
       case "away":
         return this.#link();
+      case "early":
+        return this.#resume(this.#stage, now);
       case "leaving":
         return this.#end(activity.end);
       case "asking":

@@ -24,6 +24,8 @@ export type ClientActivity =
   /** Waiting for the reply to a request. */
   | { readonly name: "asking"; readonly question: Question; readonly until: Instant }
   | { readonly name: "sending" }
+  /** Waiting to ask again about a job that somebody else is about to start. */
+  | { readonly name: "early"; readonly until: Instant }
   /** Receiving the job's events, with no deadline. */
   | { readonly name: "following" }
   /** Waiting for the lock on the results folder, which another client may hold. */

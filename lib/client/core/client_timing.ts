@@ -14,3 +14,6 @@ export const OFFER_MS = 300 * SECOND_MS;
 export const ATTEMPT_EVERY_MS = SECOND_MS;
 /** Timeout for the reply to `job_start` after an abort. Higher: Ctrl-C takes longer. */
 export const START_ANSWER_MS = 2 * SECOND_MS;
+
+/** Delay before asking again about a job that has not started yet. Higher: its first lines come later. */
+export const EARLY_FOLLOW_MS = 100;

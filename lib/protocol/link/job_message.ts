@@ -17,6 +17,9 @@ export const MISSING_MAX = 50;
 /** Bytes of a file in one `job_peeked`. Higher: a slow link misses the deadline for an answer. */
 export const PEEK_BYTES_MAX = 96 * 1024;
 
+/** The reason with which workers of every release refuse a question about a job that is only reserved. */
+export const NOT_STARTED_REASON = "The job has not started: its inputs are still uploading";
+
 /** Why a worker refuses a job. */
 export const jobRefusalSchema = z.enum([
   /** Another job holds the slot. */

@@ -111,6 +111,15 @@ const STEPS: readonly (readonly [string, JobOperation, readonly Happening[], Hap
     ["the results offer times out", RUN, FETCHING, "time", "close, tell worker_lost"],
 
     ["a job is followed", FOLLOW, ASKED, "following", "settled"],
+    ["the followed job is about to start", FOLLOW, [...ASKED, "not started"], "time", "job_follow"],
+    ["an event of an earlier subscription precedes the answer", FOLLOW, ASKED, "learns", ""],
+    [
+      "the job to cancel has not started",
+      CANCEL,
+      ASKED,
+      "not started",
+      "close, rejected: job_refused",
+    ],
     ["the followed job is unknown", FOLLOW, ASKED, "unknown_job", "close, rejected: job_refused"],
     ["the followed job was lost", FOLLOW, ASKED, "over", "close, failed: job_failed"],
     ["a job is cancelled", CANCEL, ["started"], "linked", "job_cancel"],

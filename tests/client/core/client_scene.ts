@@ -9,7 +9,7 @@ import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import type { WorkerJobMessage } from "../../../lib/client/core/job_question.ts";
 import { JobState } from "../../../lib/client/core/job_state.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
-import type { JobRefusal } from "../../../lib/protocol/link/job_message.ts";
+import { type JobRefusal, NOT_STARTED_REASON } from "../../../lib/protocol/link/job_message.ts";
 import { peer } from "../../mesh/peers.ts";
 import { jobOf } from "../../mesh/queued.ts";
 import { INPUTS, SPEC } from "../../worker/core/slot/slot_scene.ts";
@@ -59,6 +59,7 @@ export type Happening =
   | keyof typeof ANSWERS
   | keyof typeof OFFERS
   | typeof REFUSALS[number]
+  | "not started"
   /** Advances the clock to the latest requested wake-up. */
   | "time";
 
@@ -111,6 +112,9 @@ export class ClientScene {
     const stamp = { request_id: questionId(this.#questions - back), job_id };
     if (said === "following") return { type: "job_following", ...stamp, after_sequence: sequence };
     if (has(ANSWERS, said)) return { ...ANSWERS[said], ...stamp };
+    if (said === "not started") {
+      return { type: "job_refused", ...stamp, code: "unsuitable", reason: NOT_STARTED_REASON };
+    }
     return { type: "job_refused", ...stamp, code: said, reason: "So" };
   }
 }

@@ -6,6 +6,7 @@
 import type { JobId, PeerId } from "../../../base/id.ts";
 import type { JobOwnership, JobVerdict, RecordedJob } from "../../../files/core/job_record.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
+import { NOT_STARTED_REASON } from "../../../protocol/link/job_message.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import type { SlotObstacle } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
@@ -179,7 +180,7 @@ export class JobHistory {
     const leftover = this.#leftovers.get(jobId);
     if (leftover !== undefined) return { code: "unsuitable", reason: leftover };
     return isHere
-      ? { code: "unsuitable", reason: "The job has not started: its inputs are still uploading" }
+      ? { code: "unsuitable", reason: NOT_STARTED_REASON }
       : { code: "over", reason: "The job is no longer running" };
   }
 }
