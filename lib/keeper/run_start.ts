@@ -203,9 +203,11 @@ async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection
       };
       if (attend !== undefined) return await attend(worker, job);
       const settled = () => Promise.resolve(started.abort());
-      const end = await driveJob(worker, { ...job, state: new JobState(), settled });
+      const isLinkReusable = () => started.signal.aborted;
+      const state = new JobState();
+      const end = await driveJob(worker, { ...job, state, settled, isLinkReusable });
       return end.type === "rejected" && !isCommitted ? rejectionBy(worker, end.cause) : undefined;
-    });
+    }, worker);
   } catch (failure) {
     if (isCommitted && attend !== undefined) throw failure;
     if (isCommitted) return undefined;

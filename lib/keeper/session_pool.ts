@@ -10,8 +10,6 @@ import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts"
 import type { WorkerLinkOptions } from "../client/room/worker_link.ts";
 import type { LinkBackend } from "../net/link/lifecycle/link.ts";
 
-/** Until an idle link is closed. Higher: a draining worker waits for it; lower: batches dial more. */
-const LINK_IDLE_MS = 2 * SECOND_MS;
 /** Until an idle session is closed. Higher: it takes a client's place in the room for longer. */
 const SESSION_IDLE_MS = 20 * SECOND_MS;
 
@@ -24,12 +22,7 @@ interface Lane {
   readonly session: Session;
   /** Ends the session's own waits. */
   readonly ended: AbortController;
-  cached?: {
-    readonly worker: PeerId;
-    readonly link: WorkerClient;
-    readonly closed: AbortController;
-  };
-  timers: ReturnType<typeof setTimeout>[];
+  timer?: ReturnType<typeof setTimeout>;
 }
 
 /** The sessions of one keeper. */
@@ -45,13 +38,18 @@ export class SessionPool {
   /**
    * Runs `work` with a session of its own.
    *
+   * @param worker The worker that `work` will dial, if known. A session with a link to it is preferred.
    * @throws {Failure} If the room cannot be entered.
    */
-  async withSession<T>(signal: AbortSignal, work: (reach: WorkerReach) => Promise<T>): Promise<T> {
-    const lane = await this.#take(signal, undefined);
+  async withSession<T>(
+    signal: AbortSignal,
+    work: (reach: WorkerReach) => Promise<T>,
+    worker?: PeerId,
+  ): Promise<T> {
+    const lane = await this.#take(signal, worker);
+    const { backend, ...options } = this.#options;
     try {
-      await dropLink(lane);
-      return await work(this.#reachOf(lane, signal));
+      return await work({ session: lane.session, backend, options: { ...options, signal } });
     } finally {
       this.#giveBack(lane);
     }
@@ -62,30 +60,28 @@ export class SessionPool {
    *
    * @throws {Failure} If the worker cannot be reached.
    */
-  async withLink<T>(
+  withLink<T>(
     worker: PeerId,
     signal: AbortSignal,
     work: (link: WorkerClient) => Promise<T>,
   ): Promise<T> {
-    const lane = await this.#take(signal, worker);
-    const isReused = lane.cached?.worker === worker && lane.cached.link.isOpen;
-    const closed = isReused && lane.cached ? lane.cached.closed : new AbortController();
-    const abort = () => closed.abort(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    try {
-      if (!isReused) await dropLink(lane);
+    return this.withSession(signal, async (reach) => {
       signal.throwIfAborted();
-      const link = lane.cached?.link ??
-        await WorkerClient.open(worker, this.#reachOf(lane, closed.signal));
-      lane.cached = { worker, link, closed };
-      return await work(link);
-    } catch (error) {
-      await dropLink(lane);
-      throw error;
-    } finally {
-      signal.removeEventListener("abort", abort);
-      this.#giveBack(lane);
-    }
+      const link = await WorkerClient.open(worker, reach, { outlivesSignal: true });
+      const close = () => link.close("The operation has ended");
+      signal.addEventListener("abort", close, { once: true });
+      try {
+        if (signal.aborted) close();
+        const result = await work(link);
+        link.park();
+        return result;
+      } catch (error) {
+        await link[Symbol.asyncDispose]();
+        throw error;
+      } finally {
+        signal.removeEventListener("abort", close);
+      }
+    }, worker);
   }
 
   /** Closes all sessions. None may be lent out. */
@@ -97,11 +93,12 @@ export class SessionPool {
   async #take(signal: AbortSignal, worker: PeerId | undefined): Promise<Lane> {
     signal.throwIfAborted();
     const idle = [...this.#idle];
-    const lane = idle.find(({ cached }) => cached?.worker === worker) ??
-      idle.find(({ cached }) => cached === undefined) ?? (idle.length > 2 ? idle[0] : undefined);
+    const linkedTo = (peer: PeerId | undefined) =>
+      idle.find(({ session }) => WorkerClient.parkedBy(session)?.worker === peer);
+    const lane = linkedTo(worker) ?? linkedTo(undefined) ?? (idle.length > 2 ? idle[0] : undefined);
     if (lane !== undefined) {
       this.#idle.delete(lane);
-      lane.timers.forEach(clearTimeout);
+      clearTimeout(lane.timer);
       return lane;
     }
     const ended = new AbortController();
@@ -109,39 +106,27 @@ export class SessionPool {
     signal.addEventListener("abort", abort, { once: true });
     try {
       const session = await Session.open({ ...this.#options, signal: ended.signal });
-      return { session, ended, timers: [] };
+      return { session, ended };
     } finally {
       signal.removeEventListener("abort", abort);
     }
   }
 
-  #reachOf({ session }: Lane, signal: AbortSignal): WorkerReach {
-    const { backend, ...options } = this.#options;
-    return { session, backend, options: { ...options, signal } };
-  }
-
   #giveBack(lane: Lane): void {
     if (lane.session.refusal !== undefined) return this.#retire(lane);
     this.#idle.add(lane);
-    lane.timers = [
-      setTimeout(() => lane.cached?.closed.abort(), LINK_IDLE_MS),
-      setTimeout(() => this.#retire(lane), SESSION_IDLE_MS),
-    ];
+    lane.timer = setTimeout(() => this.#retire(lane), SESSION_IDLE_MS);
   }
 
   #retire(lane: Lane): void {
     this.#idle.delete(lane);
-    lane.timers.forEach(clearTimeout);
-    const closing = dropLink(lane).then(() => {
+    clearTimeout(lane.timer);
+    const close = async () => {
+      await WorkerClient.parkedBy(lane.session)?.[Symbol.asyncDispose]();
       lane.ended.abort();
-      return lane.session.close();
-    }).finally(() => this.#closing.delete(closing));
+      await lane.session.close();
+    };
+    const closing = close().finally(() => this.#closing.delete(closing));
     this.#closing.add(closing);
   }
-}
-
-async function dropLink(lane: Lane): Promise<void> {
-  const link = lane.cached?.link;
-  delete lane.cached;
-  await link?.[Symbol.asyncDispose]();
 }

@@ -243,6 +243,7 @@ export class TaskFollower {
           jobId: this.#runId(source.run),
           aim: { type },
         }),
+      source.worker,
     );
   }
 
@@ -252,6 +253,7 @@ export class TaskFollower {
     const { run, worker } = source;
     const { record, known, state, folder } = await this.#resume(source, job);
     const left = new AbortController();
+    let isReceived = false;
     let lostAt: Instant | undefined;
     let mirroring: Promise<void> | undefined;
     let looking: Promise<void> | undefined;
@@ -296,7 +298,9 @@ export class TaskFollower {
         records: target instanceof VideoPlace ? undefined : store.runs,
         ranOn: run.worker,
         log,
+        isLinkReusable: () => isReceived && target instanceof VideoPlace,
         received: ({ results }) => {
+          isReceived = true;
           const end = { state: "succeeded", digest: resultsDigest(results) } as const;
           const isStopped = state.outcome.isStoppedEarly && { stopped_early: true } as const;
           if (state.standing === "done") this.#ended(run, { ...end, ...isStopped }, true);

@@ -5,7 +5,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { MINUTE_MS } from "../../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { sha256Of } from "../../files/transfer/file_digest.ts";
 import type { FileSender } from "../../files/transfer/file_sender.ts";
 import type { LinkBackend } from "../../net/link/lifecycle/link.ts";
@@ -20,6 +20,8 @@ import type { InputProgress, InputReading } from "./input_reading.ts";
 const RELAY_AFTER_MS = 100;
 /** For the worker to write what was in flight. Lower: a slow link loses its head start. */
 const DRAIN_MS = MINUTE_MS;
+/** For the job to be signed and take over the link. */
+const PARKED_MS = 5 * SECOND_MS;
 const NO_DIGEST = sha256Of("0".repeat(64));
 
 /** The files to upload, and how to reach their worker. */
@@ -95,7 +97,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
     dialing.abort();
   }
   await sender?.closed;
-  link?.park();
+  link?.park(PARKED_MS);
   return sentBytes;
 }
 

@@ -38,6 +38,8 @@ export interface DrivenJob extends WorkerSessionParts {
   readonly settled?: () => Promise<void>;
   /** Called once the results are in place, even if the command was interrupted meanwhile. */
   readonly received?: (brought: DownloadedResults) => Promise<void>;
+  /** Asked at the end. Returns whether the link is at rest, and the session's next job may use it. */
+  readonly isLinkReusable?: () => boolean;
   /** Defaults to the system's timers. */
   readonly timers?: Timers;
 }
@@ -224,7 +226,8 @@ class JobDriver {
    */
   #close(): void {
     this.#linkAbort.abort(new Error("The session ended"));
-    this.#session?.hangUp();
+    if (this.#parts.isLinkReusable?.()) this.#session?.park();
+    else this.#session?.hangUp();
     this.#work = this.#work.then(async () => {
       const session = this.#session;
       this.#session = undefined;

@@ -62,6 +62,7 @@ export class WorkerSession {
   readonly #earlier: ChunkSource | undefined;
   /** Set once all results have arrived. A closed link is then no longer an error. */
   #isComplete = false;
+  #isParked = false;
   #link: WorkerClient | undefined;
   #sender: FileSender | undefined;
   #receiver: FileReceiver | undefined;
@@ -180,8 +181,15 @@ export class WorkerSession {
     return home;
   }
 
-  /** Closes the link and aborts its transfers. `lost` is called afterwards. */
+  /** Leaves the link to the session's next job. No transfer may be in progress. */
+  park(): void {
+    this.#isParked = true;
+    this.#open().park();
+  }
+
+  /** Closes the link, unless it is parked, and aborts its transfers. `lost` is called afterwards. */
   hangUp(): void {
+    if (this.#isParked) return;
     const done = new Failure("worker_lost", "The client is done");
     this.#sender?.end(done);
     this.#receiver?.end(done);
@@ -191,7 +199,7 @@ export class WorkerSession {
   /** Closes the link and releases all resources. No other method may be in progress. */
   async close(): Promise<void> {
     this.hangUp();
-    await this.#open().lost;
+    if (!this.#isParked) await this.#open().lost;
     await this.#sender?.closed;
     await this.#receiver?.closed;
     await this.#folderLock?.[Symbol.asyncDispose]();

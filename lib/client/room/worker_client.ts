@@ -33,7 +33,7 @@ import { WorkerLink, type WorkerLinkHandlers, type WorkerLinkOptions } from "./w
 /** Timeout for a request that a worker answers from memory. */
 const REQUEST_MS = 5 * SECOND_MS;
 /** How long a parked connection stays open. Higher: a draining worker waits longer for it. */
-const PARKED_MS = 5 * SECOND_MS;
+const PARKED_MS = 2 * SECOND_MS;
 
 /** How workers are reached. A worker keeps one link for each session. */
 export interface WorkerReach {
@@ -141,6 +141,11 @@ export class WorkerClient implements AsyncDisposable {
     options.signal.addEventListener("abort", close, { once: true });
     if (options.signal.aborted) close();
     return client;
+  }
+
+  /** Returns the connection that a session has parked, if any. */
+  static parkedBy(session: Session): WorkerClient | undefined {
+    return WorkerClient.#parked.get(session)?.client;
   }
 
   /** The link underneath, for its handshake, paths and statistics. */
@@ -447,19 +452,20 @@ export class WorkerClient implements AsyncDisposable {
   /**
    * Leaves the connection to the session's next {@linkcode WorkerClient.open} of this worker, and closes
    * it if none comes soon. Nothing may be in progress on it. Its subscribers are not called again.
+   * The worker may still send the events of a job that was followed on it.
    */
-  park(): void {
+  park(forMs = PARKED_MS): void {
     if (!this.isOpen) return;
     const session = this.#session;
     const close = () => this.close("The connection is no longer needed");
-    const timer = setTimeout(close, PARKED_MS);
+    const timer = setTimeout(close, forMs);
     session.closed.addEventListener("abort", close, { once: true });
     const keep = () => {
       clearTimeout(timer);
       session.closed.removeEventListener("abort", close);
       if (WorkerClient.#parked.get(session)?.client === this) WorkerClient.#parked.delete(session);
     };
-    this.#sender = undefined;
+    this.#sender = this.#receiver = this.progress = undefined;
     this.#subscribers.clear();
     this.subscribe({ lost: keep });
     WorkerClient.#parked.set(session, { client: this, keep });
