@@ -21,6 +21,27 @@ export async function readJsonFile<T>(
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;
   }
+  return decodeFile(text, schema, description);
+}
+
+/**
+ * The synchronous form, for the files that a worker reads at each task. Handing a call to a thread
+ * costs several times as much as reading a small file.
+ */
+export function readJsonFileSync<T>(
+  path: string,
+  schema: z.ZodType<T>,
+  description: string,
+): T | undefined {
+  try {
+    return decodeFile(Deno.readTextFileSync(path), schema, description);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+function decodeFile<T>(text: string, schema: z.ZodType<T>, description: string): T {
   const decoded = decodeJson(text, schema);
   if (decoded.ok) return decoded.value;
   throw new Error(`Cannot read ${description}: ${decoded.reason}`);

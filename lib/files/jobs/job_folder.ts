@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
-import { modifiedMs } from "../../os/folder_content.ts";
-import { readJsonFile } from "../../os/json_file.ts";
+import { modifiedMs, removeTree } from "../../os/folder_content.ts";
+import { readJsonFileSync } from "../../os/json_file.ts";
 import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
 import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
@@ -20,6 +20,7 @@ import type { Stage } from "../../sleap/runner/runner.ts";
 import type { RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import type { JobOwner } from "../core/job_record.ts";
 import { EventLog, EVENTS_NAME } from "./event_log.ts";
+import type { ModelStopFiles } from "./model_stop_files.ts";
 import { type JobFiles, RunFolder } from "./run_folder.ts";
 
 /** The stages of a job that has several, or may repeat one. */
@@ -39,17 +40,6 @@ const ownerSchema = z.object({ client_id: peerIdSchema, pass: shownPassSchema.op
 export const submitterSchema = ownerSchema.extend({ room_id: roomIdSchema.optional() });
 /** The submitter of a job as stored on disk. */
 export type Submitter = JobOwner & { readonly room_id?: RoomId | undefined };
-
-/** The files through which one model of several is stopped. Only their existence counts. */
-export const modelStopFilesSchema = z.object({
-  /** Written by the worker, out of the trainer's reach. */
-  request: z.string(),
-  /** The trainer's stop file, written by the process that runs the stages. So are the next two. */
-  stop: z.string(),
-  started: z.string(),
-  ended: z.string(),
-});
-export type ModelStopFiles = z.infer<typeof modelStopFilesSchema>;
 
 /** The folder of one job. */
 export class JobFolder {
@@ -110,26 +100,23 @@ export class JobFolder {
    *   another's job by naming it.
    */
   async create(spec: JobSpec, owner: Submitter, inputs: Manifest): Promise<void> {
-    await Deno.mkdir(this.#root, { recursive: true, mode: 0o700 });
+    Deno.mkdirSync(this.#root, { recursive: true, mode: 0o700 });
     try {
-      await Deno.mkdir(this.path, { mode: 0o700 });
+      Deno.mkdirSync(this.path, { mode: 0o700 });
     } catch (cause) {
       if (!(cause instanceof Deno.errors.AlreadyExists)) throw cause;
-      if (await this.#isUnused(owner.client_id)) return await this.#fill(spec, owner, inputs);
-      throw new Error("The job ID is already in use; submit the job again", { cause });
+      if (!await this.#isUnused(owner.client_id)) {
+        throw new Error("The job ID is already in use; submit the job again", { cause });
+      }
     }
-    await this.#fill(spec, owner, inputs);
-  }
-
-  async #fill(spec: JobSpec, owner: Submitter, inputs: Manifest): Promise<void> {
     for (const folder of [this.inputs, this.output, this.checkpoints, this.live, this.#texts]) {
-      await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+      Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
     }
-    await Deno.writeTextFile(join(this.path, MANIFEST_NAME), `${JSON.stringify(inputs)}\n`);
-    await Deno.writeTextFile(join(this.path, SPEC_NAME), `${JSON.stringify(spec, null, 2)}\n`);
-    await Deno.writeTextFile(join(this.path, OWNER_NAME), `${JSON.stringify(owner)}\n`);
+    Deno.writeTextFileSync(join(this.path, MANIFEST_NAME), `${JSON.stringify(inputs)}\n`);
+    Deno.writeTextFileSync(join(this.path, SPEC_NAME), `${JSON.stringify(spec, null, 2)}\n`);
+    Deno.writeTextFileSync(join(this.path, OWNER_NAME), `${JSON.stringify(owner)}\n`);
     for (const { name, text } of runnerJobOf(spec).texts) {
-      await Deno.writeTextFile(join(this.#texts, name), text);
+      Deno.writeTextFileSync(join(this.#texts, name), text);
     }
   }
 
@@ -154,6 +141,12 @@ export class JobFolder {
       inputs: [this.inputs, this.#texts, this.run.requestsFolder, ...names],
       outputs: [this.output, this.checkpoints, this.live],
     };
+  }
+
+  /** What a finished job needs in order to be served, besides its verdict, which is always flushed. */
+  get servedPaths(): string[] {
+    const names = [OWNER_NAME, SPEC_NAME, MANIFEST_NAME, EVENTS_NAME];
+    return [...names.map((name) => join(this.path, name)), this.output];
   }
 
   /** Lists the possible log paths of each stage that writes a log. */
@@ -221,11 +214,7 @@ export class JobFolder {
   /** Removes the inputs, which a finished job no longer needs. */
   async removeInputs(): Promise<void> {
     for (const folder of [this.inputs, join(this.path, RESOLVED_NAME)]) {
-      try {
-        await Deno.remove(folder, { recursive: true });
-      } catch (error) {
-        if (!(error instanceof Deno.errors.NotFound)) throw error;
-      }
+      await removeTree(folder);
     }
   }
 
@@ -233,9 +222,9 @@ export class JobFolder {
     await Deno.remove(this.path, { recursive: true });
   }
 
-  async #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const path = join(this.path, name);
-    return await readJsonFile(path, schema, `the worker file ${path}`);
+    return Promise.try(() => readJsonFileSync(path, schema, `the worker file ${path}`));
   }
 
   async #isUnused(client: PeerId): Promise<boolean> {

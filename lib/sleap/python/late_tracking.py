@@ -111,6 +111,19 @@ def track_and_save(args: Sequence[str], calls: IO[bytes]) -> None:
     run.save_predictions(labels, *rest, **options)
 
 
+def give_up_gpu_at_tracking() -> None:
+    """A prediction on the CPU has no CUDA context to free, so it needs no fork for that."""
+    from sleap_nn.inference import predictor
+
+    plain_track = predictor.apply_tracking
+
+    def track(*args: Any, **options: Any) -> Any:
+        give_up_gpu()
+        return plain_track(*args, **options)
+
+    predictor.apply_tracking = track
+
+
 def end_like(pid: int) -> None:
     """Waits for the fork, and ends as it did unless it succeeded. Signals reach both processes."""
     signal.pthread_sigmask(signal.SIG_BLOCK, ENDING_SIGNALS)
@@ -136,6 +149,8 @@ def predict_then_track(args: Sequence[str]) -> None:
         gc.freeze()
         gc.enable()
     if not is_late or is_cuda_initialized():
+        if value_of(args, "--device") == "cpu":
+            give_up_gpu_at_tracking()
         predict_exactly(args)
         return
     from sleap_nn.cli import _run_guarded

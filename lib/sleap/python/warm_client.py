@@ -1,19 +1,27 @@
 """Stands in for `python -c PROGRAM ARG...`, which runs in a fork of `warm_server.py`.
 
-Arguments: FOLDER OUTPUT PROGRAM ARG...
+Arguments: FOLDER OUTPUT EXTRAS PROGRAM ARG...
 
 Output, signals and the exit status are the fork's. A server in another sandbox cannot see the
-task's OUTPUT folder, and writes to FOLDER/output instead. OUTPUT is empty without a sandbox.
+task's OUTPUT folder, and writes to FOLDER/output-TASK instead. OUTPUT is empty without a sandbox.
+
+EXTRAS is a JSON list of further programs, which need no GPU and whose failure is only logged.
+
+The GPU is idle while this program starts, so it imports slow modules only when it needs them.
 """
 
-import contextlib
-import json
+import marshal
 import os
-import shutil
 import signal
 import socket
 import sys
-from pathlib import Path
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    # At run time, that file's text precedes this one.
+    from gpu_unneeded import give_up_gpu  # noqa: TC004
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
@@ -33,54 +41,113 @@ def connect(folder: str) -> "socket.socket | None":
         os.chdir(own)
 
 
-def run(link: socket.socket, args: list[str]) -> int:
-    def forward(number: int, _frame: object) -> None:
-        # After the fork has ended, its results are still copied in full.
-        with contextlib.suppress(OSError):
-            link.send(bytes([number]))
-
+def run_in_fork(link: socket.socket, args: list[str]) -> int:
     request = {"args": args, "folder": os.getcwd(), "environment": dict(os.environ)}
-    answer = b""
-    # The server takes signals only after it has read the request.
-    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
-    for number in SIGNALS:
-        signal.signal(number, forward)
-    with contextlib.suppress(ConnectionError):
+    try:
         socket.send_fds(link, [b"."], [1, 2])
-        link.sendall(json.dumps(request).encode() + b"\n")
+        link.sendall(marshal.dumps(request))
+        # The server takes signals only after it has read the request.
         link.recv(1)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
         answer = link.makefile("rb").readline()
+    except ConnectionError:
+        answer = b""
     # The kernel kills the fork when its server dies.
     return int(answer) if answer else -signal.SIGKILL
 
 
-def mirror(source: Path, target: Path) -> None:
-    target.mkdir(exist_ok=True)
-    for entry in target.iterdir():
-        if entry.is_dir() and not entry.is_symlink():
+def run_in_new_python(args: list[str]) -> int:
+    """Signals reach it through this process's group."""
+    print("The job's shared Python process has ended; starting a new one", flush=True)
+    pid = os.posix_spawn(sys.executable, [sys.executable, "-c", *args], os.environ, setsigmask=())
+    return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+
+
+def mirror(source: str, target: str) -> None:
+    os.makedirs(target, exist_ok=True)
+    if not os.listdir(source) and not os.listdir(target):
+        return
+    import shutil
+
+    for entry in os.scandir(target):
+        if entry.is_dir(follow_symlinks=False):
             shutil.rmtree(entry)
         else:
-            entry.unlink()
+            os.unlink(entry)
     shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
 
 
-def main(folder: str, output: str, *args: str) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
-    link = connect(folder)
-    if link is None:
-        print("The job's shared Python process has ended; starting a new one", flush=True)
-        os.execv(sys.executable, [sys.executable, "-c", *args])
-    if output:
-        mirror(Path(output), Path(folder, "output"))
-    code = run(link, list(args))
-    if output:
-        mirror(Path(folder, "output"), Path(output))
+class Task:
+    """Runs the programs of one task in turn."""
+
+    def __init__(self, folder: str, output: str) -> None:
+        self._folder, self._output = folder, output
+        self._transit = f"{folder}/output-{os.path.basename(os.path.dirname(output))}"
+        self._link: socket.socket | None = None
+        self.is_signalled = False
+
+    def run(self, args: list[str], succeeded: "Callable[[], None] | None" = None) -> int:
+        """Returns the exit code, which is negative after a signal."""
+        link = self._link = connect(self._folder)
+        is_mirrored = link is not None and self._output != ""
+        if is_mirrored:
+            mirror(self._output, self._transit)
+        signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
+        for number in SIGNALS:
+            signal.signal(number, self._forward)
+        code = run_in_new_python(args) if link is None else run_in_fork(link, args)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
+        if code == 0 and succeeded is not None and not self.is_signalled:
+            succeeded()
+        # A signal does not interrupt this, so that the results are copied in full.
+        if is_mirrored:
+            mirror(self._transit, self._output)
+        for number in SIGNALS:
+            signal.signal(number, signal.SIG_DFL)
+        return code
+
+    def _forward(self, number: int, _frame: object) -> None:
+        self.is_signalled = True
+        if self._link is not None:
+            try:
+                self._link.send(bytes([number]))
+            except OSError:
+                self._link = None
+
+
+def exit_with(code: int) -> None:
     if code < 0:
         if code != -signal.SIGKILL:
             signal.signal(-code, signal.SIG_DFL)
         signal.raise_signal(-code)
     sys.exit(code)
+
+
+def run_extras(task: Task, extras: str) -> None:
+    import json
+
+    for extra in json.loads(extras):
+        if task.is_signalled:
+            return
+        print(extra["title"], flush=True)
+        code = task.run(extra["args"])
+        if code != 0 and os.path.lexists(extra["scratch"]):
+            os.unlink(extra["scratch"])
+        # A signal to the whole job, as at a time limit, still ends it, so that it can run again.
+        if -code in SIGNALS:
+            exit_with(code)
+        if code != 0:
+            print(extra["killed" if code == -signal.SIGKILL else "failed"], flush=True)
+
+
+def main(folder: str, output: str, extras: str, *args: str) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    task = Task(folder, output)
+    has_extras = extras != "[]"
+    code = task.run(list(args), give_up_gpu if has_extras else None)
+    if code == 0 and has_extras:
+        run_extras(task, extras)
+    exit_with(code)
 
 
 main(*sys.argv[1:])

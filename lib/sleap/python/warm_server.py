@@ -1,19 +1,20 @@
 """Imports modules once, then runs each task's program in a fork. Arguments: FOLDER MODULE...
 
 `warm_client.py` connects to the socket in FOLDER. The server sends one byte when it is ready, and
-another once it has the client's stdout, stderr and JSON line. The client then sends one byte for
+another once it has the client's stdout, stderr and request. The client then sends one byte for
 each signal to pass on. The last answer is the fork's exit code, which is negative after a signal.
 
-The server exits when its standard input closes, but not while a fork runs.
+Several forks may run at once: one on the GPU, and others in CPU slots. The server exits when its
+standard input closes, but not while it has a client.
 """
 
 import contextlib
 import ctypes
 import gc
+import hashlib
 import importlib
 import inspect
-import json
-import mmap
+import marshal
 import os
 import pickle
 import select
@@ -35,8 +36,6 @@ if TYPE_CHECKING:
 # How often an idle server checks that its packages are still the installed ones.
 RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
-# A model's parsed configuration takes some 50 kB. Only the used pages take memory.
-PARSED_BYTES_MAX = 16 * 1024 * 1024
 POLL_S = 0.01
 PR_SET_PDEATHSIG = 1
 STREAMS = (1, 2)
@@ -83,29 +82,27 @@ def preload(modules: list[str]) -> dict[int, bytes]:
 def parse_configs_once() -> None:
     """A prediction parses each model's configuration five times, which is half of a short task.
 
-    The job's later tasks get the results through shared memory. Forks run one at a time.
+    The job's later tasks get the results through files in the current folder.
     """
     try:
         from omegaconf import OmegaConf
     except ImportError:
         return
     plain_load = OmegaConf.load
-    store = mmap.mmap(-1, PARSED_BYTES_MAX)
-    store.write(pickle.dumps({}))
+    store = Path("configs").resolve()
+    store.mkdir()
 
     def load(file_: Any) -> Any:
         if not isinstance(file_, (str, os.PathLike)):
             return plain_load(file_)
-        with open(file_, "rb") as file:
-            text = file.read()
-        parsed: dict[bytes, bytes] = pickle.loads(store)
-        if text not in parsed:
-            parsed[text] = pickle.dumps(plain_load(file_))
-            stored = pickle.dumps(parsed)
-            if len(stored) <= len(store):
-                store[: len(stored)] = stored
+        parsed = store / hashlib.sha256(Path(file_).read_bytes()).hexdigest()
+        if not parsed.exists():
+            # Another fork may be reading it at the same time.
+            unfinished = parsed.with_suffix(f".{os.getpid()}")
+            unfinished.write_bytes(pickle.dumps(plain_load(file_)))
+            unfinished.replace(parsed)
         # Each caller gets a copy that it may change.
-        return pickle.loads(parsed[text])
+        return pickle.loads(parsed.read_bytes())
 
     OmegaConf.load = staticmethod(load)
 
@@ -115,28 +112,12 @@ def signal_group(pid: int, number: int) -> None:
         os.killpg(pid, number)
 
 
-def supervise(pid: int, link: socket.socket) -> int:
-    """Waits for a fork, and kills it if its client is gone. Nothing of its group survives."""
-    with contextlib.suppress(ConnectionError):
-        while os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
-            if select.select([link], [], [], POLL_S)[0]:
-                number = link.recv(1)
-                if not number:
-                    break
-                signal_group(pid, number[0])
-    signal_group(pid, signal.SIGKILL)
-    return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
-
-
-def fork_for(link: socket.socket) -> Any:
-    """Serves one client. Returns its request in the fork, and None in the server."""
-    link.sendall(b".")
+def start_fork(link: socket.socket) -> tuple[int, Any]:
+    """Reads a client's request, and returns it with the result of `os.fork`."""
     streams = socket.recv_fds(link, 1, len(STREAMS))[1]
     try:
-        with link.makefile("rb") as lines:
-            line = lines.readline()
-        if not line.endswith(b"\n"):
-            return None
+        with link.makefile("rb") as file:
+            request = marshal.load(file)
         link.sendall(b".")
         pid = os.fork()
         # Both sides do this, so that the group exists whichever runs first.
@@ -148,12 +129,67 @@ def fork_for(link: socket.socket) -> Any:
                 os.dup2(nothing.fileno(), 0)
             for stream, target in zip(streams, STREAMS):
                 os.dup2(stream, target)
-            return json.loads(line)
+        return pid, request
     finally:
         for stream in streams:
             os.close(stream)
-    link.sendall(f"{supervise(pid, link)}\n".encode())
-    return None
+
+
+def end_fork(pid: int, link: socket.socket) -> None:
+    """Reports its exit code. Nothing of its group survives."""
+    signal_group(pid, signal.SIGKILL)
+    code = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    with contextlib.suppress(ConnectionError):
+        link.sendall(f"{code}\n".encode())
+
+
+def keeps_running(pid: int, link: socket.socket, is_readable: bool) -> bool:
+    """Passes on a client's signal. Returns False if the fork has exited or its client is gone."""
+    if is_readable:
+        number = b""
+        with contextlib.suppress(ConnectionError):
+            number = link.recv(1)
+        if not number:
+            return False
+        signal_group(pid, number[0])
+    return os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None
+
+
+def serve_clients(server: socket.socket, packages: set[tuple[str, int]]) -> Any:
+    """Returns a request in its fork, and None in the server once it has no client."""
+    # The fork of each client that has sent its request.
+    forks: dict[socket.socket, int | None] = {}
+    while True:
+        readable = select.select([server, *forks], [], [], POLL_S)[0]
+        for link, pid in list(forks.items()):
+            if pid is not None:
+                if keeps_running(pid, link, link in readable):
+                    continue
+                end_fork(pid, link)
+            elif link not in readable:
+                continue
+            else:
+                with contextlib.suppress(ConnectionError, EOFError):
+                    forks[link], request = start_fork(link)
+                    if forks[link] != 0:
+                        continue
+                    for inherited in forks:
+                        inherited.close()
+                    return request
+            link.close()
+            del forks[link]
+        if server in readable:
+            link = server.accept()[0]
+            if installed_packages() == packages:
+                forks[link] = None
+                with contextlib.suppress(ConnectionError):
+                    link.sendall(b".")
+            elif forks:
+                link.close()
+            else:
+                os._exit(0)
+        if not forks:
+            return None
 
 
 def exit_with_worker(serving: threading.Lock) -> None:
@@ -163,10 +199,12 @@ def exit_with_worker(serving: threading.Lock) -> None:
         os._exit(0)
 
 
-def installed_packages() -> set[tuple[Path, int]]:
+def installed_packages() -> set[tuple[str, int]]:
     """Changes if a package is upgraded. A fork would then mix its old and new modules."""
-    records = (record for folder in sys.path for record in Path(folder).glob("*.dist-info"))
-    return {(record, record.stat().st_mtime_ns) for record in records}
+    folders = [path for path in sys.path if os.path.isdir(path) and os.access(path, os.R_OK)]
+    entries = (entry for folder in folders for entry in os.scandir(folder))
+    records = (entry for entry in entries if entry.name.endswith(".dist-info"))
+    return {(record.path, record.stat().st_mtime_ns) for record in records}
 
 
 @contextlib.contextmanager
@@ -202,13 +240,13 @@ def serve(folder: str, modules: list[str]) -> tuple[Any, dict[int, bytes]]:
         while True:
             with killed_first():
                 has_client = select.select([server], [], [], RECHECK_S)[0]
-            if installed_packages() != packages:
-                os._exit(0)
             if has_client:
-                with serving, server.accept()[0] as link, contextlib.suppress(ConnectionError):
-                    request = fork_for(link)
-                    if request is not None:
-                        return request, printed
+                with serving:
+                    request = serve_clients(server, packages)
+                if request is not None:
+                    return request, printed
+            elif installed_packages() != packages:
+                os._exit(0)
 
 
 def run(request: Any, printed: dict[int, bytes]) -> None:

@@ -30,6 +30,8 @@ export interface Stage {
   /** Describes the stage to the user. */
   readonly title: string;
   readonly command: RunnerCommand;
+  /** Set on a first stage if this command can run it and all the others. */
+  readonly wholeJob?: RunnerCommand;
   /** Whether it also runs after a failed or stopped stage. Its own failure is only a warning. */
   readonly isCleanup?: boolean;
   /** Whether it never uses a GPU. A run releases its GPU once only such stages remain. */

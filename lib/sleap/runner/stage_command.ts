@@ -40,7 +40,8 @@ export function withWorkerVariables(
 
 /**
  * Returns one command that runs all stages, so that there is one process to supervise, stop and
- * adopt. A single stage runs directly, unless it is a training that may be repeated.
+ * adopt. A single stage runs directly, unless it is a training that may be repeated. So does a first
+ * stage that can run the others.
  *
  * @param plan The file that holds the result of {@linkcode stagesOf}.
  */
@@ -66,7 +67,9 @@ export function takeoverCommand(
 }
 
 function directStage([first, ...others]: readonly Stage[]): Stage | undefined {
-  return others.length === 0 && first?.retry?.folder === undefined ? first : undefined;
+  if (first === undefined || first.retry?.folder !== undefined) return undefined;
+  const command = others.length === 0 ? first.command : first.wholeJob;
+  return command && { ...first, command };
 }
 
 function planCommand(

@@ -43,3 +43,11 @@ export function isNotice(line: string): boolean {
   return line.endsWith(CLEANUP_FAILED) || isRetryNotice(line) ||
     [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.startsWith(start));
 }
+
+/** Returns the line about a failed optional stage. `end` is its exit code or signal, if known. */
+export function lossNotice(loss: string, end?: string | number): string {
+  const how = typeof end === "number" ? `exit code ${end}` : end;
+  const failed = how === undefined ? "failed" : `failed with ${how}`;
+  const cause = end === "SIGKILL" ? "was killed, probably for lack of memory" : failed;
+  return `${loss}, because that step ${cause}. See \`sleap-rtc logs\`.`;
+}

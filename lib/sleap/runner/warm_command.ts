@@ -1,6 +1,7 @@
 /** The commands that shorten the start of sleap-nn: caches, and a process that has imported it. */
 
 import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
+import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import PREPARE_CACHES from "../python/prepare_caches.py" with { type: "text" };
 import QUICK_EXIT from "../python/quick_exit.py" with { type: "text" };
@@ -9,6 +10,7 @@ import SERVER from "../python/warm_server.py" with { type: "text" };
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
 import { withWorkerVariables } from "./stage_command.ts";
+import { lossNotice } from "./stage_title.ts";
 import { trainersOf } from "./trainer_choice.ts";
 
 /** What a prediction imports, in any version. The last ones are imported only while it runs. */
@@ -23,6 +25,9 @@ const PREDICTION_MODULES = [
   "sleap_nn.export.cli",
   "sleap_io.io.main",
   "sleap_io.io.slp",
+  "sleap_io.model.centroid",
+  "omegaconf._impl",
+  "fsspec.implementations.chained",
   "pytorch_lightning",
   "wandb",
   "av",
@@ -32,6 +37,8 @@ const PREDICTION_MODULES = [
   "sleap_nn.inference.layers.exported",
   "torch.utils.serialization",
 ] as const;
+
+const CLIENT_PROGRAM = IGNORE_CWD + GIVE_UP_GPU + CLIENT;
 
 /** The additional imports of a training. */
 const TRAINING_MODULES = ["torch", "torch._dynamo", "lightning.pytorch", "hydra", "sleap_nn.train"];
@@ -75,7 +82,8 @@ function serverArgs(folder: string): string[] {
 }
 
 /**
- * Makes each Python program among the stages run in a fork of the server.
+ * Makes each Python program among the stages run in a fork of the server. If the first is followed only
+ * by programs whose failure is just logged, its client runs those too, which saves starting `job-stages`.
  *
  * @param output The task's output folder, if the server cannot write to it.
  */
@@ -84,11 +92,27 @@ export function clientStages(
   server: RunnerCommand,
   { folder, output = "" }: { readonly folder: string; readonly output?: string | undefined },
 ): Stage[] {
-  return stages.map((stage) => {
-    if (!isProgramFor(server.executable, stage.command)) return stage;
-    const args = ["-c", IGNORE_CWD + CLIENT, folder, output, ...stage.command.args.slice(1)];
-    return { ...stage, command: { ...stage.command, args } };
+  const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
+  const client = ({ args, ...command }: RunnerCommand, extras: readonly object[] = []) => ({
+    ...command,
+    // It needs no installed package, and starts faster without `site`.
+    args: ["-S", "-c", CLIENT_PROGRAM, folder, output, JSON.stringify(extras), ...args.slice(1)],
   });
+  const extras = stages.slice(1).filter(isForked).flatMap(extraOf);
+  const hasOnlyExtras = extras.length > 0 && extras.length === stages.length - 1;
+  return stages.map((stage, index) => {
+    if (!isForked(stage)) return stage;
+    const whole = index === 0 && hasOnlyExtras && { wholeJob: client(stage.command, extras) };
+    return { ...stage, ...whole, command: client(stage.command) };
+  });
+}
+
+/** Describes a stage to `warm_client.py`, if it is one that the client can run after another. */
+function extraOf({ title, command, isCpuOnly, optional }: Stage): object[] {
+  if (!isCpuOnly || optional === undefined || optional.warnings !== undefined) return [];
+  const { loss, scratch } = optional;
+  const [killed, failed] = [lossNotice(loss, "SIGKILL"), lossNotice(loss)];
+  return [{ title, args: command.args.slice(1), scratch, killed, failed }];
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

@@ -42,16 +42,10 @@ import { JobRun, type RunOrigin } from "./job_run.ts";
 import type { LeftoverWatch } from "./leftover_watch.ts";
 import { withPaddedPaths, writeNames } from "./result_paths.ts";
 import { watchStandbys } from "./standby_watch.ts";
-import { WarmSlot } from "./warm_slot.ts";
+import { type WarmJob, WarmSlot } from "./warm_slot.ts";
 
 /** How long a task's label reader is kept for the batch's next task. Higher: more idle memory. */
 const READER_KEPT_MS = 10 * SECOND_MS;
-
-/**
- * How long a task's CPU work must last before the next task starts a further Python for it. Lower: a
- * quick export costs the batch seconds of imports; higher: the GPU idles that long, once per batch.
- */
-const COLD_HANDOVER_MS = 2 * SECOND_MS;
 
 /** The folder of the warm processes, within the worker's. */
 const WARM_NAME = "warm";
@@ -133,7 +127,7 @@ export class JobExecutor {
     for (const { jobId, warmPid } of left) {
       const slot = warmPid && this.#warm.values().find(({ pid }) => pid === warmPid);
       if (!slot) continue;
-      slot.hold();
+      slot.hold(jobId);
       this.#recoveredWarm.set(jobId, slot);
     }
   }
@@ -207,25 +201,25 @@ export class JobExecutor {
     return slot;
   }
 
-  /** A run in a CPU slot keeps its warm process, so a GPU may have several. Returns its idle ones. */
-  #idleWarmSlots(gpu: string): WarmSlot[] {
-    const slots: WarmSlot[] = [];
+  /**
+   * Chooses a warm slot on a GPU, preferably one whose process `job` can use. A run in a CPU slot keeps
+   * its process, which no other job may share, so a GPU may have several.
+   */
+  #warmSlotOn(gpu: string, job: WarmJob | undefined): WarmSlot {
+    let idle: WarmSlot | undefined;
     for (let number = 1;; number++) {
       const name = warmSlotName(gpu, number);
-      if (slots.length > 0 && !this.#warm.has(name)) return slots;
+      if (idle !== undefined && !this.#warm.has(name)) return idle;
       const slot = this.#warmSlot(name);
-      if (!slot.isBusy) slots.push(slot);
+      if (job !== undefined && slot.hasProcessFor(job.id)) return slot;
+      if (!slot.isBusy) idle ??= slot;
     }
   }
 
-  /** Chooses a warm slot on each of a run's GPUs, preferably one whose process `job` can use. */
-  #warmSlotsFor(jobId: JobId, job: string, gpus: readonly string[]): WarmSlot[] {
+  #warmSlotsFor(jobId: JobId, job: WarmJob | undefined, gpus: readonly string[]): WarmSlot[] {
     const recovered = this.#recoveredWarm.get(jobId);
     if (recovered !== undefined && this.#recoveredWarm.delete(jobId)) return [recovered];
-    return gpus.flatMap((gpu) => {
-      const idle = this.#idleWarmSlots(gpu);
-      return idle.find((slot) => slot.hasProcessFor(job)) ?? idle.slice(0, 1);
-    });
+    return gpus.map((gpu) => this.#warmSlotOn(gpu, job));
   }
 
   /** Without a mark, the run keeps its GPUs after a restart, and the next one waits for it. */
@@ -238,11 +232,10 @@ export class JobExecutor {
   }
 
   /** Asks for a CPU slot once the run's GPUs are free, unless it has `ended` by then. */
-  #handOver(folder: JobFolder, pid: number, afterMs: number, ended: AbortSignal): void {
+  #handOver(folder: JobFolder, pid: number, ended: AbortSignal): void {
     const { jobId, run } = folder;
     this.#mark(jobId, run, "gpu_unneeded");
     this.#tasks.begin("Cannot release a job's GPU", jobId, async () => {
-      if (afterMs > 0) await pause(afterMs, ended);
       const isReady = await awaitHandover({
         isGpuFree: async () => !await this.#options.leftovers.gpuHolderOf(folder, pid, 0),
         availableBytes: () => readMemory().availableBytes,
@@ -262,15 +255,15 @@ export class JobExecutor {
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
-    const warmNames = slots.map((_, at) => gpuUuids[at] ?? NO_GPU);
-    const warm = this.#warmSlotsFor(jobId, job, warmNames);
+    const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
+    const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
+    const warm = this.#warmSlotsFor(jobId, warmJob, slots.map((_, at) => gpuUuids[at] ?? NO_GPU));
     const ended = new AbortController();
     if (slots.length === 0) this.#onCpu.add(jobId);
-    const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
     if (mayFork) this.#lastVersion = boundVersion(spec);
     for (const slot of warm) {
-      if (from.type === "adopted") slot.hold();
-      else slot.claim(mayFork ? { id: job, hasSiblings } : undefined);
+      if (from.type === "adopted") slot.hold(jobId);
+      else slot.claim(jobId, warmJob);
     }
     const share = { slots: this.#options.gpus?.length ?? 1, gpus: slots.length };
     const cache = spec.kind === "train" &&
@@ -296,11 +289,7 @@ export class JobExecutor {
           this.#dispatch({ type: "printed", jobId, stream, text, reported }),
         remarked: remark,
         gpuUnneeded: (pid) => {
-          const isNextCold = hasSiblings && warm[0]?.pid !== undefined &&
-            !warmNames.flatMap((name) => this.#idleWarmSlots(name))
-              .some((slot) => slot.hasProcessFor(job));
-          const afterMs = isNextCold ? COLD_HANDOVER_MS : 0;
-          if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, afterMs, ended.signal);
+          if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, ended.signal);
         },
         epoch: (epoch, reported) => this.#dispatch({ type: "epoch_ended", jobId, epoch, reported }),
         warned: (warning) => log.write("warning", warning, { job_id: jobId }),
@@ -321,7 +310,7 @@ export class JobExecutor {
       const isOnCpu = this.#onCpu.delete(jobId);
       for (const slot of warm) {
         if (verdict === undefined) slot.leave();
-        else await slot.release(verdict.type === "done" && !verdict.isStoppedEarly);
+        else await slot.release(jobId, verdict.type === "done" && !verdict.isStoppedEarly);
       }
       const holder = verdict === undefined
         ? undefined

@@ -3,12 +3,15 @@
  *
  * 1. A process is a _standby_ until a task is shown to it. From then on it belongs to that job.
  * 2. A task takes a process only if that has exactly the sandbox that the task would start.
- * 3. A job's process ends when another job takes the slot, when a task does not succeed, and when no
- *    further task comes. It never becomes a standby again.
+ * 3. Several runs have the slot at once only if they belong to one job, and all but one are in CPU slots.
+ * 4. A job's process ends when another job takes the slot, and when no further task comes. After a task
+ *    that does not succeed, it takes no further one. It never becomes a standby again.
+ * 5. Only the run that has the slot by itself may end or replace the process.
  */
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -73,6 +76,8 @@ interface Running {
   readonly process: WarmProcess;
   readonly setup: Setup;
   isStandby: boolean;
+  /** Set once a failure may have damaged it. */
+  isRetired?: boolean;
 }
 
 /** The warm process of one GPU, or of a worker without GPUs. */
@@ -87,7 +92,8 @@ export class WarmSlot {
   /** Why this job's tasks cannot share a process. */
   #fault: string | undefined;
   #standbyFailedAt = -Infinity;
-  #isBusy = false;
+  /** The runs that have the slot. */
+  readonly #runs = new Set<JobId>();
   #isStopped = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Serialises changes to the folder. */
@@ -105,7 +111,7 @@ export class WarmSlot {
 
   /** Whether a run has the slot. */
   get isBusy(): boolean {
-    return this.#isBusy;
+    return this.#runs.size > 0;
   }
 
   get standby(): StandbyState {
@@ -116,14 +122,15 @@ export class WarmSlot {
 
   /** Whether it has a standby, or the process of the job with that {@linkcode WarmJob.id}. */
   hasProcessFor(job: string): boolean {
-    return this.#running !== undefined && (this.#running.isStandby || this.#job?.id === job);
+    if (this.#running === undefined || this.#running.isRetired) return false;
+    return this.#job?.id === job || (this.#running.isStandby && !this.isBusy);
   }
 
   /** Starts a standby for predictions with these programs and GPUs, unless the slot is in use. */
   startStandby(executables: Executables): Promise<void> {
     return this.#tidy(async () => {
       const server = standbyCommand(executables, this.#folder.shared);
-      if (server === undefined || this.#isBusy || this.#isStopped || this.#running) return;
+      if (server === undefined || this.isBusy || this.#isStopped || this.#running) return;
       try {
         await this.#start(server, []);
       } catch (error) {
@@ -147,8 +154,8 @@ export class WarmSlot {
   }
 
   /** Marks the slot as busy with a run from before a restart. */
-  hold(): void {
-    this.#isBusy = true;
+  hold(runId: JobId): void {
+    this.#runs.add(runId);
   }
 
   /**
@@ -157,9 +164,9 @@ export class WarmSlot {
    * @param job Absent if the run cannot use a process. It then leaves a standby for a later job, but
    *   does not compete with its imports.
    */
-  claim(job: WarmJob | undefined): void {
+  claim(runId: JobId, job: WarmJob | undefined): void {
     clearTimeout(this.#timer);
-    this.#isBusy = true;
+    this.#runs.add(runId);
     if (job !== undefined && job.id === this.#job?.id) return;
     [this.#job, this.#fault] = [job, undefined];
     this.#endIf(() => this.standby !== "ready" && (this.standby !== "importing" || !job));
@@ -180,7 +187,7 @@ export class WarmSlot {
         if (this.#fault === undefined) return await this.#attach(stages, task);
       } catch (error) {
         this.#fault = errorMessage(error);
-        await this.#end().catch((error: unknown) => this.#warn(error));
+        if (this.#runs.size === 1) await this.#end().catch((error: unknown) => this.#warn(error));
       }
       remark(`This job's tasks cannot share a Python process, and start slower: ${this.#fault}`);
       return undefined;
@@ -188,16 +195,19 @@ export class WarmSlot {
   }
 
   /** The run has ended. Only a success keeps its process: a failure may have damaged it. */
-  release(hasSucceeded: boolean): Promise<void> {
-    this.#isBusy = false;
-    if (this.#isStopped) return this.#tidy(() => this.#end());
-    const endUsed = () => this.#endIf(() => !this.#running?.isStandby);
-    if (!hasSucceeded || this.#running === undefined) return endUsed();
-    if (this.#running.isStandby) return Promise.resolve();
+  release(runId: JobId, hasSucceeded: boolean): Promise<void> {
+    this.#runs.delete(runId);
+    const running = this.#running;
+    if (running?.isStandby && !this.#isStopped) return Promise.resolve();
+    if (running !== undefined) running.isRetired ||= !hasSucceeded;
+    const hide = () => this.#tidy(() => this.#folder.hide(runId));
+    if (this.isBusy) return hide();
+    const endIdle = () => this.#endIf(() => !this.isBusy && this.#running === running);
+    if (this.#isStopped || running === undefined || running.isRetired) return endIdle();
     // Even without a next task, the results do not wait for the process to end.
     const { idleMs = IDLE_MS } = this.#options;
-    this.#timer = setTimeout(endUsed, this.#job?.hasSiblings ? idleMs : 0);
-    return this.#tidy(() => this.#folder.hide());
+    this.#timer = setTimeout(endIdle, this.#job?.hasSiblings ? idleMs : 0);
+    return hide();
   }
 
   /** The run continues without this worker, and so does its process. */
@@ -212,7 +222,7 @@ export class WarmSlot {
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearTimeout(this.#timer);
-    await this.#endIf(() => !this.#isBusy || this.#running?.isStandby === true);
+    await this.#endIf(() => !this.isBusy || this.#running?.isStandby === true);
     // The exit of the process queues one more cleanup.
     await this.#queue;
   }
@@ -224,9 +234,10 @@ export class WarmSlot {
     const server = serverCommand(stages, executables, shared);
     if (server === undefined) return undefined;
     const fits = async (inputs: readonly string[]) =>
-      this.#running !== undefined &&
+      this.#running !== undefined && !this.#running.isRetired &&
       isDeepStrictEqual(await this.#setupOf(server, inputs), this.#running?.setup);
     if (!await fits(inputs)) {
+      if (this.#runs.size > 1) return undefined;
       if (this.#running?.isStandby) {
         const text = "The job starts a new Python, because it needs another trainer version, " +
           "other GPUs or other folders than the standby has";
@@ -271,7 +282,7 @@ export class WarmSlot {
 
   /** Replaces the process. The new one counts as a standby unless a run has the slot. */
   async #start(server: RunnerCommand, inputs: readonly string[]): Promise<void> {
-    const isStandby = !this.#isBusy;
+    const isStandby = !this.isBusy;
     await this.#end();
     await this.#folder.create();
     const setup = await this.#setupOf(server, inputs);
@@ -286,7 +297,7 @@ export class WarmSlot {
       this.#running = undefined;
       if (running.isStandby) this.#standbyFailed(fault ?? "it was killed, or its packages changed");
       else this.#fault ??= fault;
-      this.#endIf(() => !this.#isBusy && this.#running === undefined);
+      this.#endIf(() => !this.isBusy && this.#running === undefined);
     });
   }
 

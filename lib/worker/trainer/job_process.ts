@@ -23,8 +23,12 @@ import { JournalFollower } from "./journal_follower.ts";
 import { LogFollower } from "./log_follower.ts";
 import { superviseOnce, type SupervisorPool } from "./supervisor_process.ts";
 
-/** Polling interval for the output. Polling also works on file systems without notifications. */
-const POLL_MS = 50;
+/**
+ * Polling interval for the output. Polling also works on file systems without notifications. The first
+ * polls come sooner, because a short task would lose a noticeable share of its time.
+ */
+const [FIRST_POLL_MS, POLL_MS] = [10, 50];
+const FIRST_POLLS = 200;
 /** The training log is read once in this many polls. */
 const POLLS_PER_LOG_READ = 4;
 /** A known trainer's ID is read again once in this many polls. */
@@ -189,7 +193,7 @@ export class JobProcess {
           this.#log.end();
           return end;
         }
-        await pause(POLL_MS, woken.signal);
+        await pause(poll < FIRST_POLLS ? FIRST_POLL_MS : POLL_MS, woken.signal);
       }
     } catch (error) {
       // A trainer that cannot be monitored must not keep running.

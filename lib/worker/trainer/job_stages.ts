@@ -7,7 +7,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
-import { type ModelStopFiles, modelStopFilesSchema } from "../../files/jobs/job_folder.ts";
+import { type ModelStopFiles, modelStopFilesSchema } from "../../files/jobs/model_stop_files.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -20,7 +20,7 @@ import {
 } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
-import { CLEANUP_FAILED } from "../../sleap/runner/stage_title.ts";
+import { CLEANUP_FAILED, lossNotice } from "../../sleap/runner/stage_title.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 
@@ -184,10 +184,7 @@ async function warn(
   end: Deno.Signal | number,
   out: (line: string) => void,
 ): Promise<void> {
-  const cause = end === "SIGKILL"
-    ? "was killed, probably for lack of memory"
-    : `failed with ${typeof end === "number" ? `exit code ${end}` : end}`;
-  const line = `${loss}, because that step ${cause}. See \`sleap-rtc logs\`.`;
+  const line = lossNotice(loss, end);
   out(line);
   if (warnings === undefined) return;
   // A full disk must not cost the results either.

@@ -3,13 +3,14 @@
  *
  * A task keeps its own supervisor and sandbox. Its trainer is a small client, which passes its
  * output streams and signals to the fork and exits as the fork does. The process sees a read-only
- * folder with hard links to the current task's inputs. The fork writes to a shared folder, and the
+ * folder with hard links to the running tasks' inputs. The fork writes to a shared folder, and the
  * client copies the results from there, so nothing that outlives a task can change them.
  *
  * Its standard input is a pipe from the worker, which closes however the worker ends. The process
  * then exits as soon as it has no fork, so only a running task survives a restart of the worker.
  */
 
+import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
@@ -63,12 +64,18 @@ export class WarmFolder {
     for (const path of inputs) {
       if (await infoIfPresent(path) !== undefined) await linkTree(path, inView(path));
     }
-    linkFolder(join(this.shared, basename(task.output)), inView(task.output));
+    linkFolder(this.#transitOf(basename(task.path)), inView(task.output));
   }
 
-  /** Removes every task from the view. */
-  async hide(): Promise<void> {
-    for await (const { name } of Deno.readDir(this.view)) await removeTree(join(this.view, name));
+  /** Removes a task's files from the view, and its output in transit. */
+  async hide(runId: string): Promise<void> {
+    await removeTree(join(this.view, runId));
+    await removeTree(this.#transitOf(runId));
+  }
+
+  /** Directly in the shared folder, because a job could replace a folder between them with a link. */
+  #transitOf(runId: string): string {
+    return join(this.shared, `output-${runId}`);
   }
 }
 
@@ -96,6 +103,7 @@ export async function findWarmProcess({ run }: WarmFolder): Promise<number | und
 
 /** Kills the process that was started in `folder`, with any fork, and removes the folder. */
 export async function removeWarmProcess(folder: WarmFolder): Promise<void> {
+  if (!existsSync(folder.path)) return;
   const leader = await folder.run.trainer();
   if (leader !== undefined && await isSafeToSignal(leader)) {
     signalGroup(leader.pid, "SIGKILL");

@@ -158,6 +158,7 @@ export interface JobServiceLabOptions {
   readonly sandbox?: Sandbox;
   readonly gpus?: readonly JobGpu[] | undefined;
   readonly serveMs?: number;
+  readonly cpuSlotCount?: number;
   readonly findJob?: JobFinder;
   /** Observes every message between the clients and the worker. */
   readonly overhear?: (by: HelloSelf, message: LinkMessage) => void;
@@ -228,6 +229,7 @@ export class JobServiceLab {
     const { executable = "", python, gpus, serveMs, cacheBytesMax, runnerFault } = this.#options;
     const program = { path: executable, ...(python && { python }) };
     return new JobService({
+      cpuSlotCount: this.#options.cpuSlotCount ?? 0,
       folder: join(this.folder, "worker"),
       roomId: WORKER.roomId,
       findJob: this.#options.findJob,

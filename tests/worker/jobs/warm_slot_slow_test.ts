@@ -63,6 +63,8 @@ const resultSchema = z.object({
   jobs: z.array(z.string()),
 });
 
+const PRINTED = new Set(["a warning", "begun", "Measuring the quality"]);
+
 /** A secret in a folder that jobs can read. */
 const INVITE = "sleap_nn/lab.invite";
 
@@ -135,7 +137,7 @@ class Scene {
 function test(
   what: string,
   body: (scene: Scene) => Promise<void>,
-  { isSandboxed = true, files = {} } = {},
+  { isSandboxed = true, files = {}, cpuSlotCount = 0 } = {},
 ): void {
   const ignore = Deno.build.os !== "linux" || lacks("python", "bwrap", "user namespaces");
   Deno.test(`warm process: ${what}`, { ignore }, () =>
@@ -146,7 +148,11 @@ function test(
         commands: undefined,
         secrets: { folders: [join(folder, "worker")], files: [join(packages, INVITE)] },
       });
-      const lab = await JobServiceLab.open(folder, "", { python, ...(sandbox && { sandbox }) });
+      const lab = await JobServiceLab.open(folder, "", {
+        python,
+        cpuSlotCount,
+        ...(sandbox && { sandbox }),
+      });
       const scene = new Scene(lab, packages);
       try {
         await body(scene);
@@ -171,8 +177,7 @@ test("only the tasks of one job and owner share it, and each sees only itself", 
     is_input_writable: false,
     jobs: [task(2)],
   });
-  const printed = new Set(scene.log(task(2)));
-  deepEqual(printed, new Set(["a warning", "begun", "Measuring the quality"]));
+  deepEqual(new Set(scene.log(task(2))), PRINTED);
   const other = await scene.lab.client(OTHER);
   const ofOtherOwner = await scene.predict(other, task(3));
   equal(isAlive(pid), false);
@@ -221,6 +226,46 @@ for (const isSandboxed of [true, false]) {
     equal((await scene.predict(other, task(2))).import, ofOther.import);
   }, { isSandboxed });
 }
+
+/** The quality stage of the first task lasts until the test lets it end. */
+const SLOW_QUALITY = {
+  "h5py.py": `
+import os, sys, time
+while "t1/" in sys.argv[-1] and not os.path.exists(os.path.dirname(__file__) + "/measured"):
+    time.sleep(0.01)
+raise SystemExit
+`,
+};
+
+for (const isSandboxed of [true, false]) {
+  const how = isSandboxed ? "with a sandbox" : "without a sandbox";
+  test(
+    `a task in a CPU slot shares it with the next, and outlasts its failure ${how}`,
+    async (scene) => {
+      const client = await scene.lab.client();
+      const isFree = () => scene.lab.statuses.at(-1) === "available";
+      await scene.start(client, task(1), SUCCEEDS);
+      const pid = await scene.warmPid();
+      await until("the GPU", isFree);
+      const second = await scene.predict(client, task(2));
+      await scene.start(client, task(3), FAILS);
+      await client.next("job_failed", task(3));
+      notEqual((await scene.predict(client, task(4))).import, second.import);
+      ok(isAlive(pid));
+      client.follow(task(1), 0);
+      await Deno.writeTextFile(join(scene.packages, "measured"), "");
+      equal((await scene.result(client, task(1))).import, second.import);
+      deepEqual(new Set(scene.log(task(1))), PRINTED);
+      equal(isAlive(pid), false);
+    },
+    { isSandboxed, files: SLOW_QUALITY, cpuSlotCount: 1 },
+  );
+}
+
+test("a failure to measure the quality is only logged", async (scene) => {
+  await scene.predict(await scene.lab.client(), task(1));
+  match(scene.log(task(1)).join("\n"), /The quality was not measured, because that step failed/);
+}, { files: { "h5py.py": "raise MemoryError" } });
 
 test("a standby ends when it is not wanted, and when its worker leaves", async (scene) => {
   let isWanted = true;
@@ -327,11 +372,11 @@ Deno.test("warm process: it ends when it is idle", {
     const log = { write: (_level: string, text: string) => warn(text) };
     const options = { executables, jobs: folder, clock: systemClock, log, idleMs: 1 };
     const slot = new WarmSlot(join(folder, "warm"), options);
-    slot.claim({ id: "a job", hasSiblings: true });
+    slot.claim(task(1), { id: "a job", hasSiblings: true });
     const stages = [{ title: "Nothing", command: pythonCommand(python, ["-c", "pass"]) }];
     const { pid } = await slot.attach(stages, new JobFolder(folder, task(1)), warn) ?? {};
     ok(pid !== undefined && isAlive(pid));
-    await slot.release(true);
+    await slot.release(task(1), true);
     await until("its end", () => !isAlive(pid));
     await slot.stop();
     deepEqual(problems, []);
