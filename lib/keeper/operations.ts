@@ -377,7 +377,7 @@ export class RunningOperation {
     const end = runEndOf(found.verdict, run.end?.at_ms ?? systemClock.wallMs());
     const isOwn = run.worker === self || scheduler.presence.poolOf(run.worker) === self;
     if (!isOwn && (end.state !== run.end?.state || end.digest !== run.end.digest)) return false;
-    if (hasFiles(end)) await syncTree(found.folder.path);
+    if (hasFiles(end)) await Promise.all(found.folder.servedPaths.map(syncTree));
     this.#ended(run, end, hasFiles(end) ? [self] : []);
     return true;
   }

@@ -71,7 +71,7 @@ export class RunResults {
     try {
       await folder.create(spec, owner, inputs);
       if (!await fill(folder, join(staging, "parts"))) return false;
-      await syncTree(folder.path);
+      await Promise.all(folder.servedPaths.map(syncTree));
       await Deno.mkdir(this.#jobs, { recursive: true, mode: 0o700 });
       await renamePath(folder.path, join(this.#jobs, runId));
       return true;

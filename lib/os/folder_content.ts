@@ -1,7 +1,7 @@
 /** Lists, measures and removes folders that may not exist. */
 
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { removePath } from "./platform/removing.ts";
 
 /** Lists up to `max` names in `folder`. Empty if it does not exist. */
 export async function namesIn(folder: string, max = Infinity): Promise<string[]> {
@@ -16,7 +16,11 @@ export async function namesIn(folder: string, max = Infinity): Promise<string[]>
 
 /** Removes a file or folder, if it exists, without following links. */
 export async function removeTree(path: string): Promise<void> {
-  await rm(path, { recursive: true, force: true, maxRetries: 5 });
+  try {
+    await removePath(path, { recursive: true });
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
 }
 
 /** When `path` was last modified; `undefined` if it does not exist. */

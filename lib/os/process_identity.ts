@@ -26,9 +26,11 @@ export async function identifyProcess(pid: number): Promise<ProcessIdentity> {
   };
 }
 
+let knownBootId: string | null = null;
+
 /** Returns the ID of the current boot, or null if it is unknown. */
 export async function bootId(): Promise<string | null> {
-  return (await readProcFile("/proc/sys/kernel/random/boot_id"))?.trim() ?? null;
+  return knownBootId ??= (await readProcFile("/proc/sys/kernel/random/boot_id"))?.trim() ?? null;
 }
 
 /**

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
-import { readJsonFile } from "../../os/json_file.ts";
+import { readJsonFileSync } from "../../os/json_file.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import {
@@ -91,7 +91,8 @@ export class EventLog {
    */
   async verdict(): Promise<JobVerdict | undefined> {
     const path = join(this.#folder, VERDICT_NAME);
-    const event = await readJsonFile(path, jobEventSchema, `the worker file ${path}`);
+    const event = await Promise.try(() =>
+ readJsonFileSync(path, jobEventSchema, `the worker file ${path}`));
     return event !== undefined && isVerdict(event) ? event : undefined;
   }
 

@@ -6,9 +6,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { writeWhole } from "../../os/disk/whole_file.ts";
+import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
-import { readJsonFile } from "../../os/json_file.ts";
+import { readJsonFileSync } from "../../os/json_file.ts";
 import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
 import { type ProcessIdentity, processIdentitySchema } from "../../os/process_identity.ts";
 
@@ -99,9 +99,9 @@ export class RunFolder {
 
   /** @throws {Error} If the folder already exists or cannot be created. */
   async create(plan: RunPlan): Promise<void> {
-    await Deno.mkdir(this.path, { mode: 0o700 });
-    await Deno.mkdir(this.requestsFolder, { mode: 0o700 });
-    await Deno.writeTextFile(this.output, "", { mode: 0o600 });
+    Deno.mkdirSync(this.path, { mode: 0o700 });
+    Deno.mkdirSync(this.requestsFolder, { mode: 0o700 });
+    Deno.writeTextFileSync(this.output, "", { mode: 0o600 });
     await this.#write("plan.json", plan);
   }
 
@@ -208,14 +208,14 @@ export class RunFolder {
     return await lockFile(join(this.path, "lock"));
   }
 
-  async #write(name: string, value: unknown): Promise<void> {
-    await writeWhole(join(this.path, name), `${JSON.stringify(value)}\n`);
+  #write(name: string, value: unknown): Promise<void> {
+    return Promise.try(writeWholeSync, join(this.path, name), `${JSON.stringify(value)}\n`);
   }
 
   /** @throws {Error} If the file is invalid. */
-  async #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const path = join(this.path, name);
-    return await readJsonFile(path, schema, `the run file ${path}`);
+    return Promise.try(() => readJsonFileSync(path, schema, `the run file ${path}`));
   }
 }
 

@@ -57,8 +57,8 @@ export class FileDestination {
 
   async prepare(): Promise<void> {
     const { folder, partsFolder } = this.#options;
-    await Deno.mkdir(partsFolder, { recursive: true });
-    await Deno.mkdir(folder, { recursive: true });
+    await Promise.all([partsFolder, folder].map((path) => Deno.mkdir(path, { recursive: true })));
+    this.#made.add(join(folder));
     this.#isEmpty = await isEmpty(folder);
   }
 
@@ -105,12 +105,16 @@ export class FileDestination {
           temporary,
         )) ||
         await cache?.copyTo(entry, temporary, beat);
-      if (isCopied !== true) return false;
-      await renamePath(temporary, await this.#preparePath(entry));
-      return true;
-    } finally {
+      if (isCopied === true) {
+        await renamePath(temporary, await this.#preparePath(entry));
+        return true;
+      }
+    } catch (error) {
       await removeIfPresent(temporary);
+      throw error;
     }
+    await removeIfPresent(temporary);
+    return false;
   }
 
   /**

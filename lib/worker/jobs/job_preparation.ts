@@ -218,7 +218,7 @@ export class JobPreparation {
     folder: PreparedFolder,
   ): Promise<PreparedLabels> {
     await using reader = new ForeignLabels();
-    const uploads = { folder: folder.inputs, paths: await pathsBelow(folder.inputs) };
+    const uploads = { folder: folder.inputs, paths: pathsBelow(folder.inputs) };
     const listed = await listJobVideos(spec, { uploads, reader });
     const videos = await this.#resolve(listed, { client, spec, uploads, reader });
     const refusal = await this.#videos.refusal(videos);
@@ -328,11 +328,9 @@ async function hdf5Among(videos: readonly string[]): Promise<string[]> {
   return found;
 }
 
-async function pathsBelow(folder: string, prefix = ""): Promise<string[]> {
-  const paths: string[] = [];
-  for await (const entry of Deno.readDir(join(folder, prefix))) {
-    if (entry.isDirectory) paths.push(...await pathsBelow(folder, `${prefix}${entry.name}/`));
-    else if (entry.isFile || entry.isSymlink) paths.push(`${prefix}${entry.name}`);
-  }
-  return paths;
+function pathsBelow(folder: string, prefix = ""): string[] {
+  return [...Deno.readDirSync(join(folder, prefix))].flatMap((entry) => {
+    if (entry.isDirectory) return pathsBelow(folder, `${prefix}${entry.name}/`);
+    return entry.isFile || entry.isSymlink ? `${prefix}${entry.name}` : [];
+  });
 }

@@ -56,7 +56,7 @@ export async function writeNames(
     names.push({ here, there: originalPath(path, origins) ?? path });
   }
   const pairs = [...names, ...videoNames].map(({ here, there }) => [here, there]);
-  await Deno.writeTextFile(folder.pathsWith(copies).names, JSON.stringify(pairs));
+  Deno.writeTextFileSync(folder.pathsWith(copies).names, JSON.stringify(pairs));
 }
 
 /**
@@ -68,7 +68,7 @@ export async function rewriteResultPaths(
   folder: JobFolder,
   reader: ForeignLabels,
 ): Promise<readonly string[]> {
-  const recorded = await Deno.readTextFile(folder.pathsWith(new Map()).names);
+  const recorded = Deno.readTextFileSync(folder.pathsWith(new Map()).names);
   const names = namesSchema.parse(JSON.parse(recorded)).map(([here, there]) => ({ here, there }));
   // OmegaConf reads `${` in a configuration as an interpolation, and refuses to load a broken one.
   const translate = pathTranslator(
