@@ -62,6 +62,7 @@ export class WorkerSession {
   readonly #earlier: ChunkSource | undefined;
   /** Set once all results have arrived. A closed link is then no longer an error. */
   #isComplete = false;
+  #wasOffered = false;
   #isParked = false;
   #link: WorkerClient | undefined;
   #sender: FileSender | undefined;
@@ -176,13 +177,15 @@ export class WorkerSession {
    *   be saved (`no_place`).
    */
   async receive(results: Manifest, folder: ResultFolder): Promise<SavedResults> {
+    this.#wasOffered = true;
     const home = await folder.find(results) ?? await this.#download(results, folder);
     this.#options.watch({ type: "saved", ...home });
     return home;
   }
 
-  /** Leaves the link to the session's next job. No transfer may be in progress. */
+  /** Leaves the link to the session's next job, unless the worker still waits to send results. */
   park(): void {
+    if (this.#wasOffered && !this.#isComplete) return this.hangUp();
     this.#isParked = true;
     this.#open().park();
   }
