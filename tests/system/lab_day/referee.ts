@@ -100,7 +100,9 @@ function hasCause(task: TaskRecord, job: JobRecord, plan: PlannedJob, day: DayRe
     return hasFailedPart || mayBePartial(plan, day);
   }
   const training = day.jobs.filter((other) => other.plan === plan.after);
-  return concerns(plan.flaw?.input) ||
+  const isStoppedTooSoon = happened(day, `job ${plan.name}: stop`) &&
+    task.failure?.includes("was stopped before it wrote") === true;
+  return concerns(plan.flaw?.input) || isStoppedTooSoon ||
     (concerns(plan.inputs.at(-1)) && hasLostInput(plan, day)) ||
     day.diary.some((line) => line.endsWith(": damage inputs")) ||
     (plan.after !== undefined &&

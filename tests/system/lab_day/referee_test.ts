@@ -56,12 +56,22 @@ function ended(state: string, status: string): Omit<JobRecord, "id" | "plan" | "
   };
 }
 
+const STOPPED_TOO_SOON = {
+  ...ended("failed", "failed"),
+  tasks: [{
+    name: "j1.mp4",
+    state: "failed",
+    failure: "The trainer was stopped before it wrote a file",
+  }],
+};
+
 Deno.test("lab day: the referee accepts sound days", () => {
   for (
     const day of [
       dayWith({}),
       dayWith(ended("cancelled", "cancelled"), { code: 1 }, ["job j1: cancel"]),
       dayWith(ended("failed", "failed"), { code: 1 }, ["job j1: save again"]),
+      dayWith(STOPPED_TOO_SOON, { code: 1 }, ["job j1: stop"]),
       dayWith({}, { code: 7 }, [STARTED, "worker w1: power off", STARTED]),
     ]
   ) assert.deepEqual(judgeDay(day), []);
@@ -79,6 +89,8 @@ Deno.test("lab day: the referee notices each planted fault", () => {
     [dayWith({}, {}, [STARTED, STARTED]), /started 2 times/],
     [dayWith(failed, { code: 1 }, ["share: unmount"]), /no lasting cause/],
     [dayWith(failed, { code: 1 }, [STARTED, "job j1: save again"]), /no lasting cause/],
+    [dayWith(failed, { code: 1 }, ["job j1: stop"]), /no lasting cause/],
+    [dayWith(STOPPED_TOO_SOON, { code: 1 }), /no lasting cause/],
     [dayWith(ended("cancelled", "cancelled"), { code: 1 }), /no lasting cause/],
     [dayWith({ states: { jobs: "succeeded", why: "running" } }), /running in why/],
     [dayWith({ states: { jobs: "succeeded", api: "failed" } }), /failed in the API/],
