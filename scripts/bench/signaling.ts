@@ -6,12 +6,15 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
 import { CHURN_PERCENT, runLoad } from "../../lib/cli/load/server_load.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
+import { rounded } from "../../tests/support/statistics.ts";
 import type { Bench } from "./bench.ts";
+import { processorMs } from "./lab/processor_time.ts";
 
 const START_MS_MAX = 60_000;
 
 /**
  * Starts a server on a free loopback port for each round, and applies the load of `bench-server`.
+ * Linux only.
  */
 export const bench: Bench = {
   summary: "Join and relay latency and memory of a server under load",
@@ -45,7 +48,13 @@ export const bench: Bench = {
           signal: new AbortController().signal,
           log: SILENT_LOG,
         };
-        yield { rooms, workers, seconds, ...(await runLoad(load)).numbers };
+        const pids = [server.pid, Deno.pid];
+        const [startedAt, before] = [performance.now(), pids.map(processorMs)];
+        const { numbers } = await runLoad(load);
+        const [server_cores = 0, generator_cores = 0] = pids.map((pid, at) =>
+          rounded((processorMs(pid) - (before[at] ?? 0)) / (performance.now() - startedAt))
+        );
+        yield { rooms, workers, seconds, ...numbers, server_cores, generator_cores };
       } finally {
         await server.end();
         await Deno.remove(folder, { recursive: true });
