@@ -18,4 +18,4 @@
  * second costs 60 ms and frees about 1 MB.
  */
 export const V8_FLAGS =
-  "--max-semi-space-size=4,--no-parallel-scavenge,--heap-growing-percent=30,--initial-old-space-size=64,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1";
+  "--max-semi-space-size=4,--no-parallel-scavenge,--heap-growing-percent=20,--initial-old-space-size=64,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1";

@@ -28,7 +28,7 @@ export interface KeeperParts extends Omit<OperationParts, "scheduler" | "push"> 
   tell(worker: PeerId, tasks: readonly Task[]): void;
   /** Asks a worker for its records. */
   query(worker: PeerId, query: number, ids: readonly JobId[]): void;
-  /** These tasks have changed. They are on disk, unless the disk has failed. */
+  /** These tasks have changed. On a worker they are on disk, unless the disk has failed. */
   saved(tasks: readonly Task[]): void;
   /** The scheduler has taken a step. */
   stepped?(): void;
@@ -64,7 +64,7 @@ export class Keeper {
     this.#isStepping = true;
     try {
       for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
-        this.#perform(this.scheduler.step(next, systemClock.now()));
+        this.#perform(this.scheduler.step(next, systemClock.now()), this.#isHearsay(next));
       }
     } finally {
       this.#isStepping = false;
@@ -83,6 +83,7 @@ export class Keeper {
     this.#isStopped = true;
     for (const running of this.#running.values()) running.abort(new Error("The keeper stopped"));
     await Promise.all(this.#work);
+    this.#flush();
   }
 
   #readClaims(workers: readonly SeenWorker[]): void {
@@ -110,15 +111,28 @@ export class Keeper {
     this.push({ type: "kept_by_old_workers", ids: keptByOld });
   }
 
-  #perform(effects: readonly SchedulerEffect[]): void {
-    const { store, self, tell, query } = this.#parts;
-    const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
-    for (const task of saved) store.save(task);
+  /**
+   * A client can get the workers' records again, so it writes them with its next other step, within a
+   * second. That keeps a dozen lines for each task out of the journal that every listing reads.
+   */
+  #isHearsay(input: SchedulerInput): boolean {
+    return this.#parts.self === undefined && input.type === "batch" &&
+      input.inputs.every((one) => one.type === "news" && one.from !== undefined);
+  }
+
+  #flush(): void {
     try {
-      store.flush();
+      this.#parts.store.flush();
     } catch (error) {
       this.#warn(undefined, errorMessage(error));
     }
+  }
+
+  #perform(effects: readonly SchedulerEffect[], isHearsay: boolean): void {
+    const { store, self, tell, query } = this.#parts;
+    const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
+    for (const task of saved) store.save(task);
+    if (!isHearsay || effects.some(({ type }) => type !== "save" && type !== "tell")) this.#flush();
     const told = Map.groupBy(effects.filter((one) => one.type === "tell"), ({ worker }) => worker);
     for (const [worker, all] of told) tell(worker, all.map(({ task }) => task));
     if (saved.length > 0) this.#parts.saved(saved);

@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
-import { type TaskNews, taskNewsMessages } from "../protocol/link/task_message.ts";
+import { KNOWN_JOBS_MAX, type TaskNews, taskNewsMessages } from "../protocol/link/task_message.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Task } from "./core/task_record.ts";
 
@@ -15,6 +15,8 @@ const LIST_MS = 2 * SECOND_MS;
 export interface KeeperLinkHandlers {
   news(worker: PeerId, all: readonly TaskNews[]): void;
   lost(worker: PeerId): void;
+  /** Returns the batches of which this client has every task. */
+  wholeBatches(): JobId[];
 }
 
 interface Connection {
@@ -59,7 +61,8 @@ export class KeeperLinks {
       ? jobs
       : jobs.filter((id) => !asked.has(id));
     for (const id of typeof unasked === "string" ? [unasked] : unasked) asked.add(id);
-    await link.syncTasks(++this.#queries, unasked);
+    const known = this.#handlers.wholeBatches().slice(-KNOWN_JOBS_MAX);
+    await link.syncTasks(++this.#queries, unasked, known);
     return connection.heard;
   }
 

@@ -91,6 +91,11 @@ export class LocalKeeper implements AsyncDisposable {
     this.#links = new KeeperLinks({ session, backend, options }, {
       news: (worker, news) => this.#hear(worker, news),
       lost: (worker) => this.#keeper.push({ type: "relinked", worker }),
+      wholeBatches: () =>
+        [...this.#jobs].filter(([, ids]) => {
+          const [first] = ids;
+          return ids.size > 1 && first && ids.size === this.scheduler.get(first)?.info.count;
+        }).map(([id]) => id),
     });
     this.#keeper = new Keeper({
       self: undefined,

@@ -6,7 +6,7 @@ import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { isMandateProof, mandateProof } from "../protocol/job/mandate.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
-import type { TaskInfo } from "../protocol/job/task.ts";
+import { parentJobId, type TaskInfo } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import {
   type TaskMessage,
@@ -49,6 +49,8 @@ export class TaskExchange {
   readonly #subscribers = new Map<PeerLink, TaskQuery[]>();
   /** The subscribers that have asked for publications. */
   readonly #modelReaders = new WeakSet<PeerLink>();
+  /** The jobs that each subscriber has called known in its latest query. */
+  readonly #known = new WeakMap<PeerLink, ReadonlySet<JobId>>();
   /** For each worker, the latest query and the tasks that it has not answered for. */
   readonly #queries = new Map<PeerId, { query: number; unknown: Set<JobId> }>();
 
@@ -177,7 +179,8 @@ export class TaskExchange {
   async #answerClient(link: PeerLink, pending: TaskQuery[]): Promise<void> {
     const { scheduler, tasksOf } = this.#parts;
     for (let next = pending[0]; next !== undefined; pending.shift(), next = pending[0]) {
-      const { jobs = [], query } = next;
+      const { jobs = [], query, known } = next;
+      this.#known.set(link, new Set(known));
       if (jobs === "models") this.#modelReaders.add(link);
       const ids = typeof jobs === "string"
         ? Array.from(jobs === "all" ? scheduler.tasks : this.publications, ({ info }) => info.id)
@@ -207,6 +210,7 @@ export class TaskExchange {
         : this.access(hello, task) !== "none";
     const news = tasks.filter(isShown)
       .map(({ info, record }) => {
+        if (this.#known.get(link)?.has(parentJobId(info.id))) return { id: info.id, record };
         const run_suffixes = this.#parts.store.header(info.id)?.run_suffixes ?? "";
         return { id: info.id, record, info, run_suffixes };
       });

@@ -9,6 +9,7 @@ import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
+import { withSharedParts } from "../base/shared_parts.ts";
 import { readAtSync } from "../os/file_bytes.ts";
 import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
@@ -58,8 +59,10 @@ export class TaskStore {
   readonly #borrowed = new Set<JobId>();
   /** How many bytes of each journal this process has read. */
   readonly #offsets = new Map<JobId, number>();
-  readonly #unwritten = new Map<JobId, string>();
+  /** The next line of each changed task, by job. */
+  readonly #unwritten = new Map<JobId, Map<JobId, z.infer<typeof lineSchema>>>();
   readonly #copies = new Map<JobId, Promise<JobCopy | undefined> | WeakRef<JobCopy>>();
+  #lastHeader: TaskHeader | undefined;
 
   /** @param inputsBytesMax Limits the files of one task. */
   constructor(folder: string, log: Log, inputsBytesMax?: number) {
@@ -86,7 +89,9 @@ export class TaskStore {
 
   /** Sets the header that the first `save` of a task writes. */
   describe(header: TaskHeader): void {
-    if (!this.#headers.has(header.info.id)) this.#headers.set(header.info.id, header);
+    if (this.#headers.has(header.info.id)) return;
+    this.#lastHeader = withSharedParts(header, this.#lastHeader);
+    this.#headers.set(header.info.id, this.#lastHeader);
   }
 
   /** Sets the header of a task that another computer has submitted. It is never written. */
@@ -140,14 +145,14 @@ export class TaskStore {
     return [...tasks.values()];
   }
 
-  /** Adds a record to those that {@linkcode flush} writes. */
+  /** Adds a record to those that {@linkcode flush} writes. It must contain the task's earlier ones. */
   save({ info: { id }, record }: Task): void {
     if (this.#borrowed.has(id)) return;
     const header = this.#written.has(id) ? undefined : this.#headers.get(id);
     this.#written.add(id);
     const jobId = parentJobId(id);
-    const line = JSON.stringify({ id, header, record });
-    this.#unwritten.set(jobId, `${this.#unwritten.get(jobId) ?? ""}${line}\n`);
+    const lines = this.#unwritten.get(jobId) ?? new Map<JobId, z.infer<typeof lineSchema>>();
+    this.#unwritten.set(jobId, lines.set(id, { id, ...(header && { header }), ...lines.get(id), record }));
   }
 
   /**
@@ -156,7 +161,8 @@ export class TaskStore {
    * @throws {UnsavedRecord} If the disk fails. The next call tries again.
    */
   flush(): void {
-    for (const [jobId, text] of this.#unwritten) {
+    for (const [jobId, lines] of this.#unwritten) {
+      const text = Array.from(lines.values(), (line) => `${JSON.stringify(line)}\n`).join("");
       try {
         Deno.mkdirSync(this.#journals, { recursive: true, mode: 0o700 });
         // The first line feed ends a line that a crash or a full disk has cut off.

@@ -83,3 +83,18 @@ Deno.test("a removed member's batch is cancelled in one write, and other jobs ar
     const requests = [...batch, NEXT].map((id) => recordOf(scene, id).request);
     deepEqual(requests, ["cancel", "cancel", "cancel", undefined]);
   }));
+
+Deno.test("a client gets only the records of the jobs that it knows", () =>
+  withFolder(async (folder) => {
+    await using scene = await KeeperScene.open(folder);
+    for (const id of [FIRST, NEXT]) equal(await scene.offer(ANN, id), undefined);
+    const { client, worker: { link } } = await linkedPeers(ANN);
+    const hello = await eventually("the handshake", () => link.hello);
+    const query = { type: "task_query", jobs: "all", query: 1 } as const;
+    scene.keeper.exchange.hear(link, hello, { ...query, known: [FIRST] });
+    await until("the answer", () => client.types.includes("task_synced"));
+    client.link.close("The request has ended");
+    const news = client.heard.flatMap((one) => one.type === "task_news" ? one.tasks : []);
+    const described = new Map(news.map(({ id, info }) => [id, info?.id]));
+    deepEqual(described, new Map([[FIRST, undefined], [NEXT, NEXT]]));
+  }));

@@ -8,6 +8,7 @@ import { basename, join, resolve } from "node:path";
 import type { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { withSharedParts } from "../../base/shared_parts.ts";
 import { outcomeOf } from "../../client/core/job_state.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import { downloadPlace, JobRecords } from "../../client/job/job_records.ts";
@@ -74,10 +75,12 @@ export class LocalStore {
       throw new Error(`Cannot read ${path} (delete the file if it is damaged): ${line.reason}`);
     };
     if (first === undefined) return undefined;
-    return {
-      ...read(first, submissionHeaderSchema),
-      tasks: rest.map((text) => read(text, taskSchemaFor(rest.length))),
-    };
+    const header = read(first, submissionHeaderSchema);
+    const tasks: SubmittedTask[] = [];
+    for (const text of rest) {
+      tasks.push(withSharedParts(read(text, taskSchemaFor(rest.length)), tasks.at(-1)));
+    }
+    return { ...header, tasks };
   }
 
   /**

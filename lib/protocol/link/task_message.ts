@@ -17,10 +17,13 @@ export const TASKS_PER_MESSAGE = 2_000;
 
 const proofSchema = z.string().max(64);
 
+/** The jobs that one query may call known. */
+export const KNOWN_JOBS_MAX = 100;
+
 const taskNewsSchema = z.object({
   id: jobIdSchema,
   record: taskRecordSchema,
-  /** Sent to clients. */
+  /** Sent to clients that may not know the task. */
   info: taskInfoSchema.exactOptional(),
   run_suffixes: z.string().regex(/^[a-z]{0,256}$/).exactOptional(),
   /** Sent between workers, to show that the sender holds the task's mandate. */
@@ -51,6 +54,8 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
     tasks: z.array(z.tuple([jobIdSchema, proofSchema])).max(TASKS_PER_MESSAGE).exactOptional(),
     /** From a client. Only `models` yields publications, which earlier releases would take for jobs. */
     jobs: z.array(jobIdSchema).max(TASKS_MAX).or(z.enum(["all", "models"])).exactOptional(),
+    /** From a client: jobs whose tasks it knows already, so that their records are enough. */
+    known: z.array(jobIdSchema).max(KNOWN_JOBS_MAX).exactOptional(),
   }),
   z.object({ type: z.literal("task_news"), tasks: z.array(taskNewsSchema).max(TASKS_PER_MESSAGE) }),
   /** Confirms that everything received before that query is on disk and answered. */

@@ -63,7 +63,7 @@ export class ForeignLabels implements AsyncDisposable {
   readonly #readMs: number;
   #lastShapes: Promise<VideoShape[]> = Promise.resolve([]);
   #lastAnswer: Promise<unknown> = Promise.resolve();
-  #thread: { readonly worker: Worker; readonly ended: Promise<string> } | undefined;
+  #thread: LabelThread | undefined;
 
   /** @param readMs Timeout per query. */
   constructor(readMs = READ_MS) {
@@ -145,14 +145,16 @@ export class ForeignLabels implements AsyncDisposable {
   }
 
   async #askNow<T>(query: LabelQuery, schema: z.ZodType<T>): Promise<T> {
-    const { worker, ended } = this.#thread ??= startThread();
+    const thread = this.#thread ??= startThread();
+    const { worker, endReason } = thread;
     const answer = Promise.withResolvers<LabelAnswer>();
     const giveUp = (got: string) => {
       const reason = `Cannot read the labels (${got}); save them again in SLEAP`;
       answer.resolve({ ok: false, reason, isSpent: true });
     };
     worker.once("message", answer.resolve);
-    ended.then(giveUp);
+    thread.onEnd = giveUp;
+    if (endReason !== undefined) giveUp(endReason);
     const timer = setTimeout(() => giveUp("reading timed out"), this.#readMs);
     worker.postMessage(query);
     const got = await answer.promise;
@@ -163,15 +165,24 @@ export class ForeignLabels implements AsyncDisposable {
   }
 }
 
-/** Starts the thread. `ended` resolves to the reason for its exit. */
-function startThread(): { readonly worker: Worker; readonly ended: Promise<string> } {
+interface LabelThread {
+  readonly worker: Worker;
+  endReason?: string;
+  /** Tells the latest query. A promise would keep every query's answer until the thread ends. */
+  onEnd?: (reason: string) => void;
+}
+
+function startThread(): LabelThread {
   const program = IS_BUNDLE ? BUNDLED.labelThread : "label_thread.ts";
   const worker = new Worker(new URL(program, import.meta.url), {
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
   });
-  const ended = new Promise<string>((resolve) => {
-    worker.once("error", ({ message }) => resolve(`the reader crashed: ${message}`));
-    worker.once("exit", () => resolve("the reader crashed"));
-  });
-  return { worker, ended };
+  const thread: LabelThread = { worker };
+  const end = (reason: string) => {
+    thread.endReason ??= reason;
+    thread.onEnd?.(thread.endReason);
+  };
+  worker.once("error", ({ message }) => end(`the reader crashed: ${message}`));
+  worker.once("exit", () => end("the reader crashed"));
+  return thread;
 }
