@@ -152,7 +152,10 @@ export class TaskStore {
     this.#written.add(id);
     const jobId = parentJobId(id);
     const lines = this.#unwritten.get(jobId) ?? new Map<JobId, z.infer<typeof lineSchema>>();
-    this.#unwritten.set(jobId, lines.set(id, { id, ...(header && { header }), ...lines.get(id), record }));
+    this.#unwritten.set(
+      jobId,
+      lines.set(id, { id, ...(header && { header }), ...lines.get(id), record }),
+    );
   }
 
   /**

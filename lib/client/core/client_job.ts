@@ -19,11 +19,21 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import { type JobEvent, type JobFromClient, NOT_STARTED_REASON } from "../../protocol/link/job_message.ts";
+import {
+  type JobEvent,
+  type JobFromClient,
+  NOT_STARTED_REASON,
+} from "../../protocol/link/job_message.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "./client_effect.ts";
 import type { ClientJobInput } from "./client_input.ts";
 import type { ClientActivity, JobStage } from "./client_state.ts";
-import { ANSWER_MS, ATTEMPT_EVERY_MS, EARLY_FOLLOW_MS, OFFER_MS, START_ANSWER_MS } from "./client_timing.ts";
+import {
+  ANSWER_MS,
+  ATTEMPT_EVERY_MS,
+  EARLY_FOLLOW_MS,
+  OFFER_MS,
+  START_ANSWER_MS,
+} from "./client_timing.ts";
 import type { JobOperation } from "./job_operation.ts";
 import {
   type Answer,

@@ -256,7 +256,11 @@ export class WorkerClient implements AsyncDisposable {
    * @param known Jobs whose tasks the worker need not describe.
    * @throws {Failure} If the worker is lost or takes too long.
    */
-  async syncTasks(query: number, jobs: JobId[] | "all" | "models", known: JobId[] = []): Promise<void> {
+  async syncTasks(
+    query: number,
+    jobs: JobId[] | "all" | "models",
+    known: JobId[] = [],
+  ): Promise<void> {
     await this.#wait(
       (message) => message.type === "task_synced" && message.query === query ? true : undefined,
       { question: { type: "task_query", query, jobs, known }, limitMs: OFFER_MS },

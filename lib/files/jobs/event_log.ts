@@ -92,7 +92,8 @@ export class EventLog {
   async verdict(): Promise<JobVerdict | undefined> {
     const path = join(this.#folder, VERDICT_NAME);
     const event = await Promise.try(() =>
- readJsonFileSync(path, jobEventSchema, `the worker file ${path}`));
+      readJsonFileSync(path, jobEventSchema, `the worker file ${path}`)
+    );
     return event !== undefined && isVerdict(event) ? event : undefined;
   }
 
