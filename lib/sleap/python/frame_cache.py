@@ -49,6 +49,24 @@ def choose_cache(trainer: Any, allowed: float) -> bool:
     return needed <= allowed
 
 
+def cache_contiguous_frames() -> None:
+    """OpenCV's frames are views with reversed channels. Each step would copy them very slowly."""
+    try:
+        import numpy as np
+        from sleap_nn.data.custom_datasets import BaseDataset
+
+        plain_fill = BaseDataset._fill_cache
+    except (ImportError, AttributeError):
+        return
+
+    def fill(dataset: Any, *args: Any, **options: Any) -> None:
+        plain_fill(dataset, *args, **options)
+        for key, image in dataset.cache.items():
+            dataset.cache[key] = np.ascontiguousarray(image)
+
+    BaseDataset._fill_cache = fill
+
+
 def cache_frames_by_default() -> None:
     """Patches sleap-nn's `ModelTrainer`, if the worker has set a limit."""
     allowed = os.environ.get(CACHE_VARIABLE)
@@ -71,6 +89,7 @@ def cache_frames_by_default() -> None:
                 os.environ[CACHE_VARIABLE] = "on" if choose_cache(trainer, int(allowed)) else "off"
             if os.environ[CACHE_VARIABLE] == "on":
                 trainer.config.data_config.data_pipeline_fw = "torch_dataset_cache_img_memory"
+                cache_contiguous_frames()
         return trainer
 
     ModelTrainer.get_model_trainer_from_config = staticmethod(create)
