@@ -95,8 +95,7 @@ export function clientStages(
   const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
   const client = ({ args, ...command }: RunnerCommand, extras: readonly object[] = []) => ({
     ...command,
-    // It needs no installed package, and starts faster without `site`.
-    args: ["-S", "-c", CLIENT_PROGRAM, folder, output, JSON.stringify(extras), ...args.slice(1)],
+    args: ["-c", CLIENT_PROGRAM, folder, output, JSON.stringify(extras), ...args.slice(1)],
   });
   const extras = stages.slice(1).filter(isForked).flatMap(extraOf);
   const hasOnlyExtras = extras.length > 0 && extras.length === stages.length - 1;
