@@ -101,9 +101,10 @@ run() {
   echo "$digest" | save "$3/digest.txt" || exit 1
 }
 
-# `-c PROGRAM` comes first. The client of the warm process adds `FOLDER "" PROGRAM`.
+# `-c PROGRAM` comes first. The client of the warm process adds `FOLDER "" EXTRAS PROGRAM`.
 if [ "$1" = -c ]; then shift 2; fi
-if [ "$#" -gt 3 ] && [ -z "$2" ]; then shift 3; fi
+extras=[]
+if [ "$#" -gt 4 ] && [ -z "$2" ]; then extras=$3 && shift 4; fi
 case "$1 $2" in
   "train "*) train "$@" ;;
   "predict "*) predict "$@" ;;
@@ -115,3 +116,4 @@ case "$1 $2" in
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
 esac
 note finished
+if [ "$extras" != "[]" ]; then echo "sleap-rtc: the GPU is no longer needed" && sleep 0.2; fi
