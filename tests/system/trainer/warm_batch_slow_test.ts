@@ -1,6 +1,6 @@
 /** Checks that a worker that keeps sleap-nn loaded predicts exactly as sleap-nn does. */
 
-import { doesNotMatch, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
@@ -33,8 +33,13 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
     match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip1\.mp4",40,40,1,/);
     const printed = jobFolders(lab.path("home", "workers"))
-      .map((job) => Deno.readTextFileSync(new RunFolder(join(job, "run")).output)).join("");
-    // Each task says so before its last stage, and the long one also before it tracks.
-    equal(printed.split(GPU_UNNEEDED).length - 1, videos.length + 1, printed);
+      .map((job) => Deno.readTextFileSync(new RunFolder(join(job, "run")).output));
+    // Each task says so before it tracks, and before its last stage.
+    const steps = new RegExp(`${GPU_UNNEEDED}|Started tracking`, "g");
+    for (const text of printed) {
+      deepEqual(text.match(steps), [GPU_UNNEEDED, "Started tracking", GPU_UNNEEDED], text);
+    }
+    const late = printed.filter((text) => /Inference complete.*Started tracking/s.test(text));
+    equal(late.length, 1, printed.join(""));
   });
 }
