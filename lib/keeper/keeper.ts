@@ -64,7 +64,7 @@ export class Keeper {
     this.#isStepping = true;
     try {
       for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
-        this.#perform(this.scheduler.step(next, systemClock.now()), this.#isHearsay(next));
+        this.#perform(this.scheduler.step(next, systemClock.now()), this.#mayDeferWrite(next));
       }
     } finally {
       this.#isStepping = false;
@@ -115,7 +115,7 @@ export class Keeper {
    * A client can get the workers' records again, so it writes them with its next other step, within a
    * second. That keeps a dozen lines for each task out of the journal that every listing reads.
    */
-  #isHearsay(input: SchedulerInput): boolean {
+  #mayDeferWrite(input: SchedulerInput): boolean {
     return this.#parts.self === undefined && input.type === "batch" &&
       input.inputs.every((one) => one.type === "news" && one.from !== undefined);
   }
@@ -128,11 +128,11 @@ export class Keeper {
     }
   }
 
-  #perform(effects: readonly SchedulerEffect[], isHearsay: boolean): void {
+  #perform(effects: readonly SchedulerEffect[], mayDefer: boolean): void {
     const { store, self, tell, query } = this.#parts;
     const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
     for (const task of saved) store.save(task);
-    if (!isHearsay || effects.some(({ type }) => type !== "save" && type !== "tell")) this.#flush();
+    if (!mayDefer || effects.some(({ type }) => type !== "save" && type !== "tell")) this.#flush();
     const told = Map.groupBy(effects.filter((one) => one.type === "tell"), ({ worker }) => worker);
     for (const [worker, all] of told) tell(worker, all.map(({ task }) => task));
     if (saved.length > 0) this.#parts.saved(saved);
