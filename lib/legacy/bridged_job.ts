@@ -1,12 +1,12 @@
 /** Runs one job of an old client, through this program's own `train --json` or `track --json`. */
 
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
 import { withVariables } from "../os/platform/environment.ts";
-import { PLATFORM } from "../os/platform/platform.ts";
+import { signalGroup, startGroup } from "../os/platform/process_group.ts";
 import { selfCommand } from "../os/self_command.ts";
 import { decodeJson } from "../protocol/name/decode.ts";
 import { PACKAGE_VARIABLE } from "./client_package.ts";
@@ -36,17 +36,19 @@ export async function runBridgedJob(
   signal.throwIfAborted();
   const { executable, leading } = selfCommand();
   const options = ["--legacy", "--json", `--worker=${worker}`, `--output=${outputFolder}`];
-  const child = spawn(executable, [...leading, ...args, ...options], {
-    env: withVariables(Deno.env.toObject(), { ...env, [PACKAGE_VARIABLE]: packageFolder }),
-    stdio: ["ignore", "pipe", "ignore"],
-    // Ctrl-C in the worker's terminal drains the worker, and must not interrupt its jobs.
-    detached: PLATFORM.processTrees === "group",
+  const all = withVariables(Deno.env.toObject(), { ...env, [PACKAGE_VARIABLE]: packageFolder });
+  // Ctrl-C in the worker's terminal drains the worker, and must not interrupt its jobs.
+  const child = startGroup(executable, {
+    args: [...leading, ...args, ...options],
+    env: Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)),
+    stdin: "null",
+    stdout: "piped",
   });
-  const stop = () => child.kill("SIGTERM");
+  const stop = () => signalGroup(child.pid, "SIGTERM");
   signal.addEventListener("abort", stop);
   let failure: string | undefined;
   let isQueued = false;
-  createInterface({ input: child.stdout }).on("line", (line) => {
+  const lines = createInterface({ input: Readable.from(child.stdout) }).on("line", (line) => {
     const event = decodeJson(line, eventSchema);
     if (!event.ok) return;
     if (event.value.event === "output") onLog(event.value.text);
@@ -55,7 +57,11 @@ export async function runBridgedJob(
     isQueued ||= event.value.event === "waiting";
   });
   try {
-    const [code] = await once(child, "close");
+    const [{ code }] = await Promise.all([
+      child.status,
+      once(lines, "close"),
+      child.stderr.pipeTo(new WritableStream()),
+    ]);
     return code === 0 ? undefined : failure ?? "The job was interrupted on the worker";
   } finally {
     signal.removeEventListener("abort", stop);

@@ -9,7 +9,7 @@ import { Lab } from "../../lib/demo/lab/lab.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { fixture } from "../fixtures/fixture.ts";
 import { buildBundle, installBundle, launchArguments, windowsCommand } from "./windows_bundle.ts";
-import { WinePrefix } from "./wine_prefix.ts";
+import { WINDOWS_DENO, WinePrefix } from "./wine_prefix.ts";
 
 /** For any one command. Wine starts programs slowly on a loaded machine. */
 export const LIMIT_MS = 120_000;
@@ -75,11 +75,15 @@ export class WindowsLab {
 
   /** Starts sleap-rtc on Windows, in the room, and in the Windows folder `cwd`. */
   start(args: readonly string[], cwd = "C:"): Program {
-    const { SLEAP_RTC_HOME: _linuxHome, ...variables } = this.lab.environment;
-    const [bin, ...leading] = [...this.#prefix.launcher(variables), ...this.#command];
-    const program = new Program({ bin, args: [...leading, ...args], env: {}, cwd: this.path(cwd) });
-    this.#programs.push(program);
-    return program;
+    return this.#start([...this.#command, ...args], cwd);
+  }
+
+  /** Starts `count` children on Windows that close their output at random moments. */
+  async startBriefChildren(count: number): Promise<Program> {
+    const writer = "C:\\brief_writer.exe";
+    await this.#prefix.compile(source("brief_writer.c"), writer);
+    const deno = [WINDOWS_DENO, "run", "-A", "--no-config"];
+    return this.#start([...deno, `Z:${source("brief_children.ts")}`, writer, `${count}`], "C:");
   }
 
   /** Keeps trainings named `held` running until the returned function is called. */
@@ -87,6 +91,14 @@ export class WindowsLab {
     const held = `${TRAINER_FOLDER}\\held`;
     await this.write(held, "");
     return () => Deno.remove(this.path(held));
+  }
+
+  #start(command: readonly string[], cwd: string): Program {
+    const { SLEAP_RTC_HOME: _linuxHome, ...variables } = this.lab.environment;
+    const [bin, ...args] = [...this.#prefix.launcher(variables), ...command];
+    const program = new Program({ bin, args, env: {}, cwd: this.path(cwd) });
+    this.#programs.push(program);
+    return program;
   }
 }
 
@@ -99,7 +111,6 @@ export async function exits(program: Program, code = 0): Promise<Program> {
 
 async function installTrainer(prefix: WinePrefix): Promise<void> {
   const at = (name: string) => prefix.linuxPath(`${TRAINER_FOLDER}\\${name}`);
-  const source = (name: string) => fileURLToPath(new URL(name, import.meta.url));
   await Deno.mkdir(at(""));
   await Deno.copyFile(source("stand_in_trainer.ts"), at("stand_in_trainer.ts"));
   await Deno.copyFile(fixture("predictions.slp"), at("predictions.slp"));
@@ -114,6 +125,10 @@ async function installTrainer(prefix: WinePrefix): Promise<void> {
     at("stand_in_trainer.ts"),
   ]);
   await prefix.compile(source("launcher.c"), WINDOWS_TRAINER, "-municode");
+}
+
+function source(name: string): string {
+  return fileURLToPath(new URL(name, import.meta.url));
 }
 
 function writeScript(path: string, command: readonly string[]): Promise<void> {

@@ -45,6 +45,10 @@ Deno.test("Windows under Wine", async (t) => {
     await exits(windows.start(["service-host", "--log-file", log, "--", "signal", "--prot"]), 2);
     assert.match(await Deno.readTextFile(windows.path(log)), /--prot[^]*exited with code 2/);
   });
+  await t.step("a child may close its output at any moment", async () => {
+    const { text } = await exits(await windows.startBriefChildren(30));
+    assert.equal(Number(text.stdout), 30 * 400);
+  });
   await t.step("a Windows client with a Linux worker", (t) => windowsClient(t, windows));
   await t.step("a Linux client with a Windows worker", (t) => windowsWorker(t, windows));
 });

@@ -6,10 +6,11 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import process from "node:process";
-import type { Readable, Writable } from "node:stream";
+import type { Writable } from "node:stream";
 import { JobObject } from "./job_object.ts";
 import { PLATFORM } from "./platform.ts";
 import { readProcFile } from "./proc_file.ts";
+import { WindowsPipe } from "./windows_pipe.ts";
 
 /** Time for killed processes to exit. One that is blocked on disk I/O can be slow. */
 const GROUP_GONE_MS = 5_000;
@@ -60,8 +61,19 @@ export function startGroup(program: string, options: GroupOptions): GroupLeader 
  */
 function startInJobObject(program: string, options: GroupOptions): GroupLeader {
   const { args, cwd, env } = options;
+  using stdout = options.stdout === "piped" ? new WindowsPipe() : undefined;
+  using stderr = new WindowsPipe();
+  const child = spawn(program, args, {
+    cwd,
+    env,
+    stdio: [
+      options.stdin === "piped" ? "pipe" : "ignore",
+      stdout?.descriptor ?? "ignore",
+      stderr.descriptor,
+    ],
+    windowsHide: true,
+  });
   const job = new JobObject();
-  const child = spawn(program, args, { cwd, env, windowsHide: true });
   const { pid } = child;
   const status = new Promise<Awaited<GroupLeader["status"]>>((resolve) => {
     child.once("exit", (code) => resolve({ code: code ?? 1, signal: null }));
@@ -80,13 +92,11 @@ function startInJobObject(program: string, options: GroupOptions): GroupLeader {
     throw error;
   }
   jobObjects.set(pid, job);
-  if (options.stdin === "null") child.stdin.end();
-  if (options.stdout === "null") child.stdout.resume();
   return {
     pid,
-    stdin: toWebSink(child.stdin),
-    stdout: toWebStream(child.stdout),
-    stderr: toWebStream(child.stderr),
+    stdin: child.stdin === null ? new WritableStream() : toWebSink(child.stdin),
+    stdout: stdout?.output ?? ReadableStream.from([]),
+    stderr: stderr.output,
     status: status.finally(() => job.closeIfEmpty()),
   };
 }
@@ -101,19 +111,6 @@ function toWebSink(stream: Writable): WritableStream<Uint8Array> {
       if (cause) throw new Deno.errors.BrokenPipe("The process has closed its input", { cause });
     },
     close: () => void stream.end(),
-  });
-}
-
-/** Cancelling it ends a read that is waiting. */
-function toWebStream(stream: Readable): ReadableStream<Uint8Array> {
-  const chunks = stream[Symbol.asyncIterator]();
-  return new ReadableStream({
-    async pull(controller) {
-      const { done, value } = await chunks.next();
-      if (done) controller.close();
-      else controller.enqueue(value);
-    },
-    cancel: () => void stream.destroy(),
   });
 }
 
