@@ -11,14 +11,14 @@ import { workerFactsOf } from "./provenance.ts";
 /** Minimum interval between writes. Higher: more events are repeated after a crash. */
 const WRITE_EVERY_MS = SECOND_MS;
 
-/** Writes the record of one job. A failed write is logged once, and does not fail the job. */
+/** Writes the record of one job. A failed write is logged once, and the next one is still tried. */
 export class RecordWriter {
   readonly #records: JobRecords | undefined;
   readonly #state: JobState;
   readonly #log: Log;
   #record: JobRecord;
   #writtenAt: Instant = -Infinity;
-  #isBroken = false;
+  #hasWarned = false;
 
   /** `options.record` is the job's saved or initial record. */
   constructor(
@@ -69,11 +69,12 @@ export class RecordWriter {
 
   #write(): void {
     const { heard, standing } = this.#state;
-    if (this.#isBroken || this.#hasNoEvents) return;
+    if (this.#hasNoEvents) return;
     try {
       this.#records?.save({ ...this.#record, heard, standing });
     } catch (error) {
-      this.#isBroken = true;
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
       const reason = error instanceof Error ? error.message : String(error);
       this.#log.write("warning", `Cannot save the job record: ${reason}`, {
         job_id: this.#record.job_id,

@@ -163,7 +163,7 @@ Deno.test("record writer: it is written at most once a second, and at the end", 
     deepEqual([last?.heard.sequence, last?.standing], [4, "cancelled"]);
   }));
 
-Deno.test("record writer: a write error is logged once and is not fatal", () =>
+Deno.test("record writer: a write error is logged once, and a download after it is recorded", () =>
   withFolder(async (folder) => {
     await Deno.writeTextFile(join(folder, "jobs"), "in the way");
     const lines: string[] = [];
@@ -171,8 +171,10 @@ Deno.test("record writer: a write error is logged once and is not fatal", () =>
     const records = new JobRecords(join(folder, "jobs"));
     const recordWriter = new RecordWriter(records, state, { record: record(), log: log(lines) });
     for (const now of [0, 5_000, 10_000]) recordWriter.onEvent(now);
-    recordWriter.close();
     equal(lines.length, 1);
+    await Deno.remove(join(folder, "jobs"));
+    recordWriter.onDownloaded({ files: [] });
+    deepEqual((await records.find(ONE))?.home, { files: [] });
   }));
 
 Deno.test("job list: active jobs come first, then our finished ones, and each shows if it is ours", () => {
