@@ -63,7 +63,10 @@ export class Command {
 
   /** The job that it was given, or has submitted. */
   get jobId(): string | undefined {
-    const line = this.program.lines.find(({ event }) => NAMING_EVENTS.includes(event));
+    const { lines } = this.program;
+    // A resumed batch may report a video of the earlier job before it names its own.
+    const line = lines.find(({ event }) => event === "submitted") ??
+      lines.find(({ event }) => NAMING_EVENTS.includes(event));
     return this.purpose.jobId ?? JOB_ID.exec(String(line?.["job_id"]))?.[0];
   }
 
