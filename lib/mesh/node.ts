@@ -145,6 +145,7 @@ export class MeshNode {
         own.setSlots(input.slots);
         return server.presenceChanged();
       case "metadata_changed":
+        if (input.slots !== undefined) own.setSlots(input.slots);
         own.setMetadata(input.metadata, input.gpus);
         return server.presenceChanged();
       case "woke":

@@ -24,6 +24,7 @@ import type { PeerIdentity } from "../settings/credentials.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { Runner } from "../sleap/runner/runner.ts";
 import { trainersOf, withTrainer } from "../sleap/runner/trainer_choice.ts";
+import { EntryPublisher } from "./entry_publisher.ts";
 import { FailoverService } from "./failover_service.ts";
 import { reviewRun } from "./failure_review.ts";
 import { JobService } from "./jobs/job_service.ts";
@@ -282,8 +283,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       },
     },
   });
-  describe = () => peer.describe(describeWorker(options, backend.name, news()), slots.properties);
-  publishWork = (work) => peer.tell(work);
+  const publisher = new EntryPublisher(() =>
+    peer.describe(describeWorker(options, backend.name, news()), slots.properties, slots.work)
+  );
+  describe = () => publisher.changed();
+  publishWork = (work) => publisher.workChanged(work);
   books.enter(peer, (held) => {
     hold = held;
     describe();
@@ -321,6 +325,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     const stays = leaving.job === "stays" && !insistence.aborted;
     await jobService.stop(stays ? "leave_job" : "end_job");
     await failover.stop();
+    publisher.close();
     await peer.leave();
     await management.end();
   }

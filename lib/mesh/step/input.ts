@@ -109,6 +109,8 @@ export type Input =
     readonly metadata: Metadata;
     /** The properties of each GPU, if it has several. */
     readonly gpus?: readonly Properties[] | undefined;
+    /** The state of the slots, which may have changed too. */
+    readonly slots?: readonly SlotWork[] | undefined;
   }
   /** A `wake` timer has fired. */
   | { readonly type: "woke"; readonly dueAt: number }

@@ -5,6 +5,8 @@
 import { createHash } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
 import type { RoomId } from "../../base/id.ts";
+import { SECOND_MS } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import { outwardAddresses } from "../link/webrtc/host_address.ts";
 
@@ -13,9 +15,20 @@ export const MACHINE = "machine";
 /** Hexadecimal digits of the hash. Higher: longer entries; lower: collisions between machines. */
 const DIGITS = 16;
 
+/** Listing the interfaces is slow, and a busy worker describes itself many times a second. */
+const NAME_KEPT_MS = SECOND_MS;
+
+let known = { name: "", at: -Infinity };
+
 /** Returns this machine's hash, which differs between rooms. */
-export function machineHash(roomId: RoomId, machine: string = machineName()): string {
+export function machineHash(roomId: RoomId, machine: string = recentName()): string {
   return createHash("sha256").update(`${roomId}\n${machine}`).digest("hex").slice(0, DIGITS);
+}
+
+function recentName(): string {
+  const now = systemClock.now();
+  if (now - known.at >= NAME_KEPT_MS) known = { name: machineName(), at: now };
+  return known.name;
 }
 
 /** Whether a peer's metadata names the machine with that hash. */

@@ -265,12 +265,13 @@ export class MeshPeer {
     this.#runner.push({ type: "status_changed", slots });
   }
 
-  /** Publishes this worker's metadata. */
-  describe(metadata: Metadata, gpus?: readonly Properties[]): void {
+  /** Publishes this worker's metadata, and the state of its slots in the same change. */
+  describe(metadata: Metadata, gpus?: readonly Properties[], slots?: readonly SlotWork[]): void {
     this.#runner.push({
       type: "metadata_changed",
       metadata: withPort(metadata, this.#options.port),
       gpus,
+      slots,
     });
   }
 
