@@ -13,7 +13,7 @@ export const INPUTS_SHARE = 0.25;
  */
 const SHARES = { inputs: INPUTS_SHARE, checkpoints: 0.5 };
 /** Up to this many copies are measured for each transfer. */
-const FEW_COPIES = 16;
+const FEW_COPIES = 4;
 /** Between two measurements, for each further copy. Lower: a large batch spends its time measuring. */
 const REST_MS_PER_COPY = 20;
 /** How many times longer a measurement is used while there is space. */

@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { removeIfPresent } from "../os/file_removal.ts";
-import { infoIfPresent, namesIn } from "../os/folder_content.ts";
+import { infoIfPresent } from "../os/folder_content.ts";
 import { flushFile } from "../os/platform/flushing.ts";
 import { tryHardLink, trySymlink } from "../os/platform/links.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
@@ -19,9 +19,15 @@ export async function linkOrCopy(from: string, to: string): Promise<void> {
 
 /** Waits until the files below `path` would survive a power cut. Links are not followed. */
 export async function syncTree(path: string): Promise<void> {
-  const info = await infoIfPresent(path);
+  await syncEntry(path, await infoIfPresent(path));
+}
+
+async function syncEntry(
+  path: string,
+  info: Pick<Deno.FileInfo, "isDirectory" | "isFile"> | undefined,
+): Promise<void> {
   if (info?.isDirectory === true) {
-    for (const name of await namesIn(path)) await syncTree(join(path, name));
+    for await (const entry of Deno.readDir(path)) await syncEntry(join(path, entry.name), entry);
   } else if (info?.isFile === true) {
     using file = await Deno.open(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
     await flushFile(file);

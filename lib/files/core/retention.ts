@@ -13,7 +13,7 @@ export const KEEP_DAYS_DEFAULT = 90;
 /** How long spare data is kept. Higher: more disk; lower: less time to download results again. */
 export const SPARE_DAYS = 7;
 /** Spare items, and likewise history items, kept in one place. Higher: slower listings. */
-const COUNT_MAX = 200;
+export const COUNT_MAX = 200;
 /** The worker property that says for how many days it keeps unfetched results. */
 export const KEEP_DAYS_PROPERTY = "keep_results_days";
 

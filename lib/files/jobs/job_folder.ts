@@ -6,7 +6,6 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
-import { writeWhole } from "../../os/disk/whole_file.ts";
 import { modifiedMs, removeTree } from "../../os/folder_content.ts";
 import { readJsonFileSync } from "../../os/json_file.ts";
 import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
@@ -201,9 +200,9 @@ export class JobFolder {
     return await this.#read(MANIFEST_NAME, manifestSchema);
   }
 
-  /** Records that the owner has downloaded the results. */
+  /** Records that the owner has downloaded the results. Losing the mark only keeps them longer. */
   async markFetched(): Promise<void> {
-    await writeWhole(join(this.path, FETCHED_NAME), "");
+    await Deno.writeTextFile(join(this.path, FETCHED_NAME), "", { mode: 0o600 });
   }
 
   /** When the owner last downloaded the results; `undefined` if never. */

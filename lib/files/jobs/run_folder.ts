@@ -3,7 +3,7 @@
  * It holds the plan, process IDs, output, stop request and exit status, and outlives both.
  */
 
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
@@ -42,6 +42,9 @@ export type StopRequest = z.infer<typeof stopRequestSchema>;
 /** A separate folder, so that a sandboxed trainer can see it and nothing else in `run`. */
 const REQUESTS_NAME = "asked";
 const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
+
+/** These describe processes, which a power cut ends anyway. One that it has emptied counts as missing. */
+const UNFLUSHED_NAMES = ["plan.json", "supervisor.json", "trainer.json"];
 
 /** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
 export type RunMark = "gpu_unneeded" | "on_cpu";
@@ -209,13 +212,23 @@ export class RunFolder {
   }
 
   #write(name: string, value: unknown): Promise<void> {
-    return Promise.try(writeWholeSync, join(this.path, name), `${JSON.stringify(value)}\n`);
+    const options = { isFlushed: !UNFLUSHED_NAMES.includes(name) };
+    return Promise.try(
+      writeWholeSync,
+      join(this.path, name),
+      `${JSON.stringify(value)}\n`,
+      options,
+    );
   }
 
   /** @throws {Error} If the file is invalid. */
   #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const path = join(this.path, name);
-    return Promise.try(() => readJsonFileSync(path, schema, `the run file ${path}`));
+    return Promise.try(() => {
+      const isLost = UNFLUSHED_NAMES.includes(name) &&
+        !statSync(path, { throwIfNoEntry: false })?.size;
+      return isLost ? undefined : readJsonFileSync(path, schema, `the run file ${path}`);
+    });
   }
 }
 

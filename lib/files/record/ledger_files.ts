@@ -10,6 +10,7 @@ import type { Clock } from "../../base/time.ts";
 import { firstDayKept, type Ledger, RECORDS_MAX } from "../../mesh/ledger/ledger.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { pause } from "../../os/pause.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import {
   digestOfRecords,
@@ -17,6 +18,9 @@ import {
   signedRecordSchema,
 } from "../../protocol/record/ledger_record.ts";
 import { namesMatching, unlessMissing } from "./record_folder.ts";
+
+/** The least time between two writes. Higher: a crash loses more of the last records. */
+const REST_MS = 500;
 
 const daySchema = z.array(signedRecordSchema);
 
@@ -32,7 +36,9 @@ export class LedgerFiles implements AsyncDisposable {
   readonly #options: LedgerFilesOptions;
   readonly #unsaved = new Set<number>();
   readonly #touched = new Set<number>();
+  readonly #closed = new AbortController();
   #saving: Promise<void> = Promise.resolve();
+  #writtenAt = -Infinity;
 
   constructor(ledger: Ledger, options: LedgerFilesOptions) {
     this.#ledger = ledger;
@@ -65,6 +71,7 @@ export class LedgerFiles implements AsyncDisposable {
 
   /** Saves again whatever failed or was overwritten by another process, and waits for it. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed.abort();
     for (const day of this.#touched) this.save(day);
     await this.#saving;
   }
@@ -81,6 +88,9 @@ export class LedgerFiles implements AsyncDisposable {
   }
 
   async #write(day: number): Promise<void> {
+    const restMs = this.#writtenAt + REST_MS - performance.now();
+    if (restMs > 0) await pause(restMs, this.#closed.signal);
+    this.#writtenAt = performance.now();
     this.#unsaved.delete(day);
     const stored = await this.#read(day);
     const records = this.#ledger.signedOn(day);

@@ -1,5 +1,6 @@
 /** Stores each worker's timeline as JSON Lines, in a current file and one rotated file. */
 
+import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import type { PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
@@ -43,6 +44,8 @@ export class TimelineFile implements AsyncDisposable {
   /** Starts with a line break, in case the worker crashed in the middle of a line. */
   #pending = "\n";
   #writing: Promise<void> | undefined;
+  /** At least the size of the current file. */
+  #bytes = Infinity;
   #hasFailed = false;
 
   constructor(folder: string, worker: PeerId, log: Log) {
@@ -89,8 +92,10 @@ export class TimelineFile implements AsyncDisposable {
 
   async #write(text: string): Promise<void> {
     await Deno.writeTextFile(this.#path, text, { append: true, mode: 0o600 });
-    const { size } = await Deno.stat(this.#path);
-    if (size >= FILE_BYTES_MAX) await renamePath(this.#path, this.#olderPath);
+    this.#bytes += Buffer.byteLength(text);
+    if (this.#bytes < FILE_BYTES_MAX) return;
+    this.#bytes = (await Deno.stat(this.#path)).size;
+    if (this.#bytes >= FILE_BYTES_MAX) await renamePath(this.#path, this.#olderPath);
   }
 
   #warn(reason: unknown): void {

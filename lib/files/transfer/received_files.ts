@@ -3,6 +3,7 @@
  * completes files.
  */
 
+import { mapInGroups } from "../../base/in_groups.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { BLOCK_BYTES } from "../core/block.ts";
 import { checksumMismatch, type ReceiveState } from "../core/receive_state.ts";
@@ -95,11 +96,14 @@ export class ReceivedFiles {
     isOver: () => boolean,
     find: (index: number, entry: FileEntry) => Promise<boolean>,
   ): Promise<void> {
-    for (const [index, entry] of this.#manifest.files.entries()) {
-      if (isOver()) return;
-      if (this.#state.isTwin(index) || this.#state.isInPlace(index)) continue;
+    const place = async ([index, entry]: readonly [number, FileEntry]) => {
+      if (isOver() || this.#state.isTwin(index) || this.#state.isInPlace(index)) return;
       if (await find(index, entry)) await this.#markPlaced(index, entry);
-    }
+    };
+    const all = [...this.#manifest.files.entries()];
+    await mapInGroups(all.filter(([, { bytes }]) => bytes <= BLOCK_BYTES), place);
+    // Reading several large files at once would make a disk seek.
+    for (const large of all.filter(([, { bytes }]) => bytes > BLOCK_BYTES)) await place(large);
   }
 
   /** Resumes from what an earlier transfer left. Returns whether that completes the file. */

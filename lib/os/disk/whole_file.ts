@@ -48,13 +48,19 @@ export async function writeWhole(path: string, text: string): Promise<void> {
   await makeWhole(path, (temporary) => Deno.writeTextFile(temporary, text, { mode: OWNER_ONLY }));
 }
 
-/** The synchronous form of {@linkcode writeWhole}. */
-export function writeWholeSync(path: string, text: string): void {
+/**
+ * The synchronous form of {@linkcode writeWhole}.
+ *
+ * @param isFlushed If false, a power cut may leave the file empty.
+ */
+export function writeWholeSync(path: string, text: string, { isFlushed = true } = {}): void {
   const temporary = temporaryPath(path);
   try {
     Deno.writeTextFileSync(temporary, text, { mode: OWNER_ONLY });
-    using file = Deno.openSync(temporary, { write: true });
-    flushFileSync(file);
+    if (isFlushed) {
+      using file = Deno.openSync(temporary, { write: true });
+      flushFileSync(file);
+    }
     renamePathSync(temporary, path);
   } catch (error) {
     try {

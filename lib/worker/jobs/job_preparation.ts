@@ -6,6 +6,7 @@
 import { statfs } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
+import { mapInGroups } from "../../base/in_groups.ts";
 import type { PathPair } from "../../base/text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
@@ -269,6 +270,7 @@ export class JobPreparation {
       & Pick<WorkerSearch, "uploads" | "reader">
       & { readonly client: PeerId; readonly spec: JobSpec },
   ): Promise<(Video & Resolution)[]> {
+    if (videos.length === 0) return [];
     const maps = [...spec.maps ?? [], ...this.#maps];
     const learnt = await this.#memory.mapsFor(client);
     const labels = labelsOf(spec);
@@ -284,9 +286,9 @@ async function listJobVideos(
   { uploads, reader }: Pick<WorkerSearch, "uploads" | "reader">,
 ): Promise<(WorkerVideo & { readonly labels: string; readonly index: number })[]> {
   // A file that is not HDF5 names no video; the trainer reports what is wrong with it.
-  const hdf5: string[] = [];
   const place = (path: string) => join(uploads.folder, path);
-  for (const path of uploads.paths) if (await isLabels(place(path))) hdf5.push(path);
+  const isHdf5 = await mapInGroups(uploads.paths.map(place), isLabels);
+  const hdf5 = uploads.paths.filter((_, at) => isHdf5[at]);
   const opened = runnerCalled(spec.runner)?.readsVideos ? labelsOf(spec) : [];
   const read = [...new Set(opened)].filter((path) => hdf5.includes(path));
   await reader.requireSelfContained(hdf5.filter((path) => !read.includes(path)).map(place));

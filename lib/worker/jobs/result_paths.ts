@@ -6,6 +6,7 @@
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
+import { mapInGroups } from "../../base/in_groups.ts";
 import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -47,11 +48,12 @@ export async function writeNames(
   const { origins = [] } = await folder.manifest() ?? {};
   // The owner may put the results anywhere, so they refer to each other by relative paths.
   const names: PathPair[] = [{ here: folder.output, there: "." }];
-  for (const { path, place: there } of origins) {
+  const inputs = await mapInGroups(origins, async ({ path, place: there }) => {
     const here = join(folder.inputs, path);
     // Inputs on shared storage are symlinks, which trainers resolve.
-    names.push({ here, there }, { here: await Deno.realPath(here), there });
-  }
+    return [{ here, there }, { here: await Deno.realPath(here), there }];
+  });
+  for (const pairs of inputs) names.push(...pairs);
   for (const [path, here] of copies) {
     names.push({ here, there: originalPath(path, origins) ?? path });
   }

@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, HOUR_MS, SECOND_MS } from "../../base/time.ts";
-import { evictionOrder } from "../../files/core/retention.ts";
+import { COUNT_MAX, evictionOrder } from "../../files/core/retention.ts";
 import type { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import {
   type KeptTasks,
@@ -73,7 +73,9 @@ export class StorageCleaner {
     const period = keepDays === 1 ? "1 day" : `${keepDays} days`;
     return this.#enqueue(async () => {
       const items = await this.#review();
-      this.#jobsUntilSweep = Math.floor(items.length / 10);
+      // A job adds up to two items, and only a surplus of them is due before the hourly sweep.
+      const { length } = items;
+      this.#jobsUntilSweep = Math.floor(Math.max((COUNT_MAX - length) / 2, length / 10));
       for (const item of items.filter(({ isDue }) => isDue)) {
         const reason = item.retention === "unfetched"
           ? `they expired after ${period} without being downloaded`

@@ -8,6 +8,7 @@ import { LedgerFiles } from "../../../lib/files/record/ledger_files.ts";
 import { TimelineFile } from "../../../lib/files/record/timeline_file.ts";
 import { emptyLedger, genuine, MONDAY, runRecord } from "../../mesh/ledger/records.ts";
 import { peer } from "../../mesh/peers.ts";
+import { eventually } from "../../system/harness/condition.ts";
 import { inRecordFolder, recordedEntry } from "./record_scene.ts";
 
 async function opened(folder: string, wallMs = MONDAY) {
@@ -59,4 +60,16 @@ Deno.test("a timeline survives a torn line, keeps its newest entries, and expire
     for (const message of "cdef") await life(1_000, message);
     equal(await life(0, ""), "def");
     equal(await life(0, "", Date.now() + 31 * DAY_MS), "");
+  }));
+
+Deno.test("records that follow each other closely are all saved while the worker runs", () =>
+  inRecordFolder(async (folder) => {
+    const ledger = emptyLedger();
+    const clock = { wallMs: () => MONDAY };
+    await using files = new LedgerFiles(ledger, { folder, clock, log: SILENT_LOG });
+    for (const hour of [1, 2]) {
+      for (const { day } of ledger.merge([genuine(runRecord(hour, 1))], MONDAY)) files.save(day);
+      const isSaved = async () => (await opened(folder)).ledger.size === hour || undefined;
+      await eventually("the saved record", isSaved, 10_000);
+    }
   }));
