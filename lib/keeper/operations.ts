@@ -419,6 +419,10 @@ export class RunningOperation {
       this.#ended(run, runEndOf(answer, at_ms));
       return answer;
     }
+    const { self, push } = this.#parts;
+    if (self !== undefined && run.end?.state === "succeeded" && answer.code === "unknown_job") {
+      push({ type: "copy_missing", id: this.#taskId, run, worker: source });
+    }
     const isLost = source === run.worker && run.end === undefined &&
       (answer.code === "unknown_job" || answer.code === "over");
     if (!isLost) throw new Error(answer.reason);

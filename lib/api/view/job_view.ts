@@ -19,7 +19,7 @@ import {
 } from "../../keeper/core/task_record.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
+import { compareTaskIds, parentJobId, type Run } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
@@ -53,9 +53,16 @@ export function jobViews(sources: ViewSources): JobView[] {
     const { runName, epochs, startedAtMs = run.startedAtMs } = run.worker && views.get(id) || run;
     views.set(id, { ...run, runName, epochs, startedAtMs });
   }
+  const workers = new Map(sources.list.workers.map((worker) => [worker.peer_id, worker]));
+  const needed = new Set(sources.tasks.flatMap(({ info }) => info.after));
+  const isServed = (task: Task) =>
+    needed.has(task.info.id) && taskState(task) === "succeeded" &&
+    resultRuns(task.record).some(({ worker, copies }) =>
+      [worker, ...copies].some((source) => workers.get(source)?.alive)
+    );
   const room = {
-    workers: new Map(sources.list.workers.map((worker) => [worker.peer_id, worker])),
-    states: new Map(sources.tasks.map((task) => [task.info.id, taskState(task)])),
+    workers,
+    served: new Set(sources.tasks.filter(isServed).map(({ info }) => info.id)),
     attended: new Set(active.flatMap((run) => run.detail === "away" ? [] : parentJobId(run.jobId))),
     queueStatus: queueStatuses(sources.list),
   };
@@ -90,7 +97,8 @@ export function jobViews(sources: ViewSources): JobView[] {
 
 interface RoomFacts {
   readonly workers: ReadonlyMap<PeerId, WorkerView>;
-  readonly states: ReadonlyMap<JobId, TaskState>;
+  /** The dependencies whose results are on a living worker. */
+  readonly served: ReadonlySet<JobId>;
   /** The jobs that have a task on a worker, or a client in the queue. */
   readonly attended: ReadonlySet<JobId>;
   readonly queueStatus: ReturnType<typeof queueStatuses>;
@@ -111,9 +119,7 @@ function taskView(
   const { state, detail } = currentState(task, runId, seen, room);
   const isQueued = state === "queued";
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
-  const waitsFor = info.after.filter((id) =>
-    !isPublicationId(id) && room.states.get(id) !== "succeeded"
-  );
+  const waitsFor = info.after.filter((id) => !isPublicationId(id) && !room.served.has(id));
   const days = [...keepers, ...run ? [run.worker] : []]
     .flatMap((worker) => keepDaysOf(room.workers.get(worker)) ?? []);
   const expires = isOver && !isClosedTask(task) && run !== undefined && days.length > 0;

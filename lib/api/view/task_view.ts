@@ -73,7 +73,7 @@ export interface TaskView {
   readonly failure?: string;
   /** Why the last attempt to start it failed. */
   readonly trouble?: string;
-  /** The unfinished tasks whose results it needs. */
+  /** The tasks whose results it needs, and that are unfinished or have them only on offline workers. */
   readonly waitsFor?: readonly JobId[];
 }
 

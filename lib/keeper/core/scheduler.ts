@@ -34,7 +34,7 @@ import {
 } from "./operation_queue.ts";
 import { RoomPresence, type SeenWorker } from "./presence.ts";
 import { decidePublication } from "./publication_decision.ts";
-import { decideTask, type InputLoss, isOpenTask, type KeptTask } from "./task_decision.ts";
+import { copyKey, decideTask, type InputLoss, isOpenTask, type KeptTask } from "./task_decision.ts";
 import { earliestExpiryMs } from "./task_expiry.ts";
 import {
   EMPTY_RECORD,
@@ -82,6 +82,13 @@ export type SchedulerInput =
   | { readonly type: "finished"; readonly id: number; readonly outcome: Outcome }
   /** The inputs of a task are damaged or missing here. */
   | { readonly type: "inputs_lost"; readonly id: JobId; readonly reason: string }
+  /** A worker that the record lists has said that it no longer has the results of a run. */
+  | {
+    readonly type: "copy_missing";
+    readonly id: JobId;
+    readonly run: Run;
+    readonly worker: PeerId;
+  }
   /** Workers of an earlier release keep these tasks. */
   | { readonly type: "kept_by_old_workers"; readonly ids: ReadonlySet<JobId> }
   /** A task has expired. */
@@ -139,6 +146,7 @@ interface Entry extends KeptTask {
   inputLoss: InputLoss | undefined;
   wasAway: boolean;
   runSeenAt: Instant;
+  missingCopies?: Set<string>;
   readonly passedOver: Map<PeerId, Instant>;
   /** The `start` that has recorded its run, and must not be aborted. */
   committed: number | undefined;
@@ -273,6 +281,8 @@ export class TaskScheduler {
         return this.#finish(input, now);
       case "inputs_lost":
         return this.#loseInputs(input, now);
+      case "copy_missing":
+        return this.#loseCopy(input);
       case "kept_by_old_workers":
         this.#touch([...input.ids.symmetricDifference(this.#keptByOldWorkers)]);
         this.#keptByOldWorkers = input.ids;
@@ -302,7 +312,7 @@ export class TaskScheduler {
   #add(input: Extract<SchedulerInput, { type: "task" }>, now: Instant): void {
     const { task: { info, record }, hasInputs, isNew = false } = input;
     const known = this.#tasks.get(info.id);
-    const entry = known ?? {
+    const entry: Entry = known ?? {
       info,
       record: mergeRecords(EMPTY_RECORD, record),
       hasInputs,
@@ -462,6 +472,13 @@ export class TaskScheduler {
     // The first time counts, so that inputs which are sent and lost again do not delay the end.
     entry.inputLoss = { reason: input.reason, at: entry.inputLoss?.at ?? now };
     this.#dirty.add(entry);
+  }
+
+  #loseCopy({ id, run, worker }: Extract<SchedulerInput, { type: "copy_missing" }>): void {
+    const entry = this.#tasks.get(id);
+    if (entry === undefined) return;
+    (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
+    this.#touch([id, ...this.#dependents.get(id) ?? []]);
   }
 
   #release(entry: Entry): void {

@@ -1,6 +1,6 @@
 /** Decides what one keeper should do about one task now, from its record and the room. */
 
-import type { PeerId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { HOLDERS_MAX, type Run, type TaskRecord, type TaskState } from "../../protocol/job/task.ts";
@@ -16,6 +16,7 @@ import {
   OFFLINE,
   resultRuns,
   runChange,
+  runKey,
   type Task,
   taskState,
 } from "./task_record.ts";
@@ -39,6 +40,8 @@ export interface KeptTask extends Task {
   readonly passedOver: ReadonlyMap<PeerId, Instant>;
   /** When this keeper first heard of the newest run. */
   readonly runSeenAt: Instant;
+  /** The copies of results, by {@linkcode copyKey}, that their workers have said they no longer have. */
+  readonly missingCopies?: ReadonlySet<string>;
 }
 
 /** What a decision depends on besides the task. */
@@ -83,6 +86,11 @@ export const RESEND_MS = 15 * SECOND_MS;
 /** The time for a new run to appear in a client's view, which is polled. */
 const LISTING_MS = 5 * SECOND_MS;
 
+/** Identifies one worker's copy of a run's results. */
+export function copyKey(run: Run, worker: PeerId): string {
+  return `${runKey(run)} ${worker}`;
+}
+
 export function decideTask(task: KeptTask, facts: DecisionFacts): NextSteps {
   return new TaskDecision(task, facts).decide();
 }
@@ -126,6 +134,16 @@ export function originRuns(
 /** Most holders of a publication have only its record. */
 function lacksModel(task: Task | undefined, worker: PeerId): boolean {
   return task !== undefined && isPublicationId(task.info.id) && !keepersOf(task).includes(worker);
+}
+
+function missingResults(id: JobId): string {
+  return `It needs the results of ${id}, which have expired or were lost. ` +
+    "Submit it again with the downloaded files, or repeat that job.";
+}
+
+/** The workers that may still have the results of a run. A record never drops a copy. */
+function workersWith({ missingCopies }: KeptTask, run: Run): PeerId[] {
+  return [run.worker, ...run.copies].filter((worker) => !missingCopies?.has(copyKey(run, worker)));
 }
 
 /** The results of a task that were not made from other results than those its owner downloaded. */
@@ -246,7 +264,9 @@ class TaskDecision {
     const { info: { id: task }, runSeenAt } = this.#task;
     const collect = (run: Run): TaskOperation[] => {
       const pool = presence.poolOf(run.worker);
-      const sources = [...new Set([pool === self ? self : [], run.worker, run.copies, pool].flat())]
+      const sources = [
+        ...new Set([pool === self ? self : [], workersWith(this.#task, run), pool].flat()),
+      ]
         .flatMap((worker) => worker !== undefined && this.#canReach(worker) ? [worker] : []);
       return sources.length === 0 ? [] : [{ type: "collect", task, run, sources }];
     };
@@ -285,7 +305,7 @@ class TaskDecision {
     if (this.#state === "running" && run !== undefined && this.#isGone(run.worker)) {
       const end = { state: "lost", at_ms: run.at_ms, reason: OFFLINE } as const;
       const isLast = run.number >= this.#task.info.runs_max;
-      if (isLast || this.#isReachable(this.#results)) return runChange(run, { end });
+      if (isLast || this.#isReachable(this.#task, this.#results)) return runChange(run, { end });
     }
     const failure = this.#inputFailure();
     if (failure !== undefined) return { failure };
@@ -297,7 +317,7 @@ class TaskDecision {
       const dependency = this.#facts.dependencies[at];
       if (dependency === undefined) {
         if (!isOnlyKeeper()) continue;
-        return { failure: `It needs the results of ${id}, which have expired` };
+        return { failure: missingResults(id) };
       }
       if (isPublicationId(id)) {
         const needs = `It needs the model ${dependency.info.run_name}, which`;
@@ -305,9 +325,10 @@ class TaskDecision {
         if (keepersOf(dependency).length > 0) continue;
         return { failure: `${needs} no worker has any more. Publish it again.` };
       }
+      if (this.#isLostForGood(dependency)) return { failure: missingResults(id) };
       // A task whose cancellation came too late has a result, but will not make another.
       const isWithdrawn = dependency.record.request === "cancel" &&
-        !this.#isReachable(resultRuns(dependency.record));
+        !this.#isReachable(dependency, resultRuns(dependency.record));
       const state = isWithdrawn ? "cancelled" : taskState(dependency);
       if (state !== "failed" && state !== "cancelled") continue;
       if (state === "failed" && newestRun(dependency.record)?.end?.reason === OFFLINE) continue;
@@ -403,15 +424,25 @@ class TaskDecision {
     if (this.#isClosed || record.request === "cancel") return false;
     if ((run?.number ?? 0) >= info.runs_max) return false;
     if (this.#state === "queued") return true;
-    if (this.#state === "succeeded") return !this.#isReachable(this.#results);
+    if (this.#state === "succeeded") return !this.#isReachable(this.#task, this.#results);
     return this.#state === "running" && run !== undefined && this.#isGone(run.worker);
   }
 
-  #isReachable(results: readonly Run[]): boolean {
-    return results.some(({ worker, copies }) =>
-      this.#facts.presence.poolOf(worker) !== undefined ||
-      [worker, ...copies].some((source) => !this.#isGone(source))
+  #isReachable(task: KeptTask, results: readonly Run[]): boolean {
+    return results.some((run) =>
+      this.#facts.presence.poolOf(run.worker) !== undefined ||
+      workersWith(task, run).some((source) => !this.#isGone(source))
     );
+  }
+
+  /** Whether a task has succeeded and will not run again, and even an offline worker has no copy. */
+  #isLostForGood(task: KeptTask): boolean {
+    const isLast = isClosedTask(task) ||
+      (newestRun(task.record)?.number ?? 0) >= task.info.runs_max;
+    return taskState(task) === "succeeded" && isLast &&
+      resultRuns(task.record).every((run) =>
+        this.#facts.presence.poolOf(run.worker) === undefined && workersWith(task, run).length === 0
+      );
   }
 
   #holders(): PeerId[] {

@@ -94,6 +94,13 @@ Deno.test("job view: a queued task has its place, its keeper and its dependency"
   assert.deepEqual([job?.position, job?.keepers, job?.waitsFor], [2, [A], [after]]);
 });
 
+Deno.test("job view: a task waits for a result that only an offline worker has", () => {
+  const after = jobIdSchema.parse("job-bbbbbbbbbbbb");
+  const tasks = [task(HELD, { after: [after] }), task(DONE, { id: after })];
+  const waitsFor = (worker: WorkerView) => rows(tasks, { list: list([worker], []) })[0]?.waitsFor;
+  assert.deepEqual([waitsFor(KEEPER), waitsFor(OFFLINE)], [undefined, [after]]);
+});
+
 Deno.test("job view: only results that were not downloaded expire", () => {
   const fetched = { runs: [run(1, "succeeded", { is_fetched: true })] };
   assert.deepEqual([DONE, fetched, HELD].map((record) => rows([task(record)])[0]?.expiresAtMs), [

@@ -1,0 +1,44 @@
+/** Tests results that a living worker has lost, as after its disk was wiped. */
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { taskState } from "../../../lib/keeper/core/task_record.ts";
+import type { Run } from "../../../lib/protocol/job/task.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
+import { INFO, keeper, run, task } from "./tasks.ts";
+
+const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
+const TRAINING = jobIdSchema.parse("job-bbbbbbbbbbbb");
+
+/** Worker `b` keeps a training that has run on `a`, and a prediction that needs its results. */
+function afterLoss(facts: Partial<Run>, runsMax = INFO.runs_max): SchedulerBench {
+  const done = run(1, "succeeded", { copies: [A.peer_id], ...facts });
+  const training = task({ runs: [done] }, { id: TRAINING, runs_max: runsMax });
+  const bench = new SchedulerBench(B.peer_id, [training, task({}, { after: [TRAINING] })], [A, B]);
+  bench.wait(2 * INFO.grace_ms);
+  deepEqual([taskState(bench.task), bench.begun("start")], ["queued", []]);
+  bench.step({ type: "copy_missing", id: TRAINING, run: done, worker: A.peer_id });
+  return bench;
+}
+
+Deno.test("a task fails if the result that it needs is lost and will not be made again", () => {
+  for (const bench of [afterLoss({ is_fetched: true }), afterLoss({}, 1)]) {
+    match(
+      bench.task.record.failure ?? "",
+      /needs the results of job-b+, which have expired or were lost/,
+    );
+  }
+});
+
+Deno.test("a task waits for an offline worker that may have the result", () => {
+  const bench = afterLoss({ is_fetched: true, copies: [A.peer_id, C.peer_id] });
+  bench.wait(2 * INFO.grace_ms);
+  equal(taskState(bench.task), "queued");
+});
+
+Deno.test("a lost result that nobody has downloaded is made again", () => {
+  const bench = afterLoss({});
+  const started = bench.begun("start").map(({ operation }) => operation);
+  deepEqual(started, [{ type: "start", task: TRAINING, number: 2 }]);
+  equal(taskState(bench.task), "queued");
+});
