@@ -102,7 +102,11 @@ function hasCause(task: TaskRecord, job: JobRecord, plan: PlannedJob, day: DayRe
   const training = day.jobs.filter((other) => other.plan === plan.after);
   const isStoppedTooSoon = happened(day, `job ${plan.name}: stop`) &&
     task.failure?.includes("was stopped before it wrote") === true;
-  return concerns(plan.flaw?.input) || isStoppedTooSoon ||
+  // A keeper does not copy a model that its owner has downloaded, so a wipe may take the last copy.
+  const hasLostModel = plan.after !== undefined &&
+    task.failure?.includes("which have expired or were lost") === true &&
+    day.diary.some((line) => /^worker \w+: wipe$/.test(line));
+  return concerns(plan.flaw?.input) || isStoppedTooSoon || hasLostModel ||
     (concerns(plan.inputs.at(-1)) && hasLostInput(plan, day)) ||
     day.diary.some((line) => line.endsWith(": damage inputs")) ||
     (plan.after !== undefined &&
@@ -163,7 +167,10 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
     case "follow":
       if (plan === undefined) return exit;
       if (job === undefined) return isMissingRightly(command, plan, day) ? undefined : mismatch;
-      if (code === 0) return command.isDetached || state === "succeeded" ? undefined : mismatch;
+      if (code === 0) {
+        const isDone = state === "succeeded" || hasCompletedBatch(command, plan, day);
+        return command.isDetached || isDone ? undefined : mismatch;
+      }
       if (code === 1 && state !== "succeeded") return undefined;
       if (day.ruined.includes(plan.name) || isTakenElsewhere(command, day)) return undefined;
       if (role === "follow" && isTooEarly(command, plan, day)) return undefined;
@@ -180,6 +187,15 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
     default:
       return role satisfies never;
   }
+}
+
+/** `--resume` may continue the tasks of several jobs, of which an interrupted one counts as cancelled. */
+function hasCompletedBatch(command: CommandRecord, plan: PlannedJob, day: DayRecord): boolean {
+  const tasks = day.jobs.filter((job) => job.plan === plan.name).flatMap((job) => job.tasks);
+  return isBatchJob(plan) && command.role === "submit" && command !== firstSubmission(plan, day) &&
+    plan.inputs.every((input) =>
+      tasks.some(({ name, state }) => name?.endsWith(input) && state === "succeeded")
+    );
 }
 
 /** Whether a command had a reason to submit no job, or the job has a reason to be gone. */
