@@ -36,7 +36,7 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { RunRequest } from "../../keeper/run_start.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
-import type { Run, RunOutcome } from "../../protocol/job/task.ts";
+import { parentJobId, type Run, type RunOutcome } from "../../protocol/job/task.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { showsTrainedModel } from "../../sleap/runner/stage_title.ts";
@@ -108,6 +108,8 @@ export class TaskFollower {
   readonly #settings: FollowSettings;
   /** Why the last run or its worker was lost, until another run is reached. */
   #loss: { readonly failure: Failure; readonly worker: PeerId; readonly at: Instant } | undefined;
+  /** When a worker last said itself that it has lost the run. */
+  #lossReportedAt: Instant = -Infinity;
   /** Sources that have failed, and until when they are skipped. */
   readonly #avoided = new Map<string, { until: Instant; refusal?: Failure; at: Instant }>();
   #followed: { key: string; state: JobState; shown: number; folder: ResultFolder } | undefined;
@@ -319,6 +321,7 @@ export class TaskFollower {
       const { standing } = state;
       const reason = errorMessage(error).slice(0, 1_000);
       const suspect = error instanceof LostRun ? error.suspect : undefined;
+      if (standing === "lost") this.#lossReportedAt = systemClock.now();
       if (standing === "cancelled") this.#ended(run, { state: standing });
       // The record keeps the earliest report of a run's end, which may be this one.
       if (standing === "failed" || standing === "lost") {
@@ -497,9 +500,13 @@ export class TaskFollower {
     const others = keeper.list.workers.filter(({ peer_id }) => isRunLost || peer_id !== worker);
     const needs = { ...task.info.needs, worker: null };
     if (waitsForWorkers || eligibleWorkers({ workers: others }, needs).length > 0) return undefined;
-    const next = `When one is available, run \`sleap-rtc follow ${task.info.id}\` to resume it.`;
+    // A worker that has just restarted reports its lost run before the list shows it again.
+    const isListed = keeper.list.workers.some(({ peer_id, alive }) => peer_id === worker && alive);
+    if (!isListed && systemClock.now() - this.#lossReportedAt < NOTICE_MS) return undefined;
+    const jobId = parentJobId(task.info.id);
+    const next = `When one is available, run \`sleap-rtc follow ${jobId}\` to resume it.`;
     const message = `${withoutAdvice(failure)}. No other worker can run the job. ${next}`;
-    return new Failure(failure.kind, message, { cause: failure });
+    return new Failure(failure.kind, message, { cause: failure.cause });
   }
 
   /**

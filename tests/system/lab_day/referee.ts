@@ -84,6 +84,8 @@ function dueResults({ id, states, tasks }: JobRecord, plan: PlannedJob, day: Day
     );
   }
   if (states.jobs !== "succeeded") return [];
+  // A stopped command succeeds with the files that it has written so far.
+  if (plan.kind === "run" && happened(day, `job ${plan.name}: stop`)) return [];
   if (!isTrainingJob(plan)) return [...plan.inputs];
   // `stop` leaves out the models that have not started.
   const parts = modelPartsOf(plan);
