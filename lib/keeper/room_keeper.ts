@@ -72,8 +72,8 @@ export interface RoomKeeperOptions extends SessionPoolOptions {
   readonly findJob?: JobFinder | undefined;
   /** Called when the keeper's properties or claims may have changed. */
   changed(): void;
-  /** Called with the tasks of a job when the last one has finished. */
-  finished(tasks: readonly Task[]): void;
+  /** Called when all the tasks that it has of a job have finished. Others may be elsewhere. Not called before `enter`. */
+  finished(jobId: JobId, isWhole: boolean): void;
 }
 
 /** The room, as the worker's mesh node shows it. */
@@ -209,11 +209,9 @@ export class RoomKeeper implements KeptTasks {
     this.#options.changed();
   }
 
-  /** The tasks of every job that has finished. */
-  get finishedJobs(): Task[][] {
-    return [...this.#jobs.keys()].filter((id) => this.#isFinished(id)).map((id) =>
-      this.#tasksOf(id)
-    );
+  /** The jobs of which it has only finished tasks. */
+  get finishedJobs(): JobId[] {
+    return [...this.#jobs.keys()].filter((id) => this.#hasOnlyFinished(id));
   }
 
   /** Starts to act in the room. */
@@ -471,7 +469,9 @@ export class RoomKeeper implements KeptTasks {
       const jobId = parentJobId(task.info.id);
       const wasFinished = this.#isFinished(jobId);
       this.#index(task);
-      if (!wasFinished && this.#isFinished(jobId)) this.#options.finished(this.#tasksOf(jobId));
+      if (this.#mesh !== undefined && !wasFinished && this.#hasOnlyFinished(jobId)) {
+        this.#options.finished(jobId, this.#isFinished(jobId));
+      }
       for (const id of [task.info.id, ...task.info.after]) this.#markFetched(id);
     }
     const isClaimed = tasks.some(({ info }) => this.#store.header(info.id)?.is_claimed);
@@ -496,8 +496,12 @@ export class RoomKeeper implements KeptTasks {
 
   #isFinished(jobId: JobId): boolean {
     const job = this.#jobs.get(jobId);
-    return job !== undefined && !isPublicationId(jobId) && job.unfinished.size === 0 &&
+    return job !== undefined && this.#hasOnlyFinished(jobId) &&
       job.all.size + job.withdrawn >= job.size;
+  }
+
+  #hasOnlyFinished(jobId: JobId): boolean {
+    return !isPublicationId(jobId) && this.#jobs.get(jobId)?.unfinished.size === 0;
   }
 
   /** Once the owner has the results from any worker, this worker's copy counts as spare. */
@@ -536,7 +540,8 @@ export class RoomKeeper implements KeptTasks {
     return this.#keeper.scheduler.get(id);
   }
 
-  #tasksOf(jobId: JobId): Task[] {
+  /** Returns the tasks that it has of a job. */
+  tasksOf(jobId: JobId): Task[] {
     return [...this.#jobs.get(jobId)?.all ?? []].flatMap((id) => this.#task(id) ?? []);
   }
 }

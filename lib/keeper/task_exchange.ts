@@ -117,7 +117,7 @@ export class TaskExchange {
   hear(
     link: PeerLink,
     hello: Hello,
-    message: Exclude<TaskMessage, { type: "job_finished" }>,
+    message: Exclude<TaskMessage, { type: "job_finished" | "job_share" }>,
   ): void {
     switch (message.type) {
       case "task_query":

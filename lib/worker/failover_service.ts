@@ -87,12 +87,13 @@ export class FailoverService implements TaskListener {
     const webhook = new LabWebhook({
       ...options,
       url: options.webhook === undefined ? undefined : new URL(options.webhook),
+      tasksOf: (jobId) => keeper.tasksOf(jobId),
       send: (worker, message) => keeper.exchange.send(worker, message),
     });
     const keeper: RoomKeeper = await RoomKeeper.open({
       ...options,
       uploads: options.jobService.uploads,
-      finished: (tasks) => webhook.announce(tasks),
+      finished: (jobId, isWhole) => webhook.announce(jobId, isWhole),
     });
     const service = new FailoverService(options, keeper, webhook);
     await service.#runs.load(service.#tasks);
@@ -113,6 +114,7 @@ export class FailoverService implements TaskListener {
   watch(room: KeeperMesh): void {
     this.#room = room;
     this.keeper.enter(room);
+    for (const jobId of this.keeper.finishedJobs) this.#webhook.announce(jobId, true);
     this.#watching = this.#watch();
   }
 
@@ -139,8 +141,9 @@ export class FailoverService implements TaskListener {
   }
 
   hear(link: PeerLink, hello: Hello, message: TaskMessage): void {
-    if (message.type !== "job_finished") this.keeper.exchange.hear(link, hello, message);
-    else if (hello.role !== "client") this.#webhook.post(message.notice);
+    if (message.type !== "job_finished" && message.type !== "job_share") {
+      this.keeper.exchange.hear(link, hello, message);
+    } else if (hello.role !== "client") this.#webhook.hear(message);
   }
 
   closed(link: PeerLink): void {

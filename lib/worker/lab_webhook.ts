@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { Bucket } from "../base/bucket.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { DAY_MS } from "../base/time.ts";
-import { summarizeJob } from "../keeper/core/job_summary.ts";
+import { DAY_MS, SECOND_MS } from "../base/time.ts";
+import { mergeShares, noticeOf, shareOf } from "../keeper/core/job_share.ts";
 import { lastEventMs } from "../keeper/core/task_expiry.ts";
 import type { Task } from "../keeper/core/task_record.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
@@ -17,12 +17,11 @@ import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { datedEntries, removeTree } from "../os/folder_content.ts";
+import { pause } from "../os/pause.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { type JobNotification, postWebhook } from "../os/webhook.ts";
-import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
-import type { JobNotice, TaskMessage } from "../protocol/link/task_message.ts";
-import { personOf } from "../protocol/member/person.ts";
+import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
 import { decodeNames } from "../protocol/name/name_encoding.ts";
 
 /** The property of the worker that has the webhook. */
@@ -31,6 +30,12 @@ export const WEBHOOK_PROPERTY = "has_webhook";
 const NOTICE_MS = DAY_MS;
 /** Any worker can send notices, and must not flood the lab's channel. */
 const POSTS = { capacity: 100, perSecond: 0.1 };
+/** The delay before a keeper reports a part of a job. Lower: a large batch sends more reports. */
+const SHARE_AFTER_MS = 2 * SECOND_MS;
+/** Unfinished jobs whose reports are kept. Higher: more memory, up to 10 kB each. */
+const SHARES_MAX = 200;
+
+type EndMessage = Extract<TaskMessage, { type: "job_finished" | "job_share" }>;
 
 export interface LabWebhookParts {
   /** Absent on workers that only send notices. */
@@ -38,6 +43,8 @@ export interface LabWebhookParts {
   /** The installation folder. Workers that share it, and so their settings, post once between them. */
   readonly home: string;
   readonly log: Log;
+  /** Returns the tasks that this worker has of a job. */
+  tasksOf(jobId: JobId): readonly Task[];
   send(worker: PeerId, message: TaskMessage): void;
 }
 
@@ -46,6 +53,9 @@ export class LabWebhook {
   readonly #posting: BackgroundTasks;
   readonly #posts = new Bucket(POSTS, systemClock.now());
   readonly #underway = new Set<JobId>();
+  readonly #waiting = new Set<JobId>();
+  /** What other keepers have said about jobs that have yet to end, oldest first. */
+  readonly #shares = new Map<JobId, JobShare>();
   readonly #listeners = new Map<PeerLink, PeerId>();
   readonly #stopped = new AbortController();
 
@@ -57,11 +67,11 @@ export class LabWebhook {
   /**
    * Handles a new link. If that worker has the webhook, sends it the notices it may have missed.
    */
-  opened(link: PeerLink, { peer_id, metadata }: Hello, finished: () => readonly Task[][]): void {
+  opened(link: PeerLink, { peer_id, metadata }: Hello, finished: () => readonly JobId[]): void {
     if (metadata.properties[WEBHOOK_PROPERTY] !== true) return;
     this.#listeners.set(link, peer_id);
-    for (const notice of finished().flatMap(noticeOf)) {
-      this.#parts.send(peer_id, { type: "job_finished", notice });
+    for (const message of finished().flatMap((jobId) => this.#messageAbout(jobId))) {
+      this.#parts.send(peer_id, message);
     }
   }
 
@@ -69,18 +79,59 @@ export class LabWebhook {
     this.#listeners.delete(link);
   }
 
-  /** Announces a job that this worker keeps, once all its tasks have finished. */
-  announce(tasks: readonly Task[]): void {
-    for (const notice of noticeOf(tasks)) {
-      this.post(notice);
-      for (const worker of this.#listeners.values()) {
-        this.#parts.send(worker, { type: "job_finished", notice });
-      }
+  /**
+   * Announces a job once all the tasks that this worker has of it have finished.
+   *
+   * @param isWhole If false, more tasks may still arrive, so it waits a moment.
+   */
+  announce(jobId: JobId, isWhole: boolean): void {
+    if (this.#parts.url === undefined && this.#listeners.size === 0) return;
+    if (isWhole) return this.#tell(jobId);
+    if (this.#waiting.has(jobId)) return;
+    this.#waiting.add(jobId);
+    this.#posting.begin("Cannot announce the end of a job", jobId, async () => {
+      await pause(SHARE_AFTER_MS, this.#stopped.signal);
+      this.#waiting.delete(jobId);
+      if (!this.#stopped.signal.aborted) this.#tell(jobId);
+    });
+  }
+
+  /** Posts once the job is known to have ended, if this worker has the URL. */
+  hear(message: EndMessage): void {
+    if (this.#parts.url === undefined) return;
+    if (message.type === "job_finished") return this.#post(message.notice);
+    const { job_id: jobId } = message.share;
+    const heard = mergeShares(this.#shares.get(jobId), message.share);
+    const notice = noticeOf(mergeShares(shareOf(this.#parts.tasksOf(jobId)), heard));
+    this.#shares.delete(jobId);
+    if (notice !== undefined) return this.#post(notice);
+    const [oldest] = this.#shares.set(jobId, heard).keys();
+    if (oldest !== undefined && this.#shares.size > SHARES_MAX) this.#shares.delete(oldest);
+  }
+
+  /** Aborts the posts in progress. */
+  async stop(): Promise<void> {
+    this.#stopped.abort(new Error("the worker is stopping"));
+    await this.#posting.done();
+  }
+
+  #tell(jobId: JobId): void {
+    for (const message of this.#messageAbout(jobId)) {
+      this.hear(message);
+      for (const worker of this.#listeners.values()) this.#parts.send(worker, message);
     }
   }
 
-  /** Posts a notice, if this worker has the URL and has not done so before. */
-  post(notice: JobNotice): void {
+  #messageAbout(jobId: JobId): EndMessage[] {
+    const tasks = this.#parts.tasksOf(jobId);
+    const lastMs = tasks.reduce((last, task) => Math.max(last, lastEventMs(task)), 0);
+    const share = systemClock.wallMs() - lastMs > NOTICE_MS ? undefined : shareOf(tasks);
+    if (share === undefined) return [];
+    const notice = noticeOf(share);
+    return [notice ? { type: "job_finished", notice } : { type: "job_share", share }];
+  }
+
+  #post(notice: JobNotice): void {
     const { url, home } = this.#parts;
     const { job_id } = notice;
     const posted = join(home, "notified");
@@ -102,29 +153,6 @@ export class LabWebhook {
       }
     });
   }
-
-  /** Aborts the posts in progress. */
-  async stop(): Promise<void> {
-    this.#stopped.abort(new Error("the worker is stopping"));
-    await this.#posting.done();
-  }
-}
-
-function noticeOf(tasks: readonly Task[]): JobNotice[] {
-  const info = tasks[0]?.info;
-  const lastMs = tasks.reduce((last, task) => Math.max(last, lastEventMs(task)), 0);
-  if (info === undefined || systemClock.wallMs() - lastMs > NOTICE_MS) return [];
-  const { state, counts } = summarizeJob(tasks);
-  // The parts of a split job count as one.
-  const counted = (one: TaskState) => info.part ? Number(one === state) : counts[one];
-  return [{
-    job_id: parentJobId(info.id),
-    person: personOf(info.owner),
-    run_name: info.part?.job_name ?? (info.count > 1 ? "" : info.run_name),
-    succeeded: counted("succeeded"),
-    failed: counted("failed"),
-    cancelled: counted("cancelled"),
-  }];
 }
 
 function notificationOf(notice: JobNotice): JobNotification {

@@ -61,7 +61,7 @@ export class KeeperScene implements AsyncDisposable {
   /** Starts a keeper in a worker's folder. */
   static async open(folder: string): Promise<KeeperScene> {
     const finished: Task[] = [];
-    const keeper = await RoomKeeper.open({
+    const keeper: RoomKeeper = await RoomKeeper.open({
       self: WORKER.peerId,
       folder,
       cache: new FileCache(`${folder}/cache`, 1e6),
@@ -73,7 +73,7 @@ export class KeeperScene implements AsyncDisposable {
       iceServers: [],
       log: { write() {} },
       changed: () => {},
-      finished: (tasks) => void finished.push(...tasks),
+      finished: (jobId, isWhole) => void finished.push(...isWhole ? keeper.tasksOf(jobId) : []),
     });
     return new KeeperScene(keeper, finished);
   }

@@ -1,4 +1,4 @@
-/** Derives a job's state from the records of its tasks. Lists and the lab's webhook both report this. */
+/** Derives a job's state from the records of its tasks. */
 
 import type { JobId } from "../../base/id.ts";
 import type { TaskRecord, TaskState } from "../../protocol/job/task.ts";
@@ -86,10 +86,12 @@ function isWithdrawn({ record }: Task): boolean {
   return record.request === "cancel" && record.holders.length === 0 && record.runs.length === 0;
 }
 
-function submittedTasks(tasks: readonly Task[]): number | undefined {
+/** Returns how many tasks were submitted, if the submission ended early. */
+export function submittedTasks(tasks: readonly Task[]): number | undefined {
   return tasks.find(({ record }) => record.job_size !== undefined)?.record.job_size;
 }
 
-function highest(tasks: readonly Task[], field: "job_rejected" | "job_withdrawn"): number {
+/** Returns a count about the whole job, which any of its tasks may carry. */
+export function highest(tasks: readonly Task[], field: "job_rejected" | "job_withdrawn"): number {
   return tasks.reduce((most, { record }) => Math.max(most, record[field] ?? 0), 0);
 }

@@ -32,6 +32,11 @@ export function parentJobId(id: JobId): JobId {
   return isJobId(jobId) ? jobId : id;
 }
 
+/** The inverse of {@linkcode taskIdIn}. A job's only task has number 1. */
+export function taskNumber(id: JobId): number {
+  return Number(id.slice(parentJobId(id).length + 1) || 1);
+}
+
 /** Orders the tasks of one job by their numbers. */
 export function compareTaskIds(one: JobId, other: JobId): number {
   return one.length - other.length || (one < other ? -1 : Number(one > other));

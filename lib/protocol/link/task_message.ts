@@ -43,6 +43,19 @@ const jobNoticeSchema = z.object({
 /** A notice that a job has finished. It contains only what any member may see. */
 export type JobNotice = z.infer<typeof jobNoticeSchema>;
 
+const countSchema = z.int().min(0).max(TASKS_MAX);
+const jobShareSchema = jobNoticeSchema.pick({ job_id: true, person: true, run_name: true }).extend({
+  /** For each task in order: `s`, `f` or `c` if it has succeeded, failed or was cancelled, or else `-`. */
+  states: z.string().max(TASKS_MAX).regex(/^[sfc-]+$/),
+  submitted: countSchema,
+  rejected: countSchema,
+  withdrawn: countSchema,
+  is_split: z.boolean(),
+  is_stopped: z.boolean(),
+});
+/** What one keeper knows about the end of a job. */
+export type JobShare = z.infer<typeof jobShareSchema>;
+
 /** A message about tasks. */
 export const taskMessageSchema = z.discriminatedUnion("type", [
   /** Asks for records. A client is also sent every later change of the tasks that it may see. */
@@ -62,6 +75,8 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("task_synced"), query: z.int().min(0) }),
   /** To the worker that has the lab's webhook. */
   z.object({ type: z.literal("job_finished"), notice: jobNoticeSchema }),
+  /** The same, from a keeper that lacks some of the job's tasks. */
+  z.object({ type: z.literal("job_share"), share: jobShareSchema }),
 ]);
 export type TaskMessage = z.infer<typeof taskMessageSchema>;
 
