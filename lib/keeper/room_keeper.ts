@@ -312,7 +312,15 @@ export class RoomKeeper implements KeptTasks {
 
   /** Cancels the unfinished tasks of members who were removed from the room. */
   cancelRevoked(isRevoked: (owner: PassHolder) => boolean): void {
-    this.#cancel([...this.tasks].filter(({ info }) => isRevoked(info.owner)));
+    const tasks = [...this.tasks].filter(({ info }) => isRevoked(info.owner));
+    this.#cancel(tasks);
+    // The rest of a partly submitted job will never arrive.
+    for (const [jobId, known] of Map.groupBy(tasks, ({ info }) => parentJobId(info.id))) {
+      const { id, count = 0 } = known[0]?.info ?? {};
+      const job_withdrawn = Math.min(count - known.length, TASKS_MAX);
+      if (id === undefined || job_withdrawn <= 0 || this.#isFinished(jobId)) continue;
+      this.#keeper.push({ type: "news", id, record: { job_withdrawn } });
+    }
   }
 
   /** Aborts all operations. The tasks stay on disk. */
