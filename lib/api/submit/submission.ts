@@ -14,7 +14,7 @@ import { withdrawTasks } from "../tasks/job_ending.ts";
 import type { BatchVideoView } from "../view/batch_event.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import { awaitHandOver, type JobHandOver } from "./hand_over.ts";
-import type { JobSubmitter, SubmitParts } from "./submitter.ts";
+import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
 
 /** A job that was handed over to workers, as far as they accepted it. */
 export interface DetachedJob {
@@ -141,7 +141,8 @@ async function withFollowing<T>(
     return await work(following, { context, delivery, signal });
   } catch (error) {
     const isInterrupted = error === signal.reason && !(error instanceof Failure);
-    if (videos === undefined && isInterrupted && !hasStarted(context.keeper)) {
+    const isAbandoned = videos === undefined && isInterrupted && !hasStarted(context.keeper);
+    if (isAbandoned || error instanceof UnkeptParts) {
       await withdrawTasks(submitter.taskIds, context);
     }
     throw error;

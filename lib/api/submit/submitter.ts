@@ -35,7 +35,6 @@ import type { LocalStore } from "../connection/local_store.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
 import { withAbsolutePaths } from "../requests/job_description.ts";
-import { withdrawTasks } from "../tasks/job_ending.ts";
 import { reportWithdrawals } from "../tasks/job_tasks.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
 import { awaitHandOver, awaitKeeper } from "./hand_over.ts";
@@ -353,6 +352,9 @@ function distinctTasks(tasks: readonly SignedTask[]): SignedTask[] {
   return [...kinds.values()].flatMap((same) => same.slice(0, 1));
 }
 
+/** The caller must withdraw the parts, but only after their follower, which would report a cancellation. */
+export class UnkeptParts extends Failure {}
+
 /** Only a worker can pass results from one part to the next. */
 async function requireKeeperForParts(
   tasks: readonly SignedTask[],
@@ -370,9 +372,8 @@ async function requireKeeperForParts(
   ) return;
   const { obstacle } = await awaitHandOver(ids.slice(0, 1), keeper, signal);
   if (obstacle === undefined) return;
-  await withdrawTasks(ids, context);
   const option = tasks[0]?.request.spec.kind === "train" ? "--sequential" : "--shards off";
-  throw new Failure(
+  throw new UnkeptParts(
     "no_worker",
     `No worker can keep the parts of this job together: ${obstacle}. Add ${option}.`,
   );

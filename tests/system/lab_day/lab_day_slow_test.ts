@@ -6,9 +6,9 @@ import { playDay, verdictLines } from "./days.ts";
 
 /**
  * A batch whose share is unmounted, one that is followed in two terminals, a room's only worker that
- * restarts, and a sweep that no single worker has space to keep.
+ * restarts, and a sweep and shards that no single worker has space to keep.
  */
-const SEEDS = [3831, 1123, 232, 282];
+const SEEDS = [3831, 1123, 232, 282, 302];
 
 Deno.test(needsRoot("lab day: no job gets stuck, and every result is right"), async () => {
   const failed = (await Promise.all(SEEDS.map(playDay))).filter(({ findings }) => findings.length);

@@ -116,11 +116,12 @@ function hasCause(task: TaskRecord, job: JobRecord, plan: PlannedJob, day: DayRe
         happened(day, `job ${plan.after}: stop`) || day.ruined.includes(plan.after)));
 }
 
-/** Whether somebody has ended a job, or a part of its submission. */
+/** Whether somebody has ended a job or a part of its submission, or the command has said why it did. */
 function mayBePartial({ name }: PlannedJob, day: DayRecord): boolean {
   return happened(day, `job ${name}: cancel`) || happened(day, `job ${name}: stop`) ||
-    day.commands.some(({ role, plan, wasInterrupted }) =>
-      role === "submit" && plan === name && wasInterrupted
+    day.commands.some(({ role, plan, wasInterrupted, message }) =>
+      role === "submit" && plan === name &&
+      (wasInterrupted || /No worker can keep the parts.*No space/.test(message))
     );
 }
 
