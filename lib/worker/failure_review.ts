@@ -5,7 +5,7 @@
  *  1. A run whose error points to the machine ends as lost, so that its keeper starts it elsewhere.
  *  2. A job that has moved for that reason moves again only if the self-test fails here. A job that
  *     imitates such an error therefore runs twice.
- *  3. A run that fails while a mount with its inputs is away ends as lost too.
+ *  3. A run that fails while a mount with its inputs is away, or from losing one, ends as lost too.
  *  4. Any other failure is final.
  */
 
@@ -23,6 +23,9 @@ import type { TrainerWatch } from "./trainer/trainer_watch.ts";
 
 /** Maximum runs of a task that outages can cause. An always empty mount would otherwise use all. */
 const OUTAGE_RUNS_MAX = 5;
+/** How a call fails if its network share was disconnected. The share may be back by then. */
+const DISCONNECTED =
+  /Transport endpoint is not connected|Stale (NFS )?file handle|Host is down|Software caused connection abort/;
 
 /** The worker that reviews a run. */
 export interface Reviewer {
@@ -43,7 +46,7 @@ export async function reviewRun(
   const watch = run.isOnCpu ? undefined : gpuWatch;
   if (verdict.type !== "failed") return verdict;
   const { exitCode, reason } = verdict;
-  const outage = await outageDuring(run, mounts);
+  const outage = await outageDuring(run, reason, mounts);
   if (outage !== undefined) {
     remark(`The job will run again, because ${outage}`);
     return { type: "lost", reason: `${outage} on its worker` };
@@ -72,13 +75,16 @@ export async function reviewRun(
 
 async function outageDuring(
   { spec, inputs }: EndedRun,
+  reason: string,
   mounts: Reviewer["mounts"],
 ): Promise<string | undefined> {
   const runsMax = Math.min(spec.run?.terms?.runs_max ?? RUNS_MAX, OUTAGE_RUNS_MAX);
   if (mounts.labels.length === 0 || (spec.run?.number ?? Infinity) >= runsMax) return undefined;
   const shared = (await inputs())?.files.map((file) => file.shared?.mount) ?? [];
   const hasVideos = spec.video_sources?.some(({ from }) => from === "mount") === true;
-  return await mounts.outage(mounts.labels.filter((label) => hasVideos || shared.includes(label)));
+  const used = mounts.labels.filter((label) => hasVideos || shared.includes(label));
+  const wasCut = used.length > 0 && DISCONNECTED.test(reason);
+  return await mounts.outage(used) ?? (wasCut ? "a mount was disconnected" : undefined);
 }
 
 /** Keepers of earlier releases do not say why they restart a job. */

@@ -88,14 +88,14 @@ for (const [what, reason, spec, wanted, isFaulty = false] of runs) {
 }
 
 Deno.test("a run that fails while the mount of its inputs is away runs again", async () => {
-  const review = (mount: string, spec: Partial<JobSpec>) => {
+  const review = (mount: string, spec: Partial<JobSpec>, reason = "FileNotFoundError: a.mp4") => {
     const file = { path: "a.mp4", bytes: 1, sha256: sha256Of("a".repeat(64)) };
     return reviewRun({
       spec: { ...TRAINING, ...spec },
       inputs: () => Promise.resolve({ files: [{ ...file, shared: { mount, path: "a.mp4" } }] }),
       slots: [0],
       gpuUuids: [],
-      verdict: { type: "failed", exitCode: 1, reason: "FileNotFoundError: a.mp4" },
+      verdict: { type: "failed", exitCode: 1, reason },
       remark: () => {},
     }, {
       self: peerIdSchema.parse("box"),
@@ -110,4 +110,7 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
   equal((await review("here", movable())).type, "failed");
   equal((await review("away", movable({}, 1))).type, "failed");
   equal((await review("away", movable({ number: 5 }))).type, "failed");
+  const stale = "OSError: [Errno 116] Stale file handle: 'a.mp4'";
+  equal((await review("here", movable(), stale)).type, "lost");
+  equal((await review("not-a-mount", movable(), stale)).type, "failed");
 });
