@@ -3,7 +3,7 @@
  * completes files.
  */
 
-import { mapInGroups } from "../../base/in_groups.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { BLOCK_BYTES } from "../core/block.ts";
 import { checksumMismatch, type ReceiveState } from "../core/receive_state.ts";

@@ -6,7 +6,6 @@
 import { statfs } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
-import { mapInGroups } from "../../base/in_groups.ts";
 import type { PathPair } from "../../base/text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
@@ -16,6 +15,7 @@ import { measureLeftovers } from "../../files/transfer/file_destination.ts";
 import { within, withinOr } from "../../os/deadline.ts";
 import { diskAmount, SPARE_BYTES } from "../../os/disk_space.ts";
 import { isExecutable } from "../../os/executable.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";

@@ -6,10 +6,10 @@
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
-import { mapInGroups } from "../../base/in_groups.ts";
 import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { withOwnersRunFolder } from "../../sleap/config/run_folder.ts";
 import { changeTexts } from "../../sleap/config/yaml_text.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { GROUP_SIZE, mapInGroups } from "../../lib/base/in_groups.ts";
+import { GROUP_SIZE, mapInGroups } from "../../lib/os/in_groups.ts";
 
 const ITEMS = Array.from({ length: 2 * GROUP_SIZE + 1 }, (_, index) => index);
 
