@@ -72,7 +72,7 @@ export interface RoomKeeperOptions extends SessionPoolOptions {
   readonly findJob?: JobFinder | undefined;
   /** Called when the keeper's properties or claims may have changed. */
   changed(): void;
-  /** Called when all the tasks that it has of a job have finished. Others may be elsewhere. Not called before `enter`. */
+  /** Called after `enter`, when all its tasks of a job have finished. Others may be elsewhere. */
   finished(jobId: JobId, isWhole: boolean): void;
 }
 

@@ -110,7 +110,7 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
   equal((await review("here", movable())).type, "failed");
   equal((await review("away", movable({}, 1))).type, "failed");
   equal((await review("away", movable({ number: 5 }))).type, "failed");
-  const stale = "OSError: [Errno 116] Stale file handle: 'a.mp4'";
-  equal((await review("here", movable(), stale)).type, "lost");
-  equal((await review("not-a-mount", movable(), stale)).type, "failed");
+  const cut = "OSError: [Errno 107] Transport endpoint is not connected: 'a.mp4'";
+  equal((await review("here", movable(), cut)).type, "lost");
+  equal((await review("not-a-mount", movable(), cut)).type, "failed");
 });
