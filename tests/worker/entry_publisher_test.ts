@@ -6,22 +6,18 @@ import { EntryPublisher } from "../../lib/worker/entry_publisher.ts";
 
 function freeWorker() {
   const published: WorkerStatus[] = [];
-  let [current, onPublished] = ["available" as WorkerStatus, () => {}];
-  const publisher = new EntryPublisher(() => {
-    published.push(current);
-    onPublished();
-  });
+  let current: WorkerStatus = "available";
+  const publisher = new EntryPublisher(() => published.push(current));
   const become = (status: WorkerStatus) => {
     current = status;
     publisher.workChanged([{ status, current_job: null }]);
   };
   become("available");
   published.length = 0;
-  const next = () => new Promise<void>((resolve) => onPublished = resolve);
-  return { publisher, published, become, next };
+  return { publisher, published, become };
 }
 
-Deno.test("a task that starts promptly costs one update, and its end another at once", async () => {
+Deno.test("each status of a task costs one update, and its end is published at once", async () => {
   const { publisher, published, become } = freeWorker();
   become("reserved");
   await Promise.resolve();
@@ -30,17 +26,10 @@ Deno.test("a task that starts promptly costs one update, and its end another at 
   await Promise.resolve();
   publisher.changed();
   become("available");
-  deepEqual(published, ["busy", "available"]);
+  deepEqual(published, ["reserved", "busy", "available"]);
   await Promise.resolve();
   publisher.close();
-  deepEqual(published, ["busy", "available"]);
-});
-
-Deno.test("a reservation that lasts is published", async () => {
-  const { published, become, next } = freeWorker();
-  become("reserved");
-  await next();
-  deepEqual(published, ["reserved"]);
+  deepEqual(published, ["reserved", "busy", "available"]);
 });
 
 Deno.test("closing publishes the last change, and no later one", async () => {
