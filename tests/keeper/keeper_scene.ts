@@ -5,6 +5,7 @@ import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
 import { type KeeperMesh, RoomKeeper, type TaskRequest } from "../../lib/keeper/room_keeper.ts";
+import { taskTermsOf } from "../../lib/keeper/task_order.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { RoomMembership } from "../../lib/net/room/room_membership.ts";
 import { Claims } from "../../lib/os/claims.ts";
@@ -82,7 +83,11 @@ export class KeeperScene implements AsyncDisposable {
   async offer(
     owner: HelloSelf,
     job_id: JobId,
-    { after, record = EMPTY_RECORD }: { after?: JobId; record?: TaskRecord } = {},
+    { after, record = EMPTY_RECORD, count }: {
+      after?: JobId;
+      record?: TaskRecord;
+      count?: number;
+    } = {},
   ): Promise<string | undefined> {
     const { peerId: client_id, publicKey: public_key, membership } = owner;
     const inputs = { files: [] };
@@ -97,7 +102,10 @@ export class KeeperScene implements AsyncDisposable {
     };
     const keys = { machine: owner, invite: membership };
     const mandate = signMandate(terms, { spec: SPEC, inputs }, keys);
-    const spec = { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
+    const single = { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
+    const spec = count === undefined
+      ? single
+      : { ...single, run: { ...single.run, terms: { ...taskTermsOf(single, Date.now()), count } } };
     const task = { job_id, spec, inputs, record, has_inputs: true, checkpoints: [], epochs: 0 };
     return await this.ask(owner, { type: "task_offer", ...task });
   }

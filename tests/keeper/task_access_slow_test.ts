@@ -84,6 +84,17 @@ Deno.test("a removed member's batch is cancelled in one write, and other jobs ar
     deepEqual(requests, ["cancel", "cancel", "cancel", undefined]);
   }));
 
+Deno.test("a removed member's partly submitted batch ends without its other tasks", () =>
+  withFolder(async (folder) => {
+    await using scene = await KeeperScene.open(folder);
+    scene.isCutOff = true;
+    const arrived = [1, 2].map((number) => taskIdIn(FIRST, number));
+    for (const id of arrived) equal(await scene.offer(ANN, id, { count: 5 }), undefined);
+    scene.keeper.cancelRevoked(({ client_id }) => client_id === ANN.peerId);
+    equal(recordOf(scene, taskIdIn(FIRST, 1)).job_withdrawn, 3);
+    deepEqual(scene.finished.map(({ info }) => info.id), arrived);
+  }));
+
 Deno.test("a client gets only the records of the jobs that it knows", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);
