@@ -9,6 +9,9 @@ import { sleapNn } from "./sleap_nn.ts";
 /** All runners. The first that supports a kind of job is its default. */
 export const RUNNERS: readonly Runner[] = [sleapNn, demo, command];
 
+/** A worker consults a running job's specification at every event, and validating it is slow. */
+const interpreted = new WeakMap<JobSpec, RunnerJob>();
+
 /** Returns the runner with that name, if this version has one. */
 export function runnerCalled(name: string): Runner | undefined {
   return RUNNERS.find((runner) => runner.name === name);
@@ -21,7 +24,11 @@ export function runnerCalled(name: string): Runner | undefined {
  */
 export function runnerJobOf(spec: JobSpec): RunnerJob {
   const runner = runnerCalled(spec.runner);
-  if (runner !== undefined) return runner.jobOf(spec);
-  const known = RUNNERS.map(({ name }) => name).join(", ");
-  throw new Error(`Unknown runner ${spec.runner} (available: ${known})`);
+  if (runner === undefined) {
+    const known = RUNNERS.map(({ name }) => name).join(", ");
+    throw new Error(`Unknown runner ${spec.runner} (available: ${known})`);
+  }
+  const job = interpreted.get(spec) ?? runner.jobOf(spec);
+  interpreted.set(spec, job);
+  return job;
 }
