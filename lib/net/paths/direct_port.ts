@@ -20,7 +20,7 @@ import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { ADDRESSES_MAX, type PortAddress } from "../../protocol/worker/port.ts";
 import type { LinkBackend } from "../link/lifecycle/link.ts";
 import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
-import { hostAddresses } from "../link/webrtc/host_address.ts";
+import { hostAddresses, recentInterfaces } from "../link/webrtc/host_address.ts";
 import { certificateDigest, NO_CERTIFICATE } from "./port_certificate.ts";
 import { calledLink, GREETING_LENGTH } from "./port_greeting.ts";
 import { backendOf, closeConnection, routeTo } from "./stream_link.ts";
@@ -135,7 +135,7 @@ export class DirectPort implements Disposable {
   /** The port's current addresses and certificate. */
   get address(): PortAddress {
     return {
-      addresses: hostAddresses().slice(0, ADDRESSES_MAX),
+      addresses: hostAddresses(recentInterfaces()).slice(0, ADDRESSES_MAX),
       port: this.#listener.addr.port,
       certificate: this.#certificate,
     };

@@ -3,32 +3,19 @@
  */
 
 import { createHash } from "node:crypto";
-import { hostname, networkInterfaces } from "node:os";
+import { hostname } from "node:os";
 import type { RoomId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
-import { systemClock } from "../../os/clock.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
-import { outwardAddresses } from "../link/webrtc/host_address.ts";
+import { outwardAddresses, recentInterfaces } from "../link/webrtc/host_address.ts";
 
 /** The property with a worker's machine hash. */
 export const MACHINE = "machine";
 /** Hexadecimal digits of the hash. Higher: longer entries; lower: collisions between machines. */
 const DIGITS = 16;
 
-/** Listing the interfaces is slow, and a busy worker describes itself many times a second. */
-const NAME_KEPT_MS = SECOND_MS;
-
-let known = { name: "", at: -Infinity };
-
 /** Returns this machine's hash, which differs between rooms. */
-export function machineHash(roomId: RoomId, machine: string = recentName()): string {
+export function machineHash(roomId: RoomId, machine: string = machineName()): string {
   return createHash("sha256").update(`${roomId}\n${machine}`).digest("hex").slice(0, DIGITS);
-}
-
-function recentName(): string {
-  const now = systemClock.now();
-  if (now - known.at >= NAME_KEPT_MS) known = { name: machineName(), at: now };
-  return known.name;
 }
 
 /** Whether a peer's metadata names the machine with that hash. */
@@ -41,7 +28,7 @@ export function isOnMachine({ properties }: Pick<Metadata, "properties">, mark: 
  * and interfaces. IPv6 addresses are omitted because some change daily. `/proc` has a direct
  * answer, but a compiled program may not read it.
  */
-export function machineName(host = hostname(), interfaces = networkInterfaces()): string {
+export function machineName(host = hostname(), interfaces = recentInterfaces()): string {
   const lasting = outwardAddresses(interfaces).flatMap(({ mac, family, address }) =>
     family === "IPv4" ? [mac, address] : [mac]
   );
