@@ -37,7 +37,7 @@ function register(status: string): void {
   });
 }
 
-/** Sends one description with all candidates in it. */
+/** Sends one description, with no candidates after it. */
 function connect(type: "offer" | "answer", to: string): PeerConnection {
   const alone = isOffline(hostAddresses()) && { bindAddress: "127.0.0.1" };
   const connection = new PeerConnection("original", { iceServers: [], ...alone });
@@ -48,6 +48,9 @@ function connect(type: "offer" | "answer", to: string): PeerConnection {
     if (type === "answer" && answers++ === 0) {
       sdp = sdp.replace(/(?<=sha-256 )./, (digit) => digit === "0" ? "1" : "0");
     }
+    // If the worker could reach us first, libdatachannel might check its certificate before it has
+    // stored the answer, and fail. The worker learns our address from our connectivity checks.
+    if (type === "offer") sdp = sdp.replace(/^a=(candidate|end-of-candidates).*\r?\n/gm, "");
     signal({ type, sender: signIn.username, target: to, sdp });
   });
   return connection;
