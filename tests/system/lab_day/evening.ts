@@ -8,6 +8,7 @@ import type { DayRecord, JobRecord } from "./day_record.ts";
 import type { Machine } from "./machines.ts";
 import { follow } from "./player.ts";
 import { readResults } from "./project.ts";
+import { FULL_WORKER } from "./referee.ts";
 import type { Person, PlannedJob, Step } from "./schedule.ts";
 
 /** Without a trainer starting or ending for this long, the lab is stuck. Retries wait up to 60 s. */
@@ -89,12 +90,18 @@ async function repair(lab: DayLab): Promise<void> {
   lab.isRepaired = true;
 }
 
-/** A job that `--detach` has called safe must finish while its laptop stays as it is. */
+/**
+ * A job that `--detach` has called safe must finish while its laptop stays as it is. So must a job that
+ * Ctrl-C has left running, if its worker had the space to keep it.
+ */
 async function awaitUnattended(lab: DayLab): Promise<void> {
   const isLoss = (step: Step) => "action" in step && LOSSES.includes(step.action);
   if (lab.schedule.steps.some(isLoss)) return;
+  const hadSpace = !lab.diary.some(({ text }) => FULL_WORKER.test(text));
   const safe = lab.commands.filter(({ program }) =>
-    program.lines.some((line) => line["event"] === "detached" && line["safe"] === line["tasks"])
+    program.lines.some(({ event, safe, tasks }) =>
+      event === "detached" && (tasks === undefined ? hadSpace : safe === tasks)
+    )
   );
   const open = () => safe.filter((one) => !lab.posts.some(({ job_id }) => job_id === one.jobId));
   if (await settle(() => open().length === 0, lab)) return;

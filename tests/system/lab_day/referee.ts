@@ -19,6 +19,8 @@ const WEBHOOK_STATUS: Readonly<Record<string, string>> = {
 };
 /** Steps after which a worker may have lost a run, or have been replaced. */
 const RUN_LOSS = /^worker \w+: (power off|crash|terminate|pause|wipe|fill disk|kick)$/;
+/** Steps after which a worker may have refused to keep a task. */
+export const FULL_WORKER = /^worker \w+: fill (disk|quota)$/;
 /** Steps after which no worker may know of a job. */
 const RECORD_LOSS = /^worker \w+: (wipe|kick|damage journals)$/;
 /** Steps after which a worker may no longer have results that were downloaded. */
@@ -49,6 +51,7 @@ function judgeJob(job: JobRecord, day: DayRecord): string[] {
   if (plan === undefined) return ["was submitted by nobody"];
   const { jobs: state, why = state, api = state } = job.states;
   const isKicked = happened(day, `laptop ${plan.person}: kick`);
+  if (isStranded(job, plan, day)) return [];
   if (![state, ...job.tasks.map((task) => task.state)].every((one) => one in WEBHOOK_STATUS)) {
     return [`is still ${state} beside idle workers: ${job.reasons.join("; ")}`];
   }
@@ -72,6 +75,15 @@ function judgeJob(job: JobRecord, day: DayRecord): string[] {
       : [],
     ...isKicked ? [] : webhookFaults(job, day),
   ];
+}
+
+/** The room cannot tell a wiped laptop from one that is off, so tasks that no worker took keep waiting. */
+function isStranded({ states, reasons }: JobRecord, plan: PlannedJob, day: DayRecord): boolean {
+  const waiting = reasons.filter((reason) => !/: done on \w+$/.test(reason));
+  return Object.values(states).every((state) => state === "queued") && waiting.length > 0 &&
+    waiting.every((reason) => reason.endsWith(": waits for a computer that has its inputs")) &&
+    day.diary.some((line) => FULL_WORKER.test(line)) &&
+    happened(day, `laptop ${plan.person}: wipe`);
 }
 
 /** The results that the states of a job's tasks promise. */
@@ -175,6 +187,11 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
         return command.isDetached || isDone ? undefined : mismatch;
       }
       if (code === 1 && state !== "succeeded") return undefined;
+      // A video that is refused at its submission gives the exit code of a refusal.
+      if (code === 6 && state === "failed" && plan.flaw?.type === "oversized" && plan.after) {
+        return undefined;
+      }
+      if (code === 6 && isStranded(job, plan, day)) return undefined;
       if (day.ruined.includes(plan.name) || isTakenElsewhere(command, day)) return undefined;
       if (role === "follow" && isTooEarly(command, plan, day)) return undefined;
       return hadOutage && (code !== 1 || isLocalFailure(plan, day)) ? undefined : mismatch;

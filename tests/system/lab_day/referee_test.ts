@@ -65,6 +65,12 @@ const STOPPED_TOO_SOON = {
   }],
 };
 
+const AWAY = {
+  ...ended("queued", ""),
+  reasons: ["j1.mp4: waits for a computer that has its inputs"],
+};
+const [FULL, WIPED] = ["worker w1: fill quota", "laptop ann: wipe"];
+
 Deno.test("lab day: the referee accepts sound days", () => {
   for (
     const day of [
@@ -73,6 +79,7 @@ Deno.test("lab day: the referee accepts sound days", () => {
       dayWith(ended("failed", "failed"), { code: 1 }, ["job j1: save again"]),
       dayWith(STOPPED_TOO_SOON, { code: 1 }, ["job j1: stop"]),
       dayWith({}, { code: 7 }, [STARTED, "worker w1: power off", STARTED]),
+      dayWith(AWAY, { code: 6, isAfterRepair: true }, [FULL, WIPED]),
     ]
   ) assert.deepEqual(judgeDay(day), []);
 });
@@ -82,6 +89,8 @@ Deno.test("lab day: the referee notices each planted fault", () => {
   const twice = { ...RIGHT, "predictions.job-1.slp": RIGHT["predictions.slp"] };
   const planted: readonly [DayRecord, RegExp][] = [
     [dayWith(ended("queued", ""), { isDetached: true }), /still queued beside idle workers/],
+    [dayWith(AWAY, { isDetached: true }, [FULL]), /still queued/],
+    [dayWith(AWAY, { isDetached: true }, [WIPED]), /still queued/],
     [dayWith({}, { code: undefined }), /has not exited/],
     [dayWith({ folders: [] }), /was not delivered/],
     [dayWith({ folders: [RIGHT, { "predictions.slp": "abd ready-made" }] }), /wrong predictions/],
