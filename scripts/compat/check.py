@@ -17,7 +17,9 @@ Both versions are used from outside only. The groups of checks, for --only, are:
   upgraded     Finished, running and queued jobs survive an upgrade of all machines.
 
 New keys and event types are allowed. A group is skipped if the release lacks a feature that it
-uses. The job groups are in scenarios.py. They cache the release's answers until this folder changes.
+uses. The job groups are in scenarios.py. The release's answers to them are recorded in
+tests/fixtures/release_answers. After a change to the scenarios, the next run records them again,
+which takes longer: commit the new files.
 
 Needs Linux and the git history. Set KEEP=1 to keep the temporary folder with all logs.
 """

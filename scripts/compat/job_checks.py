@@ -12,14 +12,16 @@ from typing import NamedTuple
 
 import scenarios
 from job_room import JobRoom, Versions
+from machines import ROOT
 from release import Version
-from stand_in import FIXTURES, INPUTS
+from stand_in import FIXTURES, INPUTS, PROGRAMS
 from transcript import Entry, Transcript, entry_changes
 from verdict import FAULTS, check, fault_text
 
 Scenario = Callable[[JobRoom], None]
 
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "sleap-rtc-compat")
+RECORDINGS = FIXTURES / "release_answers"
+SCENARIO_SCRIPTS = "job_room.py", "machines.py", "scenarios.py", "stand_in.py", "transcript.py"
 # A room is idle about half of the time, so this many fill two cores.
 ROOMS_AT_ONCE = 4
 
@@ -68,28 +70,35 @@ def play(group: Group, room: JobRoom) -> Outcome:
     return Outcome(room.transcript(), faults)
 
 
-def cache_folder(commit: str) -> Path:
-    """The release's answers depend on nothing but its commit, these scripts and their inputs."""
+def scenario_digest() -> str:
+    """The release's answers depend on nothing but its commit, the scenarios and their inputs."""
+    here = Path(__file__).parent
+    scripts = [here / name for name in SCENARIO_SCRIPTS]
+    programs = sorted(path for path in PROGRAMS.iterdir() if path.is_file())
     digest = hashlib.sha256()
-    scripts = [path for path in Path(__file__).parent.rglob("*") if path.suffix in (".py", ".ts")]
-    for path in [*sorted(scripts), *(FIXTURES / name for name in INPUTS)]:
+    for path in [*scripts, *programs, *(FIXTURES / name for name in INPUTS)]:
         digest.update(path.read_bytes())
-    return CACHE / f"{commit[:12]}-{digest.hexdigest()[:12]}"
+    return digest.hexdigest()
 
 
 def reference(group: Group, baseline: Version, folder: Path, is_cached: bool) -> Outcome:
-    """Returns the scenario's outcome in a room of the old release."""
-    name = group.scenario.__name__
+    """Returns the scenario's outcome in a room of the old release, and records it if it is new."""
+    name, digest = group.scenario.__name__, scenario_digest()
     file = folder / f"{name}.json"
-    if is_cached and file.exists():
-        saved = json.loads(file.read_text())
-        return Outcome({title: Entry(*entry) for title, entry in saved.items()}, [])
+    saved = json.loads(file.read_text()) if is_cached and file.exists() else {}
+    if saved.get("scenarios") == digest:
+        return Outcome({title: Entry(*entry) for title, entry in saved["steps"].items()}, [])
     outcome = play(group, JobRoom(f"{name}-old", Versions.all(baseline), baseline, baseline))
     if not outcome.faults:
         folder.mkdir(parents=True, exist_ok=True)
         partial = file.with_suffix(f".{os.getpid()}")
-        partial.write_text(json.dumps(outcome.transcript))
+        steps = ",\n".join(
+            f"{json.dumps(title)}: {json.dumps(entry)}"
+            for title, entry in outcome.transcript.items()
+        )
+        partial.write_text(f'{{"scenarios": "{digest}", "steps": {{\n{steps}\n}}}}\n')
         partial.replace(file)
+        print(f"       (recorded {file.relative_to(ROOT)})")
     return outcome
 
 
@@ -109,7 +118,7 @@ def has(version: Version, need: str) -> bool:
 def job_checks(
     names: list[str], baseline: Version, current: Version, commit: str, is_cached: bool
 ) -> None:
-    versions, folder = {"old": baseline, "new": current}, cache_folder(commit)
+    versions, folder = {"old": baseline, "new": current}, RECORDINGS / commit[:8]
     references: dict[Scenario, Future[Outcome]] = {}
     comparisons: list[tuple[str, Future[Outcome], Future[Outcome]]] = []
     with ThreadPoolExecutor(ROOMS_AT_ONCE) as pool:

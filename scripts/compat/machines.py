@@ -30,10 +30,20 @@ PATIENCE = 240  # Seconds for one command: enough on a machine that is overloade
 _numbers = itertools.count()
 
 
-def from_source(tree: Path) -> list[str]:
-    """The command that runs a source tree. Fetches its dependencies first."""
-    subprocess.run([DENO, "cache", "--quiet", "main.ts"], cwd=tree, check=True)
-    return [DENO, "run", "-A", str(Path(tree).resolve() / "main.ts")]
+def build_program(tree: Path, bundle: Path) -> list[str]:
+    """Returns the command that runs a source tree's bundle, which it builds at `bundle`.
+
+    That is what users install, and it starts in less than half the time. Early releases have no
+    bundle, and run from their source.
+    """
+    if not (tree / "scripts/bundle.ts").exists():
+        subprocess.run([DENO, "cache", "--quiet", "main.ts"], cwd=tree, check=True)
+        return [DENO, "run", "-A", str(tree.resolve() / "main.ts")]
+    subprocess.run(
+        [DENO, "run", "-A", "--quiet", "scripts/bundle.ts", bundle], cwd=tree, check=True
+    )
+    arguments: list[str] = json.loads((bundle / "launch.json").read_text())
+    return [DENO, *(word.replace("{bundle}", str(bundle)) for word in arguments)]
 
 
 def until(condition: Callable[[], object], seconds: float) -> bool:

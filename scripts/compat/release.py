@@ -7,12 +7,13 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
-from machines import Machine, Process, from_source
+from machines import TEMP, Machine, Process, build_program
 
 
 class Version:
     def __init__(self, name: str, tree: Path) -> None:
-        self.name, self.tree, self.program = name, tree, from_source(tree)
+        self.name, self.tree = name, tree
+        self.program = build_program(tree, TEMP / f"{name}-bundle")
         self.bare = Machine(f"{name}-bare", self.program)
         self._help: dict[str, Process] = {}
         self.protocol = self.bare.ask("version")["protocol"]

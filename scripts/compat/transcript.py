@@ -79,6 +79,8 @@ def masked(value: object) -> object:
         varying.add("epochs")  # As many as the laptop had heard of when it stopped listening.
     if "free_at_ms" in value:
         varying.add("name")
+    if event_of(value) == "output" and not is_from_trainer(value):
+        varying.add("text")
 
     def mask(key: str, part: object) -> object:
         # A job of several tasks names a worker only if they all happen to run there.

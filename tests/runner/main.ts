@@ -17,7 +17,6 @@ Runs the quick tests and the examples in doc comments. Use \`deno check\` for ty
   --full         Run system tests at full size, with their longer scenarios and no time limit.
                  This can take hours, so give a PATH.
   --filter TEXT  Run only tests whose names contain TEXT
-  --except PATH  Leave out this file or folder, which another run covers
   PATH           Run the tests in this file or folder one by one, with their output (in lib, the
                  examples). With --slow or --all, run that part of the suite in parallel.
 
@@ -36,8 +35,6 @@ const EXAMPLES = [
   "lib/protocol",
 ];
 
-/** This script's options that take the argument after them. */
-const OWN_OPTIONS = ["--except"];
 /** Options of `deno test` that take the argument after them. */
 const OPTIONS_WITH_VALUE = ["--filter", "--reporter"];
 
@@ -54,14 +51,10 @@ function runsForPaths(paths: readonly string[]): Run[] {
   }));
 }
 
-function runsForSuite(
-  suite: string | undefined,
-  paths: readonly string[],
-  except: readonly string[],
-): Run[] {
+function runsForSuite(suite: string | undefined, paths: readonly string[]): Run[] {
   const { quick, slow } = divideTests(ROOT);
   const select = (files: readonly string[]) =>
-    files.filter((file) => (paths.length === 0 || isIn(file, paths)) && !isIn(file, except));
+    files.filter((file) => paths.length === 0 || isIn(file, paths));
   return [
     ...suite === undefined ? [] : select(slow).map(slowRun),
     ...suite === "--slow"
@@ -88,19 +81,14 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const suites = ["--all", "--slow"];
   const suite = suites.find((flag) => args.includes(flag));
-  const valuesOf = (option: string) => args.filter((_arg, index) => args[index - 1] === option);
   const isFull = args.includes("--full");
-  const except = valuesOf("--except");
-  const rest = args.filter((arg, index) =>
-    ![...suites, "--full", ...OWN_OPTIONS].includes(arg) &&
-    !OWN_OPTIONS.includes(args[index - 1] ?? "")
-  );
+  const rest = args.filter((arg) => ![...suites, "--full"].includes(arg));
   const isPath = (arg: string, index: number): boolean =>
     !arg.startsWith("-") && !OPTIONS_WITH_VALUE.includes(rest[index - 1] ?? "");
   const paths = rest.filter(isPath);
   const flags = rest.filter((arg, index) => !isPath(arg, index));
   const isShown = suite === undefined && paths.length > 0;
-  const runs = isShown ? runsForPaths(paths) : runsForSuite(suite, paths, except);
+  const runs = isShown ? runsForPaths(paths) : runsForSuite(suite, paths);
 
   const interruption = new AbortController();
   const { signal } = interruption;

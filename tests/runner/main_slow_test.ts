@@ -59,22 +59,6 @@ Deno.test("--full selects the full size and adds the longer scenarios", async ()
   deepEqual(await runOn(source, ["--full"], "true"), ["4 passed, 0 failed", 0]);
 });
 
-Deno.test("--except leaves a folder out of the suite", async () => {
-  const { stdout } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      SCRIPT,
-      "--all",
-      "--except",
-      "tests/base/text/",
-      "tests/base/text/",
-      "tests/os/disk/",
-    ],
-  }).output();
-  match(new TextDecoder().decode(stdout), /^\[1\/1\] ok tests\/os:/);
-});
-
 Deno.test("in CI a skip fails, unless the test needs another user", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
