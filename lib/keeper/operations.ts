@@ -25,12 +25,21 @@ import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isResuming } from "../sleap/runner/trainer_choice.ts";
 import { trainerFactsOf } from "../sleap/runner/trainer_facts.ts";
 import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
+import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
 import type { SchedulerInput, TaskScheduler } from "./core/scheduler.ts";
 import { originRuns } from "./core/task_decision.ts";
-import { newestRun, runChange, runKey, type Task, taskState } from "./core/task_record.ts";
+import {
+  currentTrouble,
+  newestRun,
+  runChange,
+  runKey,
+  type Task,
+  taskState,
+  UNKEPT,
+} from "./core/task_record.ts";
 import { syncTree } from "./file_linking.ts";
 import { ChangedInput, type InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
@@ -40,6 +49,7 @@ import {
   outdatedWorker,
   type QueueEntry,
   type QueueTicket,
+  requireWillingWorker,
   type RunRequest,
   startInTurn,
 } from "./run_start.ts";
@@ -306,9 +316,7 @@ export class RunningOperation {
   /** Records what delays the task's start, for `why` and for followers. */
   #reportTrouble(text: string): void {
     const reason = text.slice(0, REASON_MAX);
-    const { record } = this.#task;
-    const isCurrent = (record.trouble?.at_ms ?? 0) >= (newestRun(record)?.at_ms ?? 0);
-    if (isCurrent && reason === record.trouble?.reason) return;
+    if (reason === currentTrouble(this.#task)) return;
     this.#record({ trouble: { at_ms: systemClock.wallMs(), reason } });
   }
 
@@ -493,10 +501,34 @@ export class RunningOperation {
       push({ type: "news", id, record, from: to });
       announce();
     } catch (error) {
-      const mayBeDamaged = hasInputs && !this.#signal.aborted && !(error instanceof TaskRefused);
-      if (mayBeDamaged) await this.#verifyAfter(error, copy);
-      throw error;
+      if (!hasInputs || this.#signal.aborted) throw error;
+      if (error instanceof TaskRefused) await this.#reportRefusal(copy, error);
+      else await this.#verifyAfter(error, copy);
+      // The next attempt offers only the record, which the worker has not refused.
+      if (taskState(this.#task) !== "failed") throw error;
     }
+  }
+
+  /**
+   * A client starts a refused task itself, and so learns whether any worker would run it. It cannot start
+   * one with dependencies, so it asks.
+   */
+  async #reportRefusal(copy: JobCopy, refusal: TaskRefused): Promise<void> {
+    const { self, scheduler, sessions, workers } = this.#parts;
+    if (self !== undefined || this.#task.info.after.length === 0) return;
+    const needs = scheduler.needsOf(this.#task);
+    const eligibility = eligibilityOfCopy(copy, needs, { sessions, signal: this.#signal });
+    let reason = refusal.message;
+    try {
+      await requireWillingWorker(eligibility, workers());
+    } catch (error) {
+      if (error instanceof LastingRefusal) {
+        return this.#record({ failure: error.message.slice(0, REASON_MAX) });
+      }
+      if (!(error instanceof RefusedByWorkers)) throw error;
+      reason = error.message;
+    }
+    this.#reportTrouble(UNKEPT + reason);
   }
 
   /**

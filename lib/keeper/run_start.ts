@@ -131,14 +131,27 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
       } else await delay(TURN_AGAIN_MS, request.signal);
     }
     if (!eligibility.hasRefusals) continue;
-    const { workers } = await eligibility.needs(ticket.workers).catch((error: unknown) => {
-      const isRefusal = error instanceof RefusedByWorkers && error.isLasting;
-      throw isRefusal ? finalRefusal(error, eligibility.absentees(ticket.workers)) : error;
-    });
+    const { workers } = await requireWillingWorker(eligibility, ticket.workers);
     if (eligibility.refusalText !== undefined) queue.report(eligibility.refusalText);
     restriction = workers === undefined ? {} : { workers };
     ticket.change(needs());
   }
+}
+
+/**
+ * Asks the workers that have not answered yet, and returns the needs that leave out those who refuse.
+ *
+ * @throws {LastingRefusal} If every worker that could run it refuses it for good.
+ * @throws {Failure} If every worker refuses it for now.
+ */
+export function requireWillingWorker(
+  eligibility: EligibilityCheck,
+  workers: readonly WorkerView[],
+): Promise<Needs> {
+  return eligibility.needs(workers).catch((error: unknown) => {
+    const isRefusal = error instanceof RefusedByWorkers && error.isLasting;
+    throw isRefusal ? finalRefusal(error, eligibility.absentees(workers)) : error;
+  });
 }
 
 /** A worker that is switched off may be the only one with the right mount or version. */

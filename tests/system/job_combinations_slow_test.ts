@@ -288,11 +288,50 @@ Deno.test("follow hands over a prediction that waits for a training and that the
     const track = onLaptop(stage, "track", other, ...demo, "--after", trainingId, "--detach");
     const jobId = await detachAndLeave(track);
     assert.equal(track.lines.at(-1)?.["safe"], 0);
+    const obstacle = async () => (await lastLine(onLaptop(stage, "why", jobId)))["start_error"];
+    assert.match(String(await obstacle()), /No space to keep another/);
 
     await Deno.remove(ballast);
     const follow = onLaptop(stage, "follow", jobId);
     await pathExists(join(copyFolder(stage, jobId, worker), "inputs"), true);
+    await said(follow, "handed_over");
+    assert.equal(await obstacle(), null);
     await lastLine(onLaptop(stage, "stop", trainingId));
     await lastLine(follow);
     await backgroundEnded(stage);
+  }));
+
+Deno.test("a video that is too large for every worker fails, wherever its model is", () =>
+  onStage("auto", async (stage) => {
+    const demo = ["--runner", "demo"];
+    const worker = await stage.worker("a", [...demo, "--inputs-max", "1MB"]);
+    const [file, huge] = [await stage.package(6), join(stage.folder, "huge.pkg.slp")];
+    await Deno.copyFile(file, huge);
+    await Deno.writeFile(huge, new Uint8Array(2_000_000), { append: true });
+    const track = (...args: string[]) => onLaptop(stage, "track", file, huge, ...demo, ...args);
+    const endsWithoutHuge = async (command: Program) => {
+      const { stdout } = await endsWith(command, 1, STEP_MS);
+      assert.match(stdout, /huge\.pkg\.slp.*too large for this worker/);
+      const predicted = command.lines.filter(({ event }) => event === "predicted");
+      assert.deepEqual(predicted.map(({ video }) => video), [file]);
+      const jobId = await jobIdOf(command, "submitted");
+      const journal = join(dirname(copyFolder(stage, "", worker)), "tasks", `${jobId}.jsonl`);
+      assert.match(await Deno.readTextFile(journal), /too large for this worker/);
+    };
+    const train = onLaptop(stage, "train", file, ...demo, "--epochs", "1", "--output", "model");
+    const trainingId = await jobIdOf(train);
+    // A model that has been downloaded would be uploaded like any other.
+    train.signal("SIGKILL");
+    await endsWithoutHuge(track("--after", trainingId, "--output", "followed"));
+
+    const detached = await lastLine(track("--after", trainingId, "--output", "away", "--detach"));
+    const why = await lastLine(onLaptop(stage, "why", String(detached["job_id"])));
+    assert.match(JSON.stringify(why["failures"]), /huge\.pkg\.slp.*too large for this worker/);
+    await backgroundEnded(stage);
+
+    await lastLine(onLaptop(stage, "follow", trainingId));
+    await lastLine(onLaptop(stage, "models", "publish", "model", "--as", "flies-v1"));
+    await endsWithoutHuge(track("--model", "flies-v1", "--output", "published"));
+    // This computer starts the task itself, so it fails last.
+    await endsWithoutHuge(track("--model", "model", "--output", "local"));
   }));

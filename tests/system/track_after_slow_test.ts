@@ -68,20 +68,3 @@ Deno.test("e2e: predictions wait for their training, and fail if it is cancelled
       assert.equal(record?.request.model_job, training);
     }
   }));
-
-Deno.test("e2e: a video after a training fails if it is too large for every worker", () =>
-  onStage("auto", async (stage) => {
-    await stage.worker("gpu", ["--runner", "demo", "--inputs-max", "1MB"]);
-    const demo = (...args: string[]) => stage.lab.start([...args, "--json", "--runner", "demo"]);
-    const file = await stage.package(6);
-    const huge = join(stage.folder, "huge.pkg.slp");
-    await Deno.copyFile(file, huge);
-    await Deno.writeFile(huge, new Uint8Array(2_000_000), { append: true });
-    const training = await killAt(demo("train", file, "--epochs", "1"), "started");
-
-    const track = demo("track", file, huge, "--after", training, "--output", stage.results);
-    const { stdout } = await endsWith(track, 6, SOON_MS);
-    assert.match(stdout, /huge\.pkg\.slp.*too large for this worker/);
-    const predicted = track.lines.filter(({ event }) => event === "predicted");
-    assert.deepEqual(predicted.map(({ video }) => video), [file]);
-  }));

@@ -7,7 +7,13 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { ResultTarget } from "../connection/local_store.ts";
-import { findTasks, isBatch, isShard, stillQueued } from "../tasks/job_tasks.ts";
+import {
+  awaitFailureReports,
+  findTasks,
+  isBatch,
+  isShard,
+  stillQueued,
+} from "../tasks/job_tasks.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
 import { JobFollower } from "./job_follower.ts";
@@ -30,6 +36,7 @@ export interface FollowOptions extends BatchObserver, BatchSelection {
 export class Following implements AsyncDisposable {
   readonly delivery: BatchDelivery | JoinedDelivery;
   readonly #follower: JobFollower;
+  readonly #reportFailures: () => Promise<void>;
 
   /**
    * @param target The destination of the results. A batch has none, because each video has its own.
@@ -53,6 +60,8 @@ export class Following implements AsyncDisposable {
       signal: operationSignal(context, options),
     };
     this.#follower = new JobFollower(context, settings);
+    this.#reportFailures = () =>
+      awaitFailureReports(parentJobId(id), context.keeper, settings.signal);
     this.delivery = isBatch
       ? new BatchDelivery(id, context, this.#follower, options)
       : new JoinedDelivery(id, context, this.#follower, { ...options, target, settings });
@@ -66,6 +75,7 @@ export class Following implements AsyncDisposable {
    */
   async end(isSubmitted = (): boolean => true): Promise<JobEnd> {
     await this.#follower.run(async () => await this.delivery.step() && isSubmitted());
+    await this.#reportFailures();
     return await this.delivery.conclude();
   }
 

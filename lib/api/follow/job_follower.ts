@@ -1,7 +1,7 @@
 /** Watches the records of a job's tasks, and follows each one that leaves the queue until it has an outcome. */
 
 import type { JobId } from "../../base/id.ts";
-import { type Task, taskState } from "../../keeper/core/task_record.ts";
+import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { RunSource } from "../tasks/job_tasks.ts";
@@ -109,7 +109,7 @@ export class JobFollower implements AsyncDisposable {
     this.#hasTrainings ||= task.info.kind === "train";
     const isWaiting = taskState(task) === "queued" && task.record.runs.length === 0;
     if (isWaiting) entry.follower.wait();
-    if (!isWaiting || task.record.trouble || this.#settings.isFetchOnly) this.#due.add(entry);
+    if (!isWaiting || currentTrouble(task) || this.#settings.isFetchOnly) this.#due.add(entry);
   }
 
   #advance(entry: Entry): void {

@@ -21,6 +21,7 @@ import { isRejection, type Rejection } from "../../client/job/rejection.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
+  currentTrouble,
   failureReason,
   fetchedRun,
   hasRunEnded,
@@ -557,9 +558,9 @@ export function queueEventOf(task: Task, keeper: LocalKeeper): SubmissionEvent |
   if (number > task.info.runs_max) return undefined;
   const jobId = keeper.store.runId(id, { number });
   const request = waitingJob(keeper.list, jobId);
-  if (request === undefined && (record.trouble === undefined || number > 1)) return undefined;
+  if (request === undefined && (currentTrouble(task) === undefined || number > 1)) return undefined;
   const status = queueStatusOf(keeper.list, jobId, request?.needs ?? task.info.needs);
-  const trouble = keeper.outage?.message ?? (request ? undefined : record.trouble?.reason);
+  const trouble = keeper.outage?.message ?? (request ? undefined : currentTrouble(task));
   return { type: "waiting", jobId, queueStatus: { ...status, ...(trouble && { trouble }) } };
 }
 

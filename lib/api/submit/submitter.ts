@@ -91,8 +91,6 @@ export class JobSubmitter {
   #workers: ChosenWorkers | undefined;
   #ahead: ReadInput | undefined;
   #earlyBytes = 0;
-  /** The largest upload of a task that some worker has agreed to run. */
-  #acceptedBytes = 0;
 
   constructor(plan: PreparedPlan) {
     this.plan = plan;
@@ -267,9 +265,9 @@ export class JobSubmitter {
           signal,
         });
       }
-      for (const task of this.#needsCheck(first) ? distinctTasks(tasks) : []) {
-        await requireEligible(task.copy, keeper, signal);
-        this.#acceptedBytes = Math.max(this.#acceptedBytes, uploadBytes(task));
+      const isChecked = this.#header !== undefined && !request.original?.videos?.length;
+      for (const { copy } of isChecked ? [] : distinctTasks(tasks)) {
+        await requireEligible(copy, keeper, signal);
       }
       add();
     } finally {
@@ -280,16 +278,6 @@ export class JobSubmitter {
       ? keeper.watch(first.entry.id, (event) => delivery.watch(input, event))
       : undefined;
     if (this.plan.videos === undefined) await requireKeeperForParts(tasks, context, signal);
-  }
-
-  /**
-   * The videos of a batch are alike, so one check stands for all. If no keeper takes one, this computer
-   * tries to start it and learns why. It cannot start a task with dependencies, so it asks beforehand.
-   */
-  #needsCheck(task: SignedTask): boolean {
-    const { original, after } = task.request;
-    return this.#header === undefined || (original?.videos?.length ?? 0) > 0 ||
-      (after !== undefined && uploadBytes(task) > this.#acceptedBytes);
   }
 
   /** Records a video that could not be submitted, so that `rerun --failed` finds it. */
@@ -353,11 +341,6 @@ async function chooseForJob(
   const chosen = await choose({ ...one, preferredTrainer });
   const workers = await workersWithFitTrainer(keeper.list, { ...request, ...one });
   return workers === undefined ? chosen : await choose({ ...chosen.named, workers });
-}
-
-function uploadBytes({ copy }: SignedTask): number {
-  const { files } = copy.facts.inputs;
-  return files.reduce((sum, { bytes, shared }) => sum + (shared === undefined ? bytes : 0), 0);
 }
 
 /** Returns the first task of each kind. Shards differ only in their range, and variants in values. */

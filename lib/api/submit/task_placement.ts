@@ -4,18 +4,12 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { uploadEarly } from "../../client/job/early_upload.ts";
-import {
-  EligibilityCheck,
-  type EligibilityOptions,
-  refusalBy,
-} from "../../client/job/eligibility_check.ts";
 import { holdersFirst, previousWorkerOf } from "../../client/job/input_holders.ts";
 import type { InputProgress, InputReading } from "../../client/job/input_reading.ts";
 import {
   type AddressedRequest,
   constraintsOf,
   type PlacedRequest,
-  withExpectedInputs,
 } from "../../client/job/job_request.ts";
 import { groupRemarks } from "../../client/job/message_groups.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
@@ -25,13 +19,13 @@ import { namesInNeeds, trainerObjections } from "../../client/job/trainer_object
 import { preferredFirst } from "../../client/job/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../client/job/worker_choice.ts";
 import { delay } from "../../client/room/delay.ts";
-import type { WorkerReach } from "../../client/room/worker_client.ts";
 import { THREADED_BYTES_MIN } from "../../files/transfer/threaded_digest.ts";
+import { eligibilityOfCopy, eligibilityOptions } from "../../keeper/copy_eligibility.ts";
 import { chooseKeeper } from "../../keeper/core/keeper_choice.ts";
 import { runChange } from "../../keeper/core/task_record.ts";
 import type { JobCopy } from "../../keeper/job_copy.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
-import { offerRun, outdatedWorker, type RunRequest } from "../../keeper/run_start.ts";
+import { offerRun, type RunRequest } from "../../keeper/run_start.ts";
 import { taskTermsOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
 import { parentJobId, type TaskRecord } from "../../protocol/job/task.ts";
@@ -226,22 +220,10 @@ export async function requireEligible(
   const { spec } = copy.facts;
   const { workers } = await keeper.look();
   requireQueueFor(workers, spec.gpus);
-  const eligibility = new EligibilityCheck(
-    async (worker) =>
-      (copy.mandate.after && outdatedWorker(worker)) ?? await keeper.sessions
-        .withSession(signal, (reach) => refusalBy(worker.peer_id, eligibilityOptions(reach, copy))),
-    taskTermsOf(spec, systemClock.wallMs()).needs,
-  );
+  const { needs } = taskTermsOf(spec, systemClock.wallMs());
+  const eligibility = eligibilityOfCopy(copy, needs, { sessions: keeper.sessions, signal });
   for (const [worker, { failure, mayPass }] of rejections) {
     if (!mayPass) eligibility.refused(worker, failure);
   }
   await eligibility.needs(workers);
-}
-
-function eligibilityOptions(
-  { options, ...reach }: WorkerReach,
-  { facts }: JobCopy,
-): EligibilityOptions {
-  const inputs = withExpectedInputs(facts.inputs, facts.spec.run.mandate.after);
-  return { ...reach, options: { ...options, watch: () => {} }, spec: facts.spec, inputs };
 }

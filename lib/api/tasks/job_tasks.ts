@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
+import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
 import type { RoomPresence } from "../../keeper/core/presence.ts";
@@ -15,11 +16,15 @@ import {
   taskState,
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { systemClock } from "../../os/clock.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { adoptOldJob, importOldCopy, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
+
+/** The longest that a command delays its end to tell a keeper about failures. */
+const FAILURE_REPORT_MS = 10 * SECOND_MS;
 
 /** A worker that can replay a run and serve its files. */
 export interface RunSource {
@@ -151,6 +156,23 @@ export function reportWithdrawals(ids: readonly JobId[], keeper: LocalKeeper): J
     .flatMap((jobId) => withdrawalNotice(keeper.tasksOf(jobId)) ?? []);
   for (const { id, change } of notices) keeper.record(id, change);
   return notices.map(({ id }) => id);
+}
+
+/**
+ * Waits until a keeper has the records of a job's tasks that have failed on this computer. It would
+ * otherwise wait for them, and never report the job's end.
+ */
+export async function awaitFailureReports(
+  jobId: JobId,
+  keeper: LocalKeeper,
+  signal: AbortSignal,
+): Promise<void> {
+  const limit = systemClock.now() + FAILURE_REPORT_MS;
+  const isUnreported = (id: JobId) =>
+    keeper.scheduler.operationsOf(id).some(({ type }) => type === "replicate");
+  for (const { info } of keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed")) {
+    while (isUnreported(info.id) && systemClock.now() < limit) await keeper.next(signal);
+  }
 }
 
 /** Returns the error for a job that has no run to download or stop yet. */

@@ -7,6 +7,7 @@ import { KEEP_DAYS_PROPERTY } from "../../files/core/retention.ts";
 import { summarizeJob } from "../../keeper/core/job_summary.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
 import {
+  currentTrouble,
   failureReason,
   fetchedRun,
   isClosedTask,
@@ -118,6 +119,7 @@ function taskView(
   const runId = run === undefined ? info.id : sources.runId(info.id, run);
   const { state, detail } = currentState(task, runId, seen, room);
   const isQueued = state === "queued";
+  const trouble = isQueued ? currentTrouble(task) : undefined;
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
   const waitsFor = info.after.filter((id) => !isPublicationId(id) && !room.served.has(id));
   const days = [...keepers, ...run ? [run.worker] : []]
@@ -144,8 +146,7 @@ function taskView(
     isDownloaded: fetchedRun(record) !== undefined,
     ...(expires && { expiresAtMs: resultExpiryMs(task, Math.min(...days)) }),
     ...(taskState(task) === "failed" && { failure: failureReason(task) }),
-    ...(isQueued && record.trouble && record.trouble.at_ms >= (run?.at_ms ?? 0) &&
-      { trouble: record.trouble.reason }),
+    ...(trouble !== undefined && { trouble }),
     ...(isQueued && waitsFor.length > 0 && { waitsFor }),
   };
 }

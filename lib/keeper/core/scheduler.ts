@@ -129,6 +129,8 @@ export type SchedulerEffect =
 const STEP_GAP_MS_MAX = 15 * SECOND_MS;
 /** How long a worker that did not take a task is skipped. */
 const PASSED_OVER_MS = 10 * MINUTE_MS;
+/** The same for a task with dependencies on a client, which cannot start it meanwhile. */
+const PASSED_OVER_BLOCKED_MS = 30 * SECOND_MS;
 /**
  * Refused tasks of one job at which its other tasks are no longer offered. Higher: more useless offers;
  * lower: a few oversized videos hold back the rest.
@@ -459,7 +461,9 @@ export class TaskScheduler {
     const isHopeless = outcome === "refused" ||
       (outcome === "failed" && attempts >= REPLICATIONS_MAX);
     if (operation.type === "replicate" && isHopeless) {
-      entry.passedOver.set(operation.to, now + PASSED_OVER_MS);
+      const isBlocked = this.#self === undefined && entry.info.after.length > 0;
+      const skipMs = isBlocked ? PASSED_OVER_BLOCKED_MS : PASSED_OVER_MS;
+      entry.passedOver.set(operation.to, now + skipMs);
       this.#touch([...this.#dependents.get(entry.info.id) ?? []]);
     }
     this.#dirty.add(entry);

@@ -3,7 +3,13 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import { HOLDERS_MAX, type Run, type TaskRecord, type TaskState } from "../../protocol/job/task.ts";
+import {
+  HOLDERS_MAX,
+  parentJobId,
+  type Run,
+  type TaskRecord,
+  type TaskState,
+} from "../../protocol/job/task.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
@@ -206,8 +212,13 @@ class TaskDecision {
   #isUnreportedFailure(): boolean {
     const { info, record, hasInputs, inputLoss } = this.#task;
     return this.#facts.self === undefined && (hasInputs || inputLoss !== undefined) &&
-      this.#state === "failed" && info.count > 1 && info.after.every(isPublicationId) &&
+      this.#state === "failed" && info.count > 1 && !info.after.some((id) => this.#isPart(id)) &&
       record.runs.length === 0 && record.holders.length === 0;
+  }
+
+  /** Whether a dependency belongs to the task's own job. */
+  #isPart(id: JobId): boolean {
+    return parentJobId(id) === parentJobId(this.#task.info.id);
   }
 
   /** A worker asks everybody: the holders that it knows may have been replaced while it was away. */
@@ -377,7 +388,9 @@ class TaskDecision {
         isExcluded: (worker) => this.#isPassedOver(this.#task, worker) || isExcluded(worker),
       });
     // The record of a failure needs no model, which may be the very thing that is gone.
-    const needed = dependencies.filter((one) => this.#state !== "failed" || !one?.info.model);
+    const needed = this.#state === "failed"
+      ? dependencies.filter((one) => one !== undefined && this.#isPart(one.info.id))
+      : dependencies;
     const lackedBy = (worker: PeerId) =>
       needed.filter((one) =>
         !one?.record.holders.some((holder) => holder.worker === worker) ||

@@ -28,6 +28,9 @@ export const EMPTY_RECORD: TaskRecord = { holders: [], runs: [] };
 /** The reason of an end that a keeper has presumed. The report of the run's worker replaces it. */
 export const OFFLINE = "its worker is offline";
 
+/** The start of a trouble that ends when a worker keeps the task. */
+export const UNKEPT = "No worker can store it now. ";
+
 const END_STATES: readonly RunOutcome["state"][] = ["lost", "cancelled", "failed", "succeeded"];
 const HOLDINGS: readonly Holder["has"][] = ["nothing", "record", "inputs"];
 
@@ -137,6 +140,17 @@ export function failureReason({ record }: Task): string {
   const reason = end?.reason ?? "its worker gave no reason";
   if (end?.state !== "lost") return reason;
   return number === 1 ? `The run was lost: ${reason}` : `All ${number} runs were lost: ${reason}`;
+}
+
+/** Returns what delays the task's next run, if that may still apply. */
+export function currentTrouble(task: Task): string | undefined {
+  const { trouble } = task.record;
+  if (trouble === undefined || trouble.at_ms < (newestRun(task.record)?.at_ms ?? 0)) {
+    return undefined;
+  }
+  return trouble.reason.startsWith(UNKEPT) && keepersOf(task).length > 0
+    ? undefined
+    : trouble.reason;
 }
 
 /** The holders that could finish the task or serve its result on their own. */

@@ -6,8 +6,9 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
 import { RESEND_MS } from "../../../lib/keeper/core/task_decision.ts";
-import { taskState } from "../../../lib/keeper/core/task_record.ts";
+import { type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
@@ -77,14 +78,36 @@ Deno.test("an outage of a large batch costs about one attempt a second", () => {
   ok(finished >= 60 && finished <= 70, `${finished} attempts`);
 });
 
-Deno.test("a laptop hands over the record of a batch's task that has failed there", () => {
-  const bench = new SchedulerBench(undefined, [task({}, { count: 2 })]);
+const TRAINING = task({ holders: [holder(A.peer_id, 0)] }, {
+  id: jobIdSchema.parse("job-training0000"),
+});
+
+/** Returns a laptop whose only worker has refused a task of a batch. */
+function refusedTask(after: readonly Task[]): SchedulerBench {
+  const ids = after.map(({ info }) => info.id);
+  const bench = new SchedulerBench(undefined, [...after, task({}, { count: 2, after: ids })]);
   const [offer] = bench.begun("replicate");
   ok(offer);
   bench.step({ type: "finished", id: offer.id, outcome: "refused" });
-  bench.step({ type: "news", id: INFO.id, record: { failure: "It is too large" } });
-  deepEqual([bench.begun("replicate").length, bench.releases], [2, []]);
-  const holders = [{ ...holder(A.peer_id, 0), has: "record" } as const];
-  bench.step({ type: "news", id: INFO.id, record: { holders }, from: A.peer_id });
-  equal(bench.releases.length, 1);
+  return bench;
+}
+
+Deno.test("a laptop hands over the record of a batch's task that has failed there", () => {
+  for (const after of [[], [TRAINING]]) {
+    const bench = refusedTask(after);
+    bench.step({ type: "news", id: INFO.id, record: { failure: "It is too large" } });
+    deepEqual([bench.begun("replicate").length, bench.releases], [2, []]);
+    const holders = [{ ...holder(A.peer_id, 0), has: "record" } as const];
+    bench.step({ type: "news", id: INFO.id, record: { holders }, from: A.peer_id });
+    equal(bench.releases.length, 1);
+  }
+});
+
+Deno.test("a laptop offers a refused task again within a minute, unless it can start it", () => {
+  const offers = [[TRAINING], []].map((after) => {
+    const bench = refusedTask(after);
+    bench.wait(60_000);
+    return bench.begun("replicate").length;
+  });
+  deepEqual(offers, [2, 1]);
 });

@@ -187,10 +187,6 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
         return command.isDetached || isDone ? undefined : mismatch;
       }
       if (code === 1 && state !== "succeeded") return undefined;
-      // A video that is refused at its submission gives the exit code of a refusal.
-      if (code === 6 && state === "failed" && plan.flaw?.type === "oversized" && plan.after) {
-        return undefined;
-      }
       if (code === 6 && isStranded(job, plan, day)) return undefined;
       if (day.ruined.includes(plan.name) || isTakenElsewhere(command, day)) return undefined;
       if (role === "follow" && isTooEarly(command, plan, day)) return undefined;

@@ -1,0 +1,36 @@
+/** Asks workers whether they would run a task that only its owner's computer has. */
+
+import {
+  EligibilityCheck,
+  type EligibilityOptions,
+  refusalBy,
+} from "../client/job/eligibility_check.ts";
+import { withExpectedInputs } from "../client/job/job_request.ts";
+import type { WorkerReach } from "../client/room/worker_client.ts";
+import type { Needs } from "../protocol/worker/queue_message.ts";
+import type { JobCopy } from "./job_copy.ts";
+import { outdatedWorker } from "./run_start.ts";
+import type { SessionPool } from "./session_pool.ts";
+
+/** Returns a check that has asked no worker yet. */
+export function eligibilityOfCopy(
+  copy: JobCopy,
+  needs: Needs,
+  { sessions, signal }: { readonly sessions: SessionPool; readonly signal: AbortSignal },
+): EligibilityCheck {
+  return new EligibilityCheck(
+    async (worker) =>
+      (copy.mandate.after && outdatedWorker(worker)) ?? await sessions
+        .withSession(signal, (reach) => refusalBy(worker.peer_id, eligibilityOptions(reach, copy))),
+    needs,
+  );
+}
+
+/** Describes the task to a worker, with placeholders for the results that it depends on. */
+export function eligibilityOptions(
+  { options, ...reach }: WorkerReach,
+  { facts }: JobCopy,
+): EligibilityOptions {
+  const inputs = withExpectedInputs(facts.inputs, facts.spec.run.mandate.after);
+  return { ...reach, options: { ...options, watch: () => {} }, spec: facts.spec, inputs };
+}
