@@ -137,6 +137,17 @@ export function originRuns(
   return runs;
 }
 
+/**
+ * Returns whether a dependent task may go to a worker. One that has lost the dependency qualifies only if
+ * all have, so that it fails the task. A closed task's record does not tell who has lost it.
+ */
+function mayHold(dependency: Task, worker: PeerId): boolean {
+  const { holders } = dependency.record;
+  const intact = holders.filter(({ has }) => has !== "nothing");
+  const candidates = intact.length === 0 || isClosedTask(dependency) ? holders : intact;
+  return candidates.some((holder) => holder.worker === worker);
+}
+
 /** Most holders of a publication have only its record. */
 function lacksModel(task: Task | undefined, worker: PeerId): boolean {
   return task !== undefined && isPublicationId(task.info.id) && !keepersOf(task).includes(worker);
@@ -393,7 +404,7 @@ class TaskDecision {
       : dependencies;
     const lackedBy = (worker: PeerId) =>
       needed.filter((one) =>
-        !one?.record.holders.some((holder) => holder.worker === worker) ||
+        one === undefined || !mayHold(one, worker) ||
         lacksModel(one, worker) ||
         (one.info.model !== undefined && !presence.keepsModels(worker))
       );

@@ -42,3 +42,19 @@ Deno.test("a lost result that nobody has downloaded is made again", () => {
   deepEqual(started, [{ type: "start", task: TRAINING, number: 2 }]);
   equal(taskState(bench.task), "queued");
 });
+
+Deno.test("a laptop gives a task to the worker that still has its dependency, not to a wiped one", () => {
+  for (const [wiped, intact] of [[A, B], [B, A]] as const) {
+    const holders = [
+      { worker: wiped.peer_id, version: 2, rank: 0, has: "nothing" },
+      { worker: intact.peer_id, version: 1, rank: 1, has: "inputs" },
+    ] as const;
+    const training = task({ holders: [...holders] }, { id: TRAINING });
+    const bench = new SchedulerBench(undefined, [training, task({}, { after: [TRAINING] })], [
+      A,
+      B,
+    ]);
+    const offers = bench.begun("replicate").map(({ operation }) => operation);
+    deepEqual(offers, [{ type: "replicate", task: INFO.id, to: intact.peer_id }]);
+  }
+});
