@@ -93,6 +93,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     stages: (paths, executables) => [
       trackingStage("Predicting", { spec, folder: paths.inputOf(model), paths, executables }),
     ],
+    needsCleanExit: true,
     lacking: anyFile,
   };
 }

@@ -79,6 +79,8 @@ export interface RunnerJob {
    * @throws {Error} If the worker lacks a program, or a path cannot be passed to it.
    */
   stages(paths: RunnerPaths, executables: Executables): readonly Stage[];
+  /** Set if a trainer that is interrupted may leave a half-written result. */
+  readonly needsCleanExit?: true;
   /** Returns the required output that is missing from `files`, if any. */
   lacking(files: readonly { readonly path: string }[]): string | undefined;
 }

@@ -264,6 +264,7 @@ function trackingJob(spec: Tracking): RunnerJob {
       const predictions = predictionStages(spec, models, paths, executables);
       return [...predictions, ...after];
     },
+    needsCleanExit: true,
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

@@ -267,13 +267,17 @@ export class JobRun {
       const job = runnerJobOf(spec);
       const stopped = stoppedModels(this.#folder, job);
       const isStoppedEarly = judged.isStoppedEarly || stopped.length > 0;
+      const unfinished = job.needsCleanExit && judged.exitCode !== 0
+        ? "complete result"
+        : undefined;
       // Another model's checkpoint must not hide that a stopped model left none.
-      const lacking = job.lacking(results.files) ?? stopped.flatMap(({ name, folder }) => {
-        const lacks = job.lacking(
-          results.files.filter(({ path }) => path.startsWith(`${folder}/`)),
-        );
-        return lacks === undefined ? [] : `${lacks} for ${name}`;
-      })[0];
+      const lacking = job.lacking(results.files) ?? unfinished ??
+        stopped.flatMap(({ name, folder }) => {
+          const lacks = job.lacking(
+            results.files.filter(({ path }) => path.startsWith(`${folder}/`)),
+          );
+          return lacks === undefined ? [] : `${lacks} for ${name}`;
+        })[0];
       return verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };

@@ -116,9 +116,8 @@ export async function runStages(
       }
       exitCode = signal === null ? code : SIGNALLED + (SIGNAL_NUMBERS[signal] ?? 0);
       // A signal to the whole job, as at a time limit, still ends it, so that it can run again.
-      if (
-        optional !== undefined && exitCode !== 0 && !["SIGINT", "SIGTERM"].includes(signal ?? "")
-      ) {
+      const isInterrupted = ["SIGINT", "SIGTERM"].includes(signal ?? "") && !isAskedToStop();
+      if (optional !== undefined && exitCode !== 0 && !isInterrupted) {
         await warn(optional, signal ?? code, out);
         exitCode = 0;
       }

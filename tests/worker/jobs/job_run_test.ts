@@ -1,16 +1,42 @@
-/** Tests ending a run whose preparation hangs, as on an unresponsive disk. */
+/** Tests ending a run whose preparation hangs, or whose trainer is writing its result. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { within } from "../../../lib/os/deadline.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
+import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
-import { JobRun } from "../../../lib/worker/jobs/job_run.ts";
-import { withFolder } from "../../support/condition.ts";
+import { JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
+import { until, withFolder } from "../../support/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
+
+function startRun(
+  job: JobFolder,
+  spec: JobSpec,
+  { labels, trainer, prepare }:
+    & { labels: ForeignLabels; trainer: string }
+    & Pick<Extract<RunOrigin, { type: "new" }>, "prepare">,
+): JobRun {
+  const silent = () => {};
+  return new JobRun(job, spec, {
+    labels,
+    executables: { programs: { "sleap-nn": { path: trainer } }, self: selfCommand() },
+    clock: systemClock,
+    handlers: {
+      started: silent,
+      printed: silent,
+      remarked: silent,
+      epoch: silent,
+      warned: silent,
+      gpuUnneeded: silent,
+    },
+    from: { type: "new", prepare, gpuMemoryUsedMb: Promise.resolve(undefined) },
+  });
+}
 
 const STOPPED: Verdict = { type: "failed", exitCode: null, reason: "The worker was stopped" };
 const ends: [string, (run: JobRun) => void, Verdict][] = [
@@ -23,28 +49,11 @@ for (const [what, end, verdict] of ends) {
     withFolder(async (folder) => {
       const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
       await Deno.mkdir(job.path);
-      const silent = () => {};
       await using labels = new ForeignLabels();
-      const run = new JobRun(job, SPEC, {
+      const run = startRun(job, SPEC, {
         labels,
-        executables: {
-          programs: { "sleap-nn": { path: "/no/such/trainer" } },
-          self: selfCommand(),
-        },
-        clock: systemClock,
-        handlers: {
-          started: silent,
-          printed: silent,
-          remarked: silent,
-          epoch: silent,
-          warned: silent,
-          gpuUnneeded: silent,
-        },
-        from: {
-          type: "new",
-          prepare: (ended) => within(new Promise<never>(() => {}), 3_600_000, "late", ended),
-          gpuMemoryUsedMb: Promise.resolve(undefined),
-        },
+        trainer: "/no/such/trainer",
+        prepare: (ended) => within(new Promise<never>(() => {}), 3_600_000, "late", ended),
       });
       end(run);
       deepEqual(await within(run.verdict, 5_000, "The verdict waits for the disk"), verdict);
@@ -52,3 +61,30 @@ for (const [what, end, verdict] of ends) {
       await rejects(Deno.stat(join(job.path, "run")), Deno.errors.NotFound);
     }));
 }
+
+Deno.test({
+  name: "job run: a prediction that is stopped while it writes its file has no result",
+  ignore: Deno.build.os === "windows",
+  fn: () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const [trainer, half] = [join(folder, "sleap-nn"), join(job.output, "predictions.slp")];
+      const script = `#!/bin/sh\necho half > '${half}'\nexec sleep 60\n`;
+      await Deno.writeTextFile(trainer, script, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const spec: JobSpec = {
+        kind: "track",
+        runner: "sleap-nn",
+        package: "fly.mp4",
+        run_name: "fly",
+        models: ["models/0"],
+      };
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      const run = startRun(job, spec, { labels, trainer, prepare });
+      await until("the half-written file", () => existsSync(half));
+      run.end("stop");
+      const reason = "The trainer was stopped before it wrote a complete result";
+      deepEqual(await run.verdict, { type: "failed", exitCode: 130, reason });
+    }),
+});

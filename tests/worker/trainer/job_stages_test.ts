@@ -133,6 +133,18 @@ test("no stage starts after a stop request, even without a signal", async (folde
   }
 });
 
+test("a stop during an optional stage costs only that stage", async (folder) => {
+  const request = join(folder, "stop_request.json");
+  Deno.env.set(STOP_REQUEST_VARIABLE, request);
+  try {
+    const optional = `touch ${folder}/half ${request}; kill -TERM $$ # optional`;
+    equal(await runStages(await planOf(folder, ["true", optional]), SILENT), 0);
+    deepEqual(["half", "warnings"].map((name) => existsSync(join(folder, name))), [false, true]);
+  } finally {
+    Deno.env.delete(STOP_REQUEST_VARIABLE);
+  }
+});
+
 test("a stopped stage can exit cleanly, and no later stage starts", async (folder) => {
   const stops =
     `trap 'echo kept > ${folder}/kept; exit 0' INT; touch ${folder}/up; while :; do sleep 0.02; done`;
