@@ -13,6 +13,7 @@ import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
+import { DISK_ERROR } from "../sleap/labels/training_package/refusal.ts";
 import { machineFaultOf } from "../sleap/runner/machine_fault.ts";
 import { AT_SMALLEST_BATCH, isOutOfGpuMemory } from "../sleap/runner/out_of_memory.ts";
 import { runnerJobOf } from "../sleap/runner/registry.ts";
@@ -83,7 +84,7 @@ async function outageDuring(
   const shared = (await inputs())?.files.map((file) => file.shared?.mount) ?? [];
   const hasVideos = spec.video_sources?.some(({ from }) => from === "mount") === true;
   const used = mounts.labels.filter((label) => hasVideos || shared.includes(label));
-  const wasCut = used.length > 0 && DISCONNECTED.test(reason);
+  const wasCut = used.length > 0 && (DISCONNECTED.test(reason) || reason.includes(DISK_ERROR));
   return await mounts.outage(used) ?? (wasCut ? "a mount was disconnected" : undefined);
 }
 

@@ -6,6 +6,7 @@ import { sha256Of } from "../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { runOrderSchema } from "../../lib/protocol/job/run.ts";
 import { peerIdSchema } from "../../lib/protocol/name/name.ts";
+import { withLabelsFile } from "../../lib/sleap/labels/training_package/labels_file.ts";
 import { reviewRun } from "../../lib/worker/failure_review.ts";
 
 const [ECC, DISK] = ["CUDA error: uncorrectable ECC error", "OSError: No space left on device"];
@@ -113,4 +114,8 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
   const cut = "OSError: [Errno 107] Transport endpoint is not connected: 'a.mp4'";
   equal((await review("here", movable(), cut)).type, "lost");
   equal((await review("not-a-mount", movable(), cut)).type, "failed");
+  const unread = await withLabelsFile("/no/such/absent.slp", "r", () => "")
+    .catch((error) => error.message);
+  match(unread, /absent\.slp cannot be read from its disk: No such file or directory$/);
+  equal((await review("here", movable(), unread)).type, "lost");
 });

@@ -3,8 +3,6 @@
  * developer mode, and FAT and many shares have no links at all, so each kind has an alternative.
  */
 
-import { existsSync } from "node:fs";
-
 /** The system calls that make links. Tests pass those of a file system that refuses them. */
 export type LinkCalls = Pick<typeof Deno, "link" | "symlink">;
 
@@ -14,8 +12,9 @@ export async function trySymlink(
   path: string,
   calls: LinkCalls = Deno,
 ): Promise<boolean> {
-  // Wine reports success without making a link.
-  return await isMade(calls.symlink(target, path, { type: "file" })) && existsSync(path);
+  if (!await isMade(calls.symlink(target, path, { type: "file" }))) return false;
+  // Wine reports success without making a link. The target is not touched: its mount may hang.
+  return await Deno.lstat(path).then(() => true, () => false);
 }
 
 /**

@@ -9,9 +9,10 @@ import { FileDestination } from "../../../lib/files/transfer/file_destination.ts
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { createWhole } from "../../../lib/os/disk/whole_file.ts";
 import { removeTemporary } from "../../../lib/os/file_removal.ts";
+import { namesIn } from "../../../lib/os/folder_content.ts";
 import { lockFile, type LockOptions, tryLockFile } from "../../../lib/os/platform/file_lock.ts";
 import { flushFile, flushFileSync } from "../../../lib/os/platform/flushing.ts";
-import type { LinkCalls } from "../../../lib/os/platform/links.ts";
+import { type LinkCalls, trySymlink } from "../../../lib/os/platform/links.ts";
 import { PLATFORMS } from "../../../lib/os/platform/platform.ts";
 import { removePath } from "../../../lib/os/platform/removing.ts";
 import { renamePath } from "../../../lib/os/platform/renaming.ts";
@@ -96,6 +97,11 @@ for (const [behavior, links] of Object.entries(NO_LINKS)) {
     equal(await Deno.readTextFile(join(folder, "inputs", "a.slp")), "labels");
   });
 }
+
+test("links: a link is made without touching its target, whose mount may be away", async (folder) => {
+  const isMade = await trySymlink(join(folder, "away", "a.mp4"), join(folder, "a.mp4"));
+  equal(isMade, (await namesIn(folder)).includes("a.mp4"));
+});
 
 for (const [how, links] of [["with", Deno], ["without", NO_LINKS["refuses links"]]] as const) {
   test(`links: ${how} hard links, concurrent creators of a file all read the same content`, async (folder) => {

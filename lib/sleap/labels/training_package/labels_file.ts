@@ -1,13 +1,17 @@
 /** Opens an `.slp` file as HDF5 with `h5wasm`, and refuses any that has data in other files. */
 
 import { File, Module, ready } from "h5wasm/node";
+import { errorMessage } from "../../../base/error_message.ts";
 import { ObjectHeaders } from "./object_headers.ts";
-import { LabelsDamaged, LabelsRefused } from "./refusal.ts";
+import { DISK_ERROR, LabelsDamaged, LabelsRefused } from "./refusal.ts";
 
 /** Maximum objects per file. SLEAP writes a dozen, plus five per video. */
 const MEMBERS_MAX = 50_000;
 /** Maximum group nesting. SLEAP uses two levels. */
 const DEPTH_MAX = 16;
+/** How the library reports a system call that failed to open or read the file. */
+const SYSTEM_ERROR =
+  /(?:unable to open file: name|file read failed: time) = .*?error message = '([^']*)'/s;
 
 /**
  * Opens the file at `path`, calls `work` and closes it.
@@ -35,7 +39,12 @@ export async function withLabelsFile<T>(
   } catch (cause) {
     if (!isOfLibrary(cause)) throw cause;
     // No cause: the library's message is a page of its own stack trace.
-    throw new LabelsDamaged(`${path} is damaged or incomplete. Copy or save it again.`);
+    const [, systemError] = SYSTEM_ERROR.exec(errorMessage(cause)) ?? [];
+    throw new LabelsDamaged(
+      systemError === undefined
+        ? `${path} is damaged or incomplete. Copy or save it again.`
+        : `${path} ${DISK_ERROR}: ${systemError}`,
+    );
   } finally {
     Module.deactivate_throwing_error_handler();
   }

@@ -18,12 +18,15 @@ export type RefusalReason =
 const EXPORT_ADVICE =
   "Export a training package (`.pkg.slp`) in SLEAP: Predict → Export Labels Package";
 
+/** How a message says that the system failed to read a file, which may be intact. */
+export const DISK_ERROR = "cannot be read from its disk";
+
 /** Labels that cannot be read or written. The message gives the problem and the next step. */
 export class LabelsRefused extends Error {
   override readonly name: string = "LabelsRefused";
 }
 
-/** A truncated or corrupt HDF5 file. The HDF5 library may be in any state after reading it. */
+/** A file on which the HDF5 library has failed. The library may then be in any state. */
 export class LabelsDamaged extends LabelsRefused {
   override readonly name = "LabelsDamaged";
 }

@@ -1,6 +1,6 @@
 /** Identifies a file's type by its first bytes. */
 
-import { readAtSync } from "../../../os/file_bytes.ts";
+import { readAtSync, readFully } from "../../../os/file_bytes.ts";
 
 /** The number of bytes needed. */
 export const SIGNATURE_BYTES = 64;
@@ -32,11 +32,12 @@ const USER_BLOCK_BYTES = 512;
 
 /** Returns the offset of the HDF5 superblock, found as HDF5's readers find it, if there is one. */
 export function hdf5Start(file: Deno.FsFile): number | undefined {
-  const { size } = file.statSync();
-  for (let place = 0; place < size; place = Math.max(USER_BLOCK_BYTES, 2 * place)) {
-    if (isHdf5(readAtSync(file, place, HDF5.length))) return place;
-  }
-  return undefined;
+  return superblockOffsets(file.statSync().size)
+    .find((offset) => isHdf5(readAtSync(file, offset, HDF5.length)));
+}
+
+function* superblockOffsets(size: number): Generator<number> {
+  for (let offset = 0; offset < size; offset = Math.max(USER_BLOCK_BYTES, 2 * offset)) yield offset;
 }
 
 /** Whether a file that begins with `head` is a ZIP archive. An empty one has only an end record. */
@@ -74,7 +75,15 @@ function latin1(bytes: Uint8Array): string {
 /** Whether the file at `path` may hold labels: it is HDF5, possibly after a user block. */
 export async function isLabels(path: string): Promise<boolean> {
   // Check the type first: opening a FIFO blocks until it has a writer.
-  if (!(await Deno.stat(path)).isFile) return false;
+  const { isFile, size } = await Deno.stat(path);
+  if (!isFile) return false;
+  // No synchronous call, since a worker's main thread reads files on mounts with this.
   using file = await Deno.open(path);
-  return hdf5Start(file) !== undefined;
+  for (const offset of superblockOffsets(size)) {
+    const head = new Uint8Array(HDF5.length);
+    await file.seek(offset, Deno.SeekMode.Start);
+    await readFully(file, head);
+    if (isHdf5(head)) return true;
+  }
+  return false;
 }
