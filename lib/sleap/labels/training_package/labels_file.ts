@@ -38,8 +38,8 @@ export async function withLabelsFile<T>(
     }
   } catch (cause) {
     if (!isOfLibrary(cause)) throw cause;
-    // No cause: the library's message is a page of its own stack trace.
     const [, systemError] = SYSTEM_ERROR.exec(errorMessage(cause)) ?? [];
+    // No cause: the library's message is a page of its own stack trace.
     throw new LabelsDamaged(
       systemError === undefined
         ? `${path} is damaged or incomplete. Copy or save it again.`
