@@ -9,6 +9,7 @@ export { ConfigError } from "./lib/settings/setting.ts";
 export type {
   ConnectOptions,
   DownloadOptions,
+  GetModelOptions,
   JobStatus,
   PublicHandOver as HandOver,
   PublicJob as Job,

@@ -26,7 +26,7 @@ async function deferImports(folder: string): Promise<void> {
 }
 
 /** Writes the bundle for all supported systems to `folder`, replacing an earlier bundle. */
-async function buildBundle(folder: string): Promise<void> {
+export async function buildBundle(folder: string, { hasSourceMaps = false } = {}): Promise<void> {
   if (existsSync(join(folder, LAUNCH_FILE))) await Deno.remove(folder, { recursive: true });
   await Deno.mkdir(dirname(folder), { recursive: true });
   // Fails if the folder exists, so that nothing but a bundle is ever overwritten.
@@ -36,13 +36,15 @@ async function buildBundle(folder: string): Promise<void> {
   // Otherwise a package.json in a parent folder could declare the bundle to be CommonJS.
   await Deno.writeTextFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   await Deno.copyFile(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
-  await stage(TARGETS, folder, ROOT);
+  await stage(TARGETS, folder, ROOT, { hasSourceMaps });
   await deferImports(folder);
 }
 
-const [folder, ...extra] = Deno.args;
-if (folder === undefined || extra.length > 0) {
-  process.stderr.write("Usage: deno task bundle FOLDER\n");
-  process.exit(2);
+if (import.meta.main) {
+  const [folder, ...extra] = Deno.args;
+  if (folder === undefined || extra.length > 0) {
+    process.stderr.write("Usage: deno task bundle FOLDER\n");
+    process.exit(2);
+  }
+  await buildBundle(resolve(folder));
 }
-await buildBundle(resolve(folder));

@@ -2,6 +2,10 @@
 
 import process from "node:process";
 
+/** System tests of the five main commands, a training, and the loss of a worker. */
+const SYSTEM_TESTS = ["conformance", "readme", "failover"]
+  .map((name) => `tests/system/${name}_slow_test.ts`);
+
 /** The arguments to `deno` for each check, cheapest first. */
 const STEPS = [
   "fmt --check",
@@ -9,6 +13,7 @@ const STEPS = [
   "check .",
   "task test",
   "task simulate --seeds 1..100",
+  `task test --slow ${SYSTEM_TESTS.join(" ")}`,
 ];
 
 /** Runs one step with inherited output. */

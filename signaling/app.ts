@@ -72,7 +72,9 @@ export function createApp(ports: AppPorts): Hono<AppEnv> {
     if (page !== undefined && path === "/") return sendPage(c, page);
     meter.count({ kind: "refused", by: "http", code: "NOT_FOUND" });
     if (page !== undefined) return sendPage(c, page, 404);
-    const text = `Unknown route: ${method} ${path.slice(0, 100)}`;
+    const text = method === "GET" && path === "/"
+      ? "This is a sleap-rtc server. To use it, run `sleap-rtc join` with your lab's invite."
+      : `Unknown route: ${method} ${path.slice(0, 100)}`;
     return c.json(new HttpRefusal(404, "NOT_FOUND", text).body, 404);
   });
 

@@ -1,6 +1,7 @@
 /** Assembles the signaling server, runs its timers and shuts it down in order. */
 
 import { randomBytes } from "node:crypto";
+import { cpuUsage } from "node:process";
 import type { Log } from "../lib/base/log.ts";
 import type { LinkHelp } from "../lib/protocol/signal/ice_server.ts";
 import type { Clock } from "../lib/base/time.ts";
@@ -139,6 +140,7 @@ export async function startSignaling(
     log,
     meter: metrics,
     userPresence,
+    cpuMs,
     limits,
     relay,
     keepsRegistry: (roomId) => keepsRegistry(roomId, rollout),
@@ -232,4 +234,9 @@ export async function startSignaling(
     log.write("info", "The signaling server has stopped", { url });
   };
   return { url, stop: () => stopping ??= stop() };
+}
+
+function cpuMs(): number {
+  const { user, system } = cpuUsage();
+  return (user + system) / 1_000;
 }

@@ -1,4 +1,5 @@
-# A tag such as v0.2.0 makes a release. It is published when the demo has run on each system.
+# A tag such as v0.2.0 makes a release. It is published when all tests have passed for its commit,
+# and its binaries have run on each system.
 name: Release
 
 on:
@@ -9,6 +10,9 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -39,10 +43,10 @@ jobs:
         with:
           name: release
           path: release
-      - run: npx -y deno@2.9.6 run -A scripts/release/trial.ts release
+      - run: npx -y deno@2.9.6 task try-release release
 
   publish:
-    needs: try
+    needs: [test, try]
     runs-on: ubuntu-latest
     timeout-minutes: 10
     permissions:

@@ -41,7 +41,9 @@ export async function connect(
     signal: signal ?? new AbortController().signal,
   };
   const maps = config.get("maps")?.value ?? [];
-  const connected = new Room(access, { maps, mounts: await openMounts(config), env, tell });
+  const ignoreFlags = config.get("ignore_flags")?.value;
+  const mounts = await openMounts(config);
+  const connected = new Room(access, { maps, ignoreFlags, mounts, env, tell });
   await connected.enter();
   signal?.addEventListener("abort", () => {
     const warn = (error: unknown) => tell(`Cannot leave the room: ${errorMessage(error)}`);

@@ -1,5 +1,6 @@
 /** Implements all operations on a job or task, for programs and for every front end. */
 
+import { stillQueued } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
@@ -13,6 +14,7 @@ import {
   type RoomConnection,
 } from "./connection/job_context.ts";
 import { followJob, type FollowOptions } from "./follow/following.ts";
+import { hasUnfinishedDownload } from "./follow/unfinished_download.ts";
 import type {
   DownloadOptions,
   JobStatus,
@@ -27,8 +29,8 @@ import type {
   TaskStatus,
 } from "./public/contract.ts";
 import {
+  publicEvents,
   publicLines,
-  publicObserver,
   publicResults,
   publicStatus,
   streamEvents,
@@ -42,14 +44,15 @@ import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/sub
 import { JobSubmitter } from "./submit/submitter.ts";
 import { endJob, type EndOptions, type EndReport } from "./tasks/job_ending.ts";
 import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
-import { attendedJobs, findView, viewWithId } from "./tasks/job_listing.ts";
+import { findView, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
 import type { JobQuality } from "./tasks/job_quality.ts";
-import { attendJobs, findTasks, knownTasks, stillQueued, taskIds } from "./tasks/job_tasks.ts";
+import { findTasks, knownTasks, subscribeToJobs, taskIds } from "./tasks/job_tasks.ts";
 import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
 import { RunPeek } from "./tasks/run_peek.ts";
 import type { JobEnd, JobResults } from "./view/job_end.ts";
+import { type ObservedEvent } from "./view/job_event.ts";
 import type { Submission } from "./view/submission_record.ts";
 import type { JobView } from "./view/task_view.ts";
 
@@ -90,7 +93,7 @@ export class Job implements PublicJob {
 
   readonly quality = async (options: DownloadOptions = {}): Promise<VideoQuality[]> => {
     const { JobQuality } = await import("./tasks/job_quality.ts");
-    this.#quality ??= new JobQuality(this.id, this.#room.store, () => this.#attend());
+    this.#quality ??= new JobQuality(this.id, this.#room.store, () => this.#subscribe());
     return await this.#quality.rows(options);
   };
 
@@ -102,7 +105,7 @@ export class Job implements PublicJob {
       if (rows.every(({ predictions }) => predictions !== undefined)) return rows;
       await this.follow({ ...given, watch() {}, isFetchOnly: true });
       return await this.quality(given);
-    });
+    }, this.#room.store);
   };
 
   /**
@@ -111,15 +114,15 @@ export class Job implements PublicJob {
    * @throws {Failure} If the room is unreachable, or the job is unknown.
    */
   async view(): Promise<JobView> {
-    const context = await this.#attend();
-    const view = viewWithId(await attendedJobs(context), this.id);
+    const context = await this.#subscribe();
+    const view = viewWithId(await subscribedJobs(context), this.id);
     if (view.missing !== undefined) return view;
     return { ...view, missing: await findMissingModels(jobOfRunId(this.id), context) };
   }
 
   /** Returns the job's view from cached records, for a room whose jobs are being watched. */
   async watchedView(): Promise<JobView | undefined> {
-    return findView(await attendedJobs(await this.#room.open()), this.id);
+    return findView(await subscribedJobs(await this.#room.open()), this.id);
   }
 
   /** Returns the last recorded state without a request, or `undefined` if the job has no task. */
@@ -151,7 +154,7 @@ export class Job implements PublicJob {
   async follow(options: FollowOptions): Promise<JobEnd> {
     const submitter = this.#takeSubmitter();
     if (submitter !== undefined) return await submitAndFollow(submitter, this.#room, options);
-    const context = await this.#attend(options.taskIds);
+    const context = await this.#subscribe(options.taskIds);
     return await followJob(this.id, context, { reattachMs: REATTACH_MS, ...options });
   }
 
@@ -166,10 +169,10 @@ export class Job implements PublicJob {
   async detach(observer: Observer): Promise<DetachedJob> {
     const submitter = this.#takeSubmitter();
     if (submitter !== undefined) return await submitAndDetach(submitter, this.#room, observer);
-    const context = await this.#attend();
+    const context = await this.#subscribe();
     const tasks = await findTasks(this.id, context);
     if (tasks.length === 0) throw stillQueued(this.id);
-    using _watching = context.keeper.watch(this.id, observer.watch);
+    using _watching = context.keeper.watch(this.id, (event) => observer.watch({ event }));
     const signal = operationSignal(context, observer);
     return {
       jobId: this.id,
@@ -185,7 +188,7 @@ export class Job implements PublicJob {
    * @throws {Failure} If the room is unreachable.
    */
   async keep(others?: readonly JobId[]): Promise<void> {
-    await this.#attend(others);
+    await this.#subscribe(others);
   }
 
   /**
@@ -221,12 +224,19 @@ export class Job implements PublicJob {
     return await lastDownload(this.id, await this.#room.open());
   }
 
-  /** Returns the job's own results folder, or `undefined` if its results share a folder. */
+  /**
+   * Returns the job's own results folder, which must be free. Returns `undefined` if its results share
+   * a folder, or an interrupted download may have moved them there.
+   */
   async ownFolder(output: string | undefined): Promise<string | undefined> {
-    const { outputFolder, layout } = await this.#room.store.target(this.id, output);
+    const target = await this.#room.store.target(this.id, output);
+    const keeper = this.#room.isOpen ? (await this.#room.open()).keeper : undefined;
+    const task = keeper?.scheduler.get(jobOfRunId(this.id));
+    if (keeper && task && hasUnfinishedDownload(task, target, keeper.store)) return undefined;
     const ids = (await this.#room.store.submission(this.id))?.tasks.map(({ id }) => id) ??
-      (this.#room.isOpen ? taskIds((await this.#room.open()).keeper.tasksOf(this.id)) : []);
-    return layout === undefined && ids.every((id) => id === this.id) ? outputFolder : undefined;
+      taskIds(keeper?.tasksOf(this.id) ?? []);
+    const isOwn = target.layout === undefined && ids.every((id) => id === this.id);
+    return isOwn ? target.outputFolder : undefined;
   }
 
   /**
@@ -236,7 +246,7 @@ export class Job implements PublicJob {
    * @throws {Failure} If it has already ended or has no results to keep, or no worker is reachable.
    */
   async end(how: JobEnding, options: EndOptions = {}): Promise<EndReport> {
-    return await endJob(jobOfRunId(this.id), how, await this.#attend(), options);
+    return await endJob(jobOfRunId(this.id), how, await this.#subscribe(), options);
   }
 
   /**
@@ -273,16 +283,16 @@ export class Job implements PublicJob {
     emit?: (event: PublicJobEvent) => void,
   ): Promise<Results> {
     this.#room.options.signal.throwIfAborted();
-    const observer = publicObserver(emit ?? (() => {}));
+    const watch = (event: ObservedEvent) => emit && publicEvents(event).forEach(emit);
     const end = await this.downloaded(output, true) ??
-      await this.follow({ ...observer, output, signal, isFromStart: emit !== undefined });
+      await this.follow({ watch, output, signal, isFromStart: emit !== undefined });
     return await publicResults(end, emit, this.#room.options.log);
   }
 
-  async #attend(others: readonly JobId[] = []): Promise<JobContext> {
+  async #subscribe(others: readonly JobId[] = []): Promise<JobContext> {
     this.#room.options.signal.throwIfAborted();
     const context = await this.#room.open();
-    await attendJobs([this.id, ...others], context, { drives: true });
+    await subscribeToJobs([this.id, ...others], context, { drives: true });
     return context;
   }
 

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { JobRecord } from "../client/job/job_records.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
+import { parentJobId } from "../protocol/job/task.ts";
 import { LocalStore } from "./connection/local_store.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
@@ -30,6 +32,19 @@ export class LocalJobs {
   async models(onUnreadable: (reason: string) => void): Promise<LocalModels> {
     const { LocalModels } = await import("./models/local_models.ts");
     return new LocalModels(this.#store, onUnreadable);
+  }
+
+  /** Returns the description of the job that a run or task belongs to, if it was submitted here. */
+  async description(id: JobId): Promise<unknown> {
+    return (await this.#store.submission(parentJobId(jobOfRunId(id))))?.description;
+  }
+
+  /** Returns the video that a run predicts on, if it was submitted here. */
+  async video(id: JobId): Promise<string | undefined> {
+    const submission = await this.#store.submission(parentJobId(id));
+    const task = submission?.tasks.find((task) => task.id === jobOfRunId(id));
+    if (task?.request_facts?.options["kind"] !== "track") return undefined;
+    return submission?.is_batch ? task.name : task.package;
   }
 
   /** Returns the local record of a job's run. */

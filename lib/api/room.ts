@@ -8,22 +8,20 @@ import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { DryRun } from "../client/job/dry_run.ts";
+import { type ProgressWatcher } from "../client/job/event.ts";
 import type { JobResult } from "../client/job/following.ts";
 import type { JobRequest } from "../client/job/job_request.ts";
 import type { LiveEvent } from "../client/job/live_event.ts";
 import type { Session } from "../client/room/session.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import {
-  type JobContext,
-  type Observer,
-  RoomConnection,
-  type RoomOptions,
-} from "./connection/job_context.ts";
+import { type JobContext, RoomConnection, type RoomOptions } from "./connection/job_context.ts";
 import { Job } from "./job.ts";
 import { LocalModels } from "./models/local_models.ts";
+import type { ModelSources } from "./models/model_choice.ts";
 import { listPublished, type PublishedModel, requirePublished } from "./models/published_models.ts";
 import type {
+  GetModelOptions,
   JobStatus,
   PublicJobFilter,
   PublicModel,
@@ -39,17 +37,25 @@ import { localRow, publishedRow, publishedRows } from "./public/model_rows.ts";
 import { publicStatus } from "./public/public_form.ts";
 import { describeJob } from "./public/public_options.ts";
 import type { JobDescription } from "./requests/job_description.ts";
-import { type BatchPlan, type JobPlan, type PlanContext, planJob } from "./requests/job_plan.ts";
+import { type JobPlan, type PlanContext, planJob } from "./requests/job_plan.ts";
 import type { TrainingModels } from "./requests/training_models.ts";
-import { findTrainingModels } from "./submit/awaited_training.ts";
-import { planOfRequest, type PreparedPlan, preparePlan } from "./submit/prepared_plan.ts";
+import { findTrainingFault, findTrainingModels } from "./submit/awaited_training.ts";
+import {
+  planOfRequest,
+  type PreparedPlan,
+  preparePlan,
+  requestOfInput,
+  tellKeeping,
+} from "./submit/prepared_plan.ts";
 import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
 import { watchedJobs } from "./tasks/job_watch.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
 import { resultOf } from "./view/job_end.ts";
+import { onlyProgress } from "./view/job_event.ts";
 import type { JobView } from "./view/task_view.ts";
 import type { FolderWatchOptions } from "./watch/folder_watch.ts";
+import type { WatchPlan } from "./watch/watch_plan.ts";
 
 /** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
 export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels">;
@@ -103,7 +109,11 @@ export class Room implements PublicRoom {
 
   readonly models = async ({ project }: PublicModelFilter = {}): Promise<PublicModel[]> => {
     const published = publishedRows(await listPublished((await this.#open()).keeper));
-    return [...(await this.#localModels.list(project)).map(localRow), ...published]
+    const local = this.#localModels;
+    return [
+      ...(await local.list(project && await local.projectOf(project))).map(localRow),
+      ...published,
+    ]
       .toSorted((one, other) => other.trainedAtMs - one.trainedAtMs);
   };
 
@@ -115,9 +125,13 @@ export class Room implements PublicRoom {
     const { requireLocalModel } = await import("./models/model_choice.ts");
     const { tell } = this.#settings;
     requireModelName(name);
-    const lookup = { local: this.#localModels, projects: [resolve(project)], tell };
-    const local = await requireLocalModel([model].flat(), lookup);
+    const local = await requireLocalModel([model].flat(), project, this.#modelSources);
     return publishedRow(await publishModel(local, name, await this.#open(), tell));
+  };
+
+  readonly getModel = async (name: string, options: GetModelOptions = {}): Promise<PublicModel> => {
+    const { downloadModel } = await import("./models/model_download.ts");
+    return localRow(await downloadModel(name, options, this.#localModels, await this.#open()));
   };
 
   readonly withdrawModel = async (name: string): Promise<PublicModel> => {
@@ -186,6 +200,15 @@ export class Room implements PublicRoom {
   }
 
   /**
+   * Returns why a training will deliver no more models, or `undefined` if it still may.
+   *
+   * @throws {Failure} If the room is unreachable.
+   */
+  trainingFault(id: JobId): Promise<string | undefined> {
+    return findTrainingFault(this.#connection, id);
+  }
+
+  /**
    * Returns the room's publications.
    *
    * @throws {Failure} If the room is unreachable, or no worker that would know them is online.
@@ -220,13 +243,12 @@ export class Room implements PublicRoom {
   async dryRun(plan: PreparedPlan): Promise<DryRun | undefined> {
     const input = plan.videos?.findIndex(({ found }) => found === undefined) ?? 0;
     if (input < 0) return undefined;
-    const { signal } = this.options;
-    if (plan.tellKeeping !== undefined) {
+    if (plan.videos && plan.unsubmitted) {
       const { keeper } = await this.#open();
       await keeper.look();
-      await plan.tellKeeping(keeper, signal);
+      await tellKeeping(plan, keeper, this.options.signal);
     }
-    await using prepared = await plan.request(input, { tell: this.#settings.tell, signal });
+    await using prepared = await requestOfInput(plan, input, this.options, this.#settings.tell);
     const { dryRun } = await import("../client/job/dry_run.ts");
     return await dryRun(prepared.request, { ...this.options, watch: () => {} });
   }
@@ -236,8 +258,12 @@ export class Room implements PublicRoom {
    *
    * @throws {Failure} If it does not end with complete results.
    */
-  async run(request: JobRequest, observer: Observer): Promise<JobResult> {
-    return resultOf(await this.newJob(planOfRequest(request)).follow(observer));
+  async run(
+    request: JobRequest,
+    { watch, signal }: { watch: ProgressWatcher; readonly signal?: AbortSignal },
+  ): Promise<JobResult> {
+    const job = this.newJob(planOfRequest(request));
+    return resultOf(await job.follow({ watch: onlyProgress(watch), signal }));
   }
 
   /**
@@ -245,7 +271,7 @@ export class Room implements PublicRoom {
    *
    * @throws {Failure} If the room refuses this member. Outages are waited out.
    */
-  async watchFolders(plan: BatchPlan, options: FolderWatchOptions): Promise<never> {
+  async watchFolders(plan: WatchPlan, options: FolderWatchOptions): Promise<never> {
     const { FolderWatch } = await import("./watch/folder_watch.ts");
     return await new FolderWatch(plan, this.options, options).run();
   }
@@ -268,14 +294,12 @@ export class Room implements PublicRoom {
       trainingModels: (id, runner) => this.trainingModels(id, runner),
       chooseModels: async (names) => {
         const { chooseModels } = await import("./models/model_choice.ts");
-        const lookup = { local: this.#localModels, tell: this.#settings.tell };
-        return await chooseModels(names, lookup, () => this.publishedModels());
+        return await chooseModels(names, this.#modelSources);
       },
     });
     await using prepared = await this.prepare(plan);
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
-      watch() {},
-      watchBatch: (event) => event.type === "note" && this.#settings.tell(event.note),
+      watch: ({ event }) => event.type === "note" && this.#settings.tell(event.note),
     });
     const failed = batch?.videos.filter(({ state }) => state === "failed") ?? [];
     if (jobId === undefined || handOver === undefined) {
@@ -286,6 +310,15 @@ export class Room implements PublicRoom {
       handOver: { tasks, safe, replicated, obstacle },
       rejected: failed.map(({ name, error }) => ({ input: name, reason: errorMessage(error) })),
     });
+  }
+
+  get #modelSources(): ModelSources {
+    return {
+      local: this.#localModels,
+      publishedModels: () => this.publishedModels(),
+      trainingFault: (id) => this.trainingFault(id),
+      tell: this.#settings.tell,
+    };
   }
 
   #idOf(text: string): Promise<JobId> {

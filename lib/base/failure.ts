@@ -1,5 +1,7 @@
 /** Defines the errors of failed operations, classified so that commands can react to them. */
 
+import type { JobId } from "./id.ts";
+
 /** The kind of a failure, which also determines the exit code. */
 export type FailureKind =
   /** The signaling server does not respond. */
@@ -51,18 +53,32 @@ export class TrainerFailure extends Failure {
 export class LostRun extends Failure {
   /** The GPU or worker that seems to have made the trainer fail. */
   readonly suspect: string | undefined;
+  /** The message without its advice, which does not apply to a run that is restarted. */
+  readonly problem: string;
 
-  constructor(message: string, suspect: string | undefined) {
-    super("job_failed", message);
+  constructor(problem: string, suspect?: string) {
+    super("job_failed", `${problem}. Submit the job again.`);
+    this.problem = problem;
     this.suspect = suspect;
   }
 }
+
+/** A disk that is full or cannot be written to. */
+export class DiskFailure extends Failure {}
 
 /** A run that a worker does not have, or does not show to this member. */
 export class UnknownRun extends Failure {
   constructor(message: string) {
     super("job_refused", message);
   }
+}
+
+/** Returns the error for a job that has no run to download or stop yet. */
+export function stillQueued(id: JobId): Failure {
+  return new Failure(
+    "no_worker",
+    `${id} is still queued. Run \`sleap-rtc why ${id}\` to see why it is waiting.`,
+  );
 }
 
 /** Causes that are reported. The limit also ends a chain that refers to itself. */

@@ -6,7 +6,7 @@ import { withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { defineCommand } from "./command/command.ts";
-import type { MemoryReport } from "./load/memory_curve.ts";
+import type { MemoryReport } from "../load/memory_curve.ts";
 import { secondsValue } from "./option/duration_value.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { addressOf } from "./option/signal_option.ts";
@@ -55,8 +55,6 @@ const parser = merge(
 );
 
 export const benchServerCommand = defineCommand({
-  name: "bench-server",
-  purpose: "Load-test a signaling server",
   examples: [
     "sleap-rtc bench-server http://127.0.0.1:8080",
     "sleap-rtc bench-server http://127.0.0.1:8080 --rooms 20 --seconds 10 --json",
@@ -72,7 +70,7 @@ export const benchServerCommand = defineCommand({
           "If it is your server, add --yes-i-own-this-server.",
       );
     }
-    const { runLoad } = await import("./load/server_load.ts");
+    const { runLoad } = await import("../load/server_load.ts");
     const { log, stop } = await openLog(given, io, "warning");
     const { rooms, workers, seconds, churnPercent } = given;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);

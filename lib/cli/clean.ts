@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { multiple, optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { quote } from "../base/text.ts";
@@ -25,6 +25,7 @@ import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { localTime } from "./terminal/local_time.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { tableLines } from "./view/table.ts";
 
 const LABELS: Readonly<Record<UsageKind, string>> = {
@@ -41,10 +42,7 @@ const LABELS: Readonly<Record<UsageKind, string>> = {
 const LISTED_MAX = 10;
 
 const parser = object({
-  dryRun: withDefault(
-    flag("--dry-run", { description: message`Show disk use without removing anything` }),
-    false,
-  ),
+  dryRun: toggle("--dry-run", message`Show disk use without removing anything`),
   folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
     description:
       message`Clean only this worker or pool folder (default: all in the data folder and settings)`,
@@ -53,12 +51,10 @@ const parser = object({
     description:
       message`Also remove this job's results, even if nobody has downloaded them (repeatable)`,
   })),
-  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  json: jsonOption,
 });
 
 export const cleanCommand = defineCommand({
-  name: "clean",
-  purpose: "Show and free the disk space that jobs use here",
   examples: [
     "sleap-rtc clean --dry-run",
     "sleap-rtc clean",

@@ -3,15 +3,17 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { Failure } from "../base/failure.ts";
 import { formatDuration } from "../base/time.ts";
+import { delay } from "../os/pause.ts";
 import { defineCommand } from "./command/command.ts";
 import { cognitoOptions, cognitoSettings } from "./option/cognito_option.ts";
 import { requireDuration } from "./option/duration_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import {
   type CleanupFrame,
   progressLine,
@@ -31,25 +33,17 @@ const parser = merge(
       }),
       "24h",
     ),
-    dryRun: withDefault(
-      flag("--dry-run", { description: message`Show what would be deleted, without deleting it` }),
-      false,
+    dryRun: toggle("--dry-run", message`Show what would be deleted, without deleting it`),
+    takesUuids: toggle(
+      "--uuid-names",
+      message`Also delete users created by the Python server (UUID as name, no attributes)`,
     ),
-    takesUuids: withDefault(
-      flag("--uuid-names", {
-        description:
-          message`Also delete users created by the Python server (UUID as name, no attributes)`,
-      }),
-      false,
-    ),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   cognitoOptions,
 );
 
 export const cleanupCognitoCommand = defineCommand({
-  name: "cleanup-cognito",
-  purpose: "Delete inactive anonymous users from Amazon Cognito",
   examples: [
     "sleap-rtc cleanup-cognito --user-pool-id eu-west-1_AbCdEfGhI --dry-run",
     "COGNITO_USER_POOL_ID=… sleap-rtc cleanup-cognito --older-than 24h --json",
@@ -97,7 +91,7 @@ export const cleanupCognitoCommand = defineCommand({
           takesUuids,
           clock: systemClock,
           random: systemRandom,
-          wait,
+          wait: delay,
           signal,
           ...(progress === undefined ? {} : { onCounted: (users) => progress.expect(users) }),
           onDeleted: ({ username, createdAtMs }) => {
@@ -163,19 +157,4 @@ class ProgressBar {
   clear(): void {
     this.#io.draw("\r\u001b[K");
   }
-}
-
-/** Sleeps for `durationMs`. Rejects with the signal's reason if it is aborted meanwhile. */
-function wait(durationMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = () => {
-      clearTimeout(timer);
-      reject(signal.reason);
-    };
-    const timer = setTimeout(() => {
-      signal.removeEventListener("abort", onAbort);
-      resolve();
-    }, durationMs);
-    signal.addEventListener("abort", onAbort, { once: true });
-  });
 }

@@ -16,6 +16,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "room",
   "discover",
   "top",
+  "dashboard",
   "gui",
   "train",
   "track",
@@ -286,63 +287,51 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
 /** All commands: those of the overview in its order, then the hidden ones. */
 export const COMMANDS: readonly CommandEntry[] = [
   ...Object.values(GROUPS).flat(),
-  {
-    ...entry(
+  ...[
+    entry(
       "demo-trainer",
       "Train a small linear model for the demo",
       async () => (await import("./subprocess/demo_trainer.ts")).demoTrainerCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "trainer-supervisor",
       "Start a job's trainer and record its exit status (used by workers)",
       async () => (await import("./subprocess/trainer_supervisor.ts")).trainerSupervisorCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "demo-tracker",
       "Predict keypoints with a model from the demo trainer",
       async () => (await import("./subprocess/demo_tracker.ts")).demoTrackerCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "notifier",
       "Send a notification read from standard input (used by --notify)",
       async () => (await import("./subprocess/notifier.ts")).notifierCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "background",
       "Download the results of detached jobs (used by --detach)",
       async () => (await import("./subprocess/background.ts")).backgroundCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "job-stages",
       "Run the stages of a job in order",
       async () => (await import("./subprocess/job_stages.ts")).jobStagesCommand,
     ),
-    isHidden: true,
-  },
-  {
-    ...entry(
+    entry(
       "service-host",
       "Run a command without a window and log its output (used by Windows services)",
       async () => (await import("./subprocess/service_host.ts")).serviceHostCommand,
     ),
-    isHidden: true,
-  },
+  ].map((one) => ({ ...one, isHidden: true })),
 ];
+
+/** The command behind the alias `dashboard`. */
+export const DASHBOARD: CommandEntry = entry(
+  "dashboard",
+  "Open a dashboard of jobs, models and results in your browser",
+  async () => (await import("./top.ts")).dashboardCommand,
+);
 
 /** Common guesses at command names, and the arguments that each expands to. */
 export const COMMAND_ALIASES: ReadonlyMap<string, readonly string[]> = new Map([
@@ -383,20 +372,34 @@ export function chooseCommand(args: readonly string[]): CommandChoice {
   return unknownWord === undefined ? { rest: args } : { unknownWord, rest: args };
 }
 
-/** The overview that `sleap-rtc --help` prints. */
-export function overviewLines(): string[] {
+/** The commands of daily work and of a lab's setup, which fit on one screen. */
+const MAIN_COMMANDS: readonly string[] = [
+  ...["demo", "join", "status", "gui", "train", "track", "models", "review"],
+  ...["jobs", "follow", "why", "stop", "cancel", "top"],
+  ...["up", "signal", "create-room", "worker", "extend-room", "cleanup-cognito"],
+];
+
+/** The overview that `sleap-rtc --help` prints. `--all` asks for the complete one. */
+export function overviewLines(isComplete: boolean): string[] {
   const shown = COMMANDS.filter(({ isHidden }) => !isHidden);
   const width = Math.max(...shown.map(({ name }) => name.length));
-  return [
+  const commands = [
     "Train SLEAP models and track animals on your lab's GPUs, from your laptop.",
     "",
     "Usage: sleap-rtc COMMAND [OPTION]...",
     "",
-    ...Object.entries(GROUPS).flatMap(([heading, commands]) => [
-      `${heading}:`,
-      ...commands.map(({ name, purpose }) => `  ${name.padEnd(width)}  ${purpose}`),
-      "",
-    ]),
+    ...Object.entries(GROUPS).flatMap(([heading, entries]) => {
+      const lines = entries.filter(({ name }) => isComplete || MAIN_COMMANDS.includes(name))
+        .map(({ name, purpose }) => `  ${name.padEnd(width)}  ${purpose}`);
+      return lines.length === 0 ? [] : [`${heading}:`, ...lines, ""];
+    }),
+  ];
+  const footer = "Run `sleap-rtc COMMAND --help` for options, examples and exit codes.";
+  if (!isComplete) {
+    return [...commands, "Run `sleap-rtc help --all` for all commands and settings.", footer];
+  }
+  return [
+    ...commands,
     "Aliases:",
     ...[...COMMAND_ALIASES].map(([alias, words]) => `  ${alias.padEnd(width)}  ${words.join(" ")}`),
     "",
@@ -414,6 +417,6 @@ export function overviewLines(): string[] {
     "",
     "A symlink to sleap-rtc named sleap-nn or sleap runs their commands on a worker.",
     "",
-    "Run `sleap-rtc COMMAND --help` for options, examples and exit codes.",
+    footer,
   ];
 }

@@ -6,13 +6,12 @@ import { runParser } from "@optique/core/facade";
 import { text } from "@optique/core/message";
 import { type Suggestion, suggestSync } from "@optique/core/parser";
 import { command } from "@optique/core/primitives";
-import type { Command, CommandEntry } from "./command/command.ts";
+import type { Command, CommandEntry, CommandTitle } from "./command/command.ts";
 import { nameKindOf } from "./option/name_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
 const NAME = "completion";
-const PURPOSE = "Print a shell completion script";
 
 /**
  * `sleap-rtc completion bash|zsh|fish|nu|pwsh`. The script calls the same command with the words
@@ -22,14 +21,12 @@ const PURPOSE = "Print a shell completion script";
  */
 export function completionCommand(commands: readonly CommandEntry[]): Command {
   return {
-    name: NAME,
-    purpose: PURPOSE,
     parser: object({}),
-    async execute(args: readonly string[], io: Io): Promise<number> {
+    async execute(args: readonly string[], io: Io, title: CommandTitle): Promise<number> {
       let exitCode: number = EXIT.ok;
       const loaded = commands.filter(({ name, isHidden }) => !isHidden && name !== NAME)
-        .map(async ({ load }) => {
-          const { name, purpose, parser } = await load();
+        .map(async ({ name, purpose, load }) => {
+          const { parser } = await load();
           return command(name, parser, { brief: [text(purpose)] });
         });
       const parser = or(...await Promise.all(loaded));
@@ -43,7 +40,7 @@ export function completionCommand(commands: readonly CommandEntry[]): Command {
       runParser(parser, "sleap-rtc", [NAME, ...args], {
         completion: { command: true, onShow: () => void (exitCode = EXIT.ok) },
         help: { option: { names: ["--help", "-h"] }, onShow: () => void (exitCode = EXIT.ok) },
-        brief: [text(PURPOSE)],
+        brief: [text(title.purpose)],
         aboveError: "none",
         colors: io.isColored,
         stdout: io.out,

@@ -2,21 +2,22 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message, text } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { WORKERS_DEFAULT, WORKERS_MAX } from "../base/limits.ts";
 import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { shellWord } from "../os/shell_word.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
-import { shellWord } from "./command/room_hint.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { requireDuration } from "./option/duration_value.ts";
 import { InviteFile } from "./option/invite_file.ts";
 import { caOption, serverLayer, serverOption } from "./option/room_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Room", { server: serverOption, ca: caOption }),
@@ -40,14 +41,12 @@ const parser = merge(
     inviteFile: optional(option("--invite-file", path({ metavar: "FILE" }), {
       description: message`Save the invite to a new file (mode 600, except on Windows)`,
     })),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   legacyOption("create"),
 );
 
 export const createRoomCommand = defineCommand({
-  name: "create-room",
-  purpose: "Create a room and its invite",
   examples: [
     "sleap-rtc create-room --server http://127.0.0.1:8080 --invite-file lab.invite",
     "sleap-rtc create-room --name 'Behaviour lab' --ttl never --max-workers 32",

@@ -6,10 +6,11 @@ import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "./command/command.ts";
-import { shellWord } from "./command/room_hint.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { shellWord } from "../os/shell_word.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = object({
   file: optional(argument(path({ metavar: "FILE" }), {
@@ -25,17 +26,10 @@ const parser = object({
     }),
     false,
   ),
-  json: withDefault(
-    flag("--json", {
-      description: message`Print one JSON object; progress goes to standard error`,
-    }),
-    false,
-  ),
+  json: toggle("--json", message`Print one JSON object; progress goes to standard error`),
 });
 
 export const demoCommand = defineCommand({
-  name: "demo",
-  purpose: "Try a server, workers and a training job on this computer",
   examples: [
     "sleap-rtc demo",
     "sleap-rtc demo labels.pkg.slp --rtc werift",

@@ -7,7 +7,7 @@ import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import type { LinkedOptions } from "../client/room/linked_session.ts";
 import type { Discovery } from "../client/room/session.ts";
-import type { WorkerAnswer } from "../client/room/worker_question.ts";
+import type { WorkerAnswer } from "../client/room/worker_request.ts";
 import { jsonText } from "../protocol/name/terminal_text.ts";
 import type { Filters } from "../protocol/worker/query.ts";
 import { defineCommand } from "./command/command.ts";
@@ -22,6 +22,7 @@ import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { gpuMemoryValue, wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { missingHint } from "./view/missing_worker.ts";
 
 const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "left"] as const;
@@ -53,10 +54,7 @@ const parser = merge(
       false,
     ),
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", { description: message`Print one JSON object (one per change with --watch)` }),
-      false,
-    ),
+    json: toggle("--json", message`Print one JSON object (one per change with --watch)`),
   }),
   roomOptions,
   legacyOption("client"),
@@ -64,8 +62,6 @@ const parser = merge(
 );
 
 export const discoverCommand = defineCommand({
-  name: "discover",
-  purpose: "List the workers in a room",
   examples: [
     "sleap-rtc discover",
     "sleap-rtc discover --status available --min-gpu-memory 16000",
@@ -129,7 +125,7 @@ async function ask(
     const { discoverWorkers } = await import("../client/room/discovery.ts");
     return await discoverWorkers(options.room, filters, options);
   }
-  const { askWorker } = await import("../client/room/worker_question.ts");
+  const { askWorker } = await import("../client/room/worker_request.ts");
   return await askWorker(from, filters, options);
 }
 

@@ -2,8 +2,15 @@
 
 import { hideSecrets } from "../base/text.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
+import type { CommandEntry } from "./command/command.ts";
 import { printUsageErrorJson } from "./command/error_object.ts";
-import { chooseCommand, COMMAND_ALIASES, COMMANDS, overviewLines } from "./command_list.ts";
+import {
+  chooseCommand,
+  COMMAND_ALIASES,
+  COMMANDS,
+  DASHBOARD,
+  overviewLines,
+} from "./command_list.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
@@ -23,23 +30,16 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   const [first = "", ...others] = args;
   if (STAND_IN.test(first)) return await (await import("./drop_in.ts")).dropIn(first, others, io);
   const { entry, unknownWord, rest } = chooseCommand(args);
-  if (entry !== undefined) {
-    const { prepareUserFiles } = await import("./option/user_files.ts");
-    // Hidden commands run in jobs, which do not inherit SLEAP_RTC_HOME.
-    if (!entry.isHidden && !await prepareUserFiles(io)) return EXIT.usage;
-    const command = await entry.load();
-    if (!entry.keepsRights) await (await import("../os/permissions.ts")).dropPermissions();
-    return await command.execute(rest, io);
-  }
+  if (entry !== undefined) return await start(entry, rest, io);
   // Only if the line has no command, so that `--name queue jobs` still means `jobs`.
   const alias = unknownWord ?? args.find((word) => COMMAND_ALIASES.has(word)) ?? "";
   const expansion = COMMAND_ALIASES.get(alias);
-  if (expansion !== undefined) {
-    return await enter([...expansion, ...args.toSpliced(args.indexOf(alias), 1)], io);
-  }
+  const words = args.toSpliced(args.indexOf(alias), 1);
+  if (alias === "dashboard") return await start(DASHBOARD, words, io);
+  if (expansion !== undefined) return await enter([...expansion, ...words], io);
   if (unknownWord === "help" && rest.length > 1) return await enter(helpLine(rest), io);
   if (unknownWord === "help" || (unknownWord === undefined && hasAny(rest, "--help", "-h"))) {
-    for (const line of overviewLines()) io.out(line);
+    for (const line of overviewLines(rest.includes("--all"))) io.out(line);
     return EXIT.ok;
   }
   if (unknownWord === undefined && hasAny(rest, "--version", "-V")) {
@@ -49,7 +49,7 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   }
   const wrong = unknownWord ?? rest[0];
   if (wrong === undefined) {
-    for (const line of overviewLines()) io.err(line);
+    for (const line of overviewLines(false)) io.err(line);
     return EXIT.usage;
   }
   const { findSimilar } = await import("@optique/core/suggestion");
@@ -59,13 +59,24 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
     "--help",
     "--version",
   ];
-  const [similar] = findSimilar(wrong.slice(0, 80), known, { maxDistance: 3 });
+  const [similar] = ["publish", "withdraw"].includes(wrong)
+    ? [`models ${wrong}`]
+    : findSimilar(wrong.slice(0, 80), known, { maxDistance: 3 });
   const hint = similar === undefined ? "" : ` Did you mean \`${similar}\`?`;
   const message = `Unknown command \`${cleanText(hideSecrets(wrong).slice(0, 80))}\`.${hint}`;
   printUsageErrorJson(message, args, io);
   io.err(`Error: ${message}`);
   io.err("See `sleap-rtc --help`");
   return EXIT.usage;
+}
+
+async function start(entry: CommandEntry, args: readonly string[], io: Io): Promise<number> {
+  const { prepareUserFiles } = await import("./option/user_files.ts");
+  // Hidden commands run in jobs, which do not inherit SLEAP_RTC_HOME.
+  if (!entry.isHidden && !await prepareUserFiles(io)) return EXIT.usage;
+  const command = await entry.load();
+  if (!entry.keepsRights) await (await import("../os/permissions.ts")).dropPermissions();
+  return await command.execute(args, io, entry);
 }
 
 /** Rewrites `help COMMAND` as `COMMAND --help`. */

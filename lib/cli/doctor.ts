@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { argument } from "@optique/core/primitives";
 import type { Finding } from "../client/doctor/finding.ts";
 import { cleanText, jsonText, paint, wrapText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
@@ -12,8 +12,9 @@ import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
-import { EXIT, exitCodeOf } from "./terminal/exit_code.ts";
+import { EXIT, exitCodeOf, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 /** Width of the status label before each finding. */
 const LABEL_COLUMNS = 9;
@@ -26,20 +27,15 @@ const parser = merge(
       description: message`Worker to test (default: any connected worker)`,
     })),
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", { description: message`Print one JSON object per check` }),
-      false,
-    ),
+    json: toggle("--json", message`Print one JSON object per check`),
   }),
   roomOptions,
   logOptions,
 );
 
 export const doctorCommand = defineCommand({
-  name: "doctor",
-  purpose: "Diagnose failed or slow connections to workers",
   examples: ["sleap-rtc doctor", "sleap-rtc doctor gpu-box", "sleap-rtc doctor --json"],
-  exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const { diagnose } = await import("../client/doctor/diagnosis.ts");
@@ -54,7 +50,7 @@ export const doctorCommand = defineCommand({
       let exitCode: number = EXIT.ok;
       for await (const finding of diagnose(options, given.worker)) {
         show(finding);
-        if (finding.is === "error" && exitCode === EXIT.ok) exitCode = exitCodeOf(finding.kind);
+        if (finding.result === "error" && exitCode === EXIT.ok) exitCode = exitCodeOf(finding.kind);
       }
       return exitCode;
     });
@@ -65,13 +61,19 @@ function printFinding(finding: Finding, { out, columns, isColored }: Io): void {
   const width = Math.max(20, columns - LABEL_COLUMNS);
   const indent = " ".repeat(LABEL_COLUMNS);
   const [first = "", ...more] = wrapText(cleanText(finding.says), width);
-  out(`${paint(finding.is.padEnd(LABEL_COLUMNS), STYLES[finding.is], isColored)}${first}`);
+  out(`${paint(finding.result.padEnd(LABEL_COLUMNS), STYLES[finding.result], isColored)}${first}`);
   for (const line of more) out(`${indent}${line}`);
-  if (finding.is === "ok") return;
+  if (finding.result === "ok") return;
   for (const line of wrapText(cleanText(`Next: ${finding.next}`), width)) out(`${indent}${line}`);
 }
 
 function findingJson(finding: Finding): Record<string, string | number> {
-  const { part, is: result, says, figures } = finding;
-  return { part, result, says, ...(finding.is === "ok" ? {} : { next: finding.next }), ...figures };
+  const { part, result, says, figures } = finding;
+  return {
+    part,
+    result,
+    says,
+    ...(finding.result === "ok" ? {} : { next: finding.next }),
+    ...figures,
+  };
 }

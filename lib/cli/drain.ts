@@ -1,20 +1,29 @@
-/** The `drain` command: stops a worker on this computer from accepting jobs until `--end`. */
+/** The `drain` command: has a worker on this computer refuse jobs and hand over, until `--end`. */
 
 import { join } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { isPeerId, type PeerId } from "../base/id.ts";
+import { SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
-import { jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { PeerIdentity } from "../settings/credentials.ts";
+import type { HandoverReport } from "../worker/handover_report.ts";
 import { defineCommand } from "./command/command.ts";
 import { slotPlace } from "./option/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
+
+/** How long to wait for a worker's first report. Workers of earlier releases write none. */
+const ANSWER_MS = 10 * SECOND_MS;
+/** How long to wait for its copies. The worker continues afterwards. */
+const COPYING_MS = 30 * SECOND_MS;
+const POLL_MS = 100;
 
 const parser = object("Drain", {
   name: optional(option("--name", string({ metavar: "NAME" }), {
@@ -33,16 +42,11 @@ const parser = object("Drain", {
     }),
     "The worker is under maintenance",
   ),
-  end: withDefault(
-    flag("--end", { description: message`End maintenance and accept jobs again` }),
-    false,
-  ),
-  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  end: toggle("--end", message`End maintenance and accept jobs again`),
+  json: jsonOption,
 });
 
 export const drainCommand = defineCommand({
-  name: "drain",
-  purpose: "Stop a worker on this computer from accepting new jobs",
   examples: [
     "sleap-rtc drain --reason 'A new driver on Friday'",
     "sleap-rtc drain --end",
@@ -84,12 +88,14 @@ export const drainCommand = defineCommand({
     }
     if (given.end) await note.remove();
     else await note.write(reason);
+    const handover = given.end ? undefined : await awaitHandover(workerFolder, io.interruption());
     if (given.json) {
       io.out(
         jsonText({
           folder: workerFolder,
           takes_jobs: given.end,
           reason: given.end ? null : reason,
+          ...(handover && { handover }),
         }),
       );
     } else {
@@ -99,10 +105,43 @@ export const drainCommand = defineCommand({
           : `The worker in ${workerFolder} no longer accepts jobs. Running jobs will finish. ` +
             "To undo this, add --end.",
       );
+      if (!given.end) io.out(cleanText(await handoverText(handover)));
     }
     return EXIT.ok;
   },
 });
+
+/** Waits for the worker to copy what it keeps. Returns `undefined` if it does not report. */
+async function awaitHandover(
+  folder: string,
+  ended: AbortSignal,
+): Promise<HandoverReport | undefined> {
+  const { systemClock } = await import("../os/clock.ts");
+  const { pause } = await import("../os/pause.ts");
+  const { HandoverFile } = await import("../worker/handover_report.ts");
+  const { isWorkerRunning } = await import("../worker/worker_folder.ts");
+  const file = new HandoverFile(folder);
+  await file.remove();
+  if (!await isWorkerRunning(folder)) return undefined;
+  for (const startedAt = systemClock.now();; await pause(POLL_MS, ended)) {
+    const report = await file.read();
+    const isLate = systemClock.now() - startedAt >= (report ? COPYING_MS : ANSWER_MS);
+    if (report?.is_copying === false || isLate || ended.aborted) return report;
+  }
+}
+
+async function handoverText(report: HandoverReport | undefined): Promise<string> {
+  const { HANDED_OVER, lossWarning } = await import("../worker/handover_report.ts");
+  if (report === undefined) {
+    return "It has handed nothing over, because it is not running or has not answered. " +
+      "Start or update it, and run this again before you delete its folder.";
+  }
+  const warning = lossWarning(report);
+  if (!report.is_copying) return warning ? `Warning: ${warning}` : `${HANDED_OVER}.`;
+  return `It is still copying its data to other workers. ${
+    warning ?? "Each item has one copy there."
+  }`;
+}
 
 /** Returns the peer ID of this installation's worker with the given name or ID. */
 function workerOf(name: string, identity: Pick<PeerIdentity, "peerIdOf">): PeerId {

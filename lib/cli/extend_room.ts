@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
@@ -11,6 +11,7 @@ import { requireDuration } from "./option/duration_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { memberAccess } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 const parser = merge(
   object({
@@ -20,14 +21,12 @@ const parser = merge(
       }),
       "2h",
     ),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
 );
 
 export const extendRoomCommand = defineCommand({
-  name: "extend-room",
-  purpose: "Extend the time until a room expires",
   examples: ["sleap-rtc extend-room --by 30d", "sleap-rtc extend-room --invite-file lab.invite"],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,

@@ -1,8 +1,8 @@
 /** Implements `track --watch`: prints a line for each video that is submitted, saved or has failed. */
 
 import type { JobDescription } from "../api/requests/job_description.ts";
-import { planWatch } from "../api/requests/job_plan.ts";
 import type { FolderWatchEvent } from "../api/watch/folder_watch.ts";
+import { awaitWatchPlan } from "../api/watch/watch_plan.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
@@ -26,7 +26,11 @@ export async function trackArrivals(
   given: SubmissionFlags & WatchFlags,
   io: Io,
 ): Promise<never> {
-  await using plan = await planWatch(description, await planContext(given, io));
+  await using plan = await awaitWatchPlan(
+    description,
+    await planContext(given, io),
+    given.modelDigest,
+  );
   const settleMs = (given.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
   return await withRoom(given, io, (room) => {
     const folders = cleanText(plan.files.join(", "));
@@ -62,7 +66,7 @@ function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
       return printBatchQuality(event.quality, isJson, io);
     case "failed": {
       const { video } = event;
-      const facts = batchEventJson({ type: "failed", video: 0, error: video.error }, video);
+      const facts = batchEventJson({ type: "failed", error: video.error }, video);
       return print(facts, `Failed: ${video.name}: ${errorMessage(video.error)}`);
     }
     default:

@@ -5,8 +5,6 @@
 import { resolve } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import { defineCommand } from "./command/command.ts";
 import { Detachment } from "./job/detachment.ts";
 import {
@@ -20,24 +18,18 @@ import { withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
   object("Job", {
     job: lastJobArgument,
     output: outputOption,
-    fromStart: withDefault(
-      flag("--from-start", {
-        description: message`Replay all output (default: only new output)`,
-      }),
-      false,
-    ),
+    fromStart: toggle("--from-start", message`Replay all output (default: only new output)`),
     reattach: reattachOption,
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", { description: message`Print one JSON object per line` }),
-      false,
-    ),
+    json: toggle("--json", message`Print one JSON object per line`),
   }),
   unattendedOptions,
   roomOptions,
@@ -45,30 +37,20 @@ const parser = merge(
 );
 
 export const followCommand = defineCommand({
-  name: "follow",
-  purpose: "Show a job's progress and download its results",
   examples: [
     "sleap-rtc follow",
     "sleap-rtc follow job-abcdefghijkl",
     "sleap-rtc follow job-abcdefghijkl --from-start --json",
     "sleap-rtc follow job-abcdefghijkl --output run-2",
   ],
-  exits: [
-    "jobFailed",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", ...WORKER_EXITS],
   parser,
   run: unattended(async (given, io) => {
     const jobId = await resolveJobId(given, io);
-    const { inForeground, resumeBackground } = await import("./ticket/launch.ts");
+    const { inForeground, resumeBackground } = await import("../downloader/launch.ts");
     const { detacher } = io;
-    using _foreground = detacher ? undefined : await inForeground([jobId], io);
-    if (!detacher) await resumeBackground(io);
+    using _foreground = detacher ? undefined : await inForeground([jobId], io.env);
+    if (!detacher) await resumeBackground(io.env);
     return await withRoom(given, io, async (room) => {
       const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
       const { output, fromStart: isFromStart } = given;

@@ -4,34 +4,30 @@ import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { explainStartError } from "../os/executable.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
-import { findSleapPython, writeGuiProgram } from "./sleap_call/gui_launcher.ts";
+import { findSleapPython, writeGuiProgram } from "../drop_in/gui_launcher.ts";
 import { exitCodeOfInterruption } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = object("SLEAP", {
   project: optional(argument(path({ metavar: "PROJECT", type: "file" }), {
     description: message`The .slp file to open`,
   })),
-  install: withDefault(
-    flag("--install", { description: message`Make SLEAP use the room however it is started` }),
-    false,
-  ),
-  uninstall: withDefault(flag("--uninstall", { description: message`Undo --install` }), false),
+  install: toggle("--install", message`Make SLEAP use the room however it is started`),
+  uninstall: toggle("--uninstall", message`Undo --install`),
   python: optional(option("--python", path({ metavar: "PATH", type: "file" }), {
     description: message`The Python of SLEAP's environment (default: found automatically)`,
   })),
 });
 
 export const guiCommand = defineCommand({
-  name: "gui",
-  purpose: "Open SLEAP, and run its training and inference on workers",
   examples: ["sleap-rtc gui mice.slp", "sleap-rtc gui --install", "sleap-rtc gui --uninstall"],
   exits: ["terminated"],
   parser,

@@ -12,8 +12,8 @@ import { namesAmong, workersNamed } from "../protocol/name/peer_name.ts";
 import { cleanText, fitText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { LedgerRecord, RunRecord } from "../protocol/record/ledger_record.ts";
 import { defineCommand } from "./command/command.ts";
-import { ledgerFor, RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { ledgerFor, recordOptions } from "./record/ledger_access.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { localTime } from "./terminal/local_time.ts";
 import { tableLines } from "./view/table.ts";
@@ -37,10 +37,8 @@ const parser = merge(
 );
 
 export const historyCommand = defineCommand({
-  name: "history",
-  purpose: "List past jobs and who submitted them",
   examples: ["sleap-rtc history", "sleap-rtc history --person ann --last 100 --json"],
-  exits: RECORD_EXITS,
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const { records, staleBecause } = await ledgerFor(given, io);

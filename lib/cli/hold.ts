@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { formatDuration } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
@@ -16,11 +16,12 @@ import { defineCommand } from "./command/command.ts";
 import { requireDuration } from "./option/duration_value.ts";
 import { parseTime } from "./option/time_value.ts";
 import { requireValue } from "./option/typed_value.ts";
-import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { recordOptions } from "./record/ledger_access.ts";
 import { ownedRoomAccess, roomAccess } from "./room/owned_room.ts";
 import { withRoomLinks } from "./room/room_links.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import { localTime } from "./terminal/local_time.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Hold", {
@@ -33,26 +34,19 @@ const parser = merge(
     span: optional(option("--for", string({ metavar: "DURATION" }), {
       description: message`How long the hold lasts, such as 90m or 2h`,
     })),
-    end: withDefault(flag("--end", { description: message`End the hold now` }), false),
-    force: withDefault(
-      flag("--force", {
-        description: message`Override limits and other people's holds (owner only)`,
-      }),
-      false,
-    ),
+    end: toggle("--end", message`End the hold now`),
+    force: toggle("--force", message`Override limits and other people's holds (owner only)`),
   }),
   recordOptions,
 );
 
 export const holdCommand = defineCommand({
-  name: "hold",
-  purpose: "Reserve a worker for your own jobs",
   examples: [
     "sleap-rtc hold gpu-1 --until 18:00",
     "sleap-rtc hold gpu-1 --for 2h",
     "sleap-rtc hold gpu-1 --end",
   ],
-  exits: RECORD_EXITS,
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const hold = { untilMs: untilMsOf(given, Date.now()), is_forced: given.force };

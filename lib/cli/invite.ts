@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { choice, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
@@ -21,6 +21,7 @@ import { parseTimeOrDuration } from "./option/time_value.ts";
 import { requireValue } from "./option/typed_value.ts";
 import { ownedRoomAccess, roomOwner } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 const ROLE_NOTES: Readonly<Record<InviteRole, string>> = {
   user: "Its role is `user`: it can run jobs, but cannot start a worker.",
@@ -49,14 +50,12 @@ const parser = merge(
     output: optional(option("--output", path({ metavar: "FILE" }), {
       description: message`Save the invite to a new file (mode 600, except on Windows)`,
     })),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
 );
 
 export const inviteCommand = defineCommand({
-  name: "invite",
-  purpose: "Create a personal invite to a room",
   examples: [
     "sleap-rtc invite --for ann --role user --uses 2 --output ann.invite",
     "sleap-rtc invite --for everyone --role user --expires 14d",

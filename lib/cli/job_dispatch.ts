@@ -30,10 +30,10 @@ export async function sendJob(
       const isOutputShown = shown.verbose;
       return await detachJob(job, { room, detacher, isOutputShown }, shown, io);
     }
-    const { inForeground } = await import("./ticket/launch.ts");
+    const { inForeground } = await import("../downloader/launch.ts");
     const { showJob } = await import("./job/shown_job.ts");
     const earlier = prepared.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ?? [];
-    using _foreground = earlier.length > 0 ? await inForeground(earlier, io) : undefined;
+    using _foreground = earlier.length > 0 ? await inForeground(earlier, io.env) : undefined;
     const isPrediction = description.kind === "track";
     return await showJob(job, { detachment: new Detachment(), isPrediction }, shown, io);
   });

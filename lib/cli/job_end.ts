@@ -5,8 +5,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import type { EndedBatch, Ending, EndReport } from "../api/tasks/job_ending.ts";
 import { type MissingModels, missingText } from "../api/view/job_models.ts";
@@ -22,14 +22,15 @@ import { type JobSessionFlags, withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
-import { EXIT, type ExitName } from "./terminal/exit_code.ts";
+import { EXIT, type ExitName, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 import { missingFacts } from "./view/job_report.ts";
 
 const jobOptions = {
   job: jobArgument,
   rtc: rtcOption,
-  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  json: jsonOption,
 };
 
 const modelOption = optional(option("--model", string({ metavar: "NAME" }), {
@@ -37,15 +38,7 @@ const modelOption = optional(option("--model", string({ metavar: "NAME" }), {
     message`Stop only this model of a pair or sweep, by name or number, and continue with the others`,
 }));
 
-const EXITS: readonly ExitName[] = [
-  "jobFailed",
-  "serverUnreachable",
-  "refused",
-  "noWorker",
-  "workerLost",
-  "protocol",
-  "terminated",
-];
+const EXITS: readonly ExitName[] = ["jobFailed", ...WORKER_EXITS];
 
 const WAITING_NOTE_MS = 2_000;
 const WAITING: Readonly<Record<JobEnding, string>> = {
@@ -55,8 +48,6 @@ const WAITING: Readonly<Record<JobEnding, string>> = {
 const BETWEEN_RUNS = "The job is moving to another worker, and will stop there after one epoch.";
 
 export const cancelCommand = defineCommand({
-  name: "cancel",
-  purpose: "Cancel a queued or running job and discard its results",
   examples: ["sleap-rtc cancel job-abcdefghijkl", "sleap-rtc cancel job-abcdefghijkl --json"],
   exits: EXITS,
   parser: merge(object("Job", jobOptions), roomOptions, logOptions),
@@ -64,8 +55,6 @@ export const cancelCommand = defineCommand({
 });
 
 export const stopCommand = defineCommand({
-  name: "stop",
-  purpose: "Stop a job early and keep its results",
   examples: [
     "sleap-rtc stop job-abcdefghijkl",
     "sleap-rtc stop job-abcdefghijkl --model centroid",

@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { map, multiple, optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { map, multiple, optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { type JobView, VIEW_STATES } from "../api/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
@@ -18,6 +18,7 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { jobFacts, jobLines } from "./view/job_table.ts";
 
 const AGE_MAX_MS = 3_650 * DAY_MS;
@@ -27,18 +28,12 @@ const parser = merge(
     job: optional(argument(nameValue("JOB"), {
       description: message`List the tasks of this job`,
     })),
-    watch: withDefault(
-      flag("--watch", { description: message`Keep the list up to date until Ctrl-C` }),
-      false,
-    ),
+    watch: toggle("--watch", message`Keep the list up to date until Ctrl-C`),
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   object("Filters", {
-    mine: withDefault(
-      flag("--mine", { description: message`Only your jobs, from any of your computers` }),
-      false,
-    ),
+    mine: toggle("--mine", message`Only your jobs, from any of your computers`),
     states: multiple(map(
       option("--state", wordValue([...VIEW_STATES, "waiting", "done"], { metavar: "STATE" }), {
         description:
@@ -61,8 +56,6 @@ const parser = merge(
 );
 
 export const jobsCommand = defineCommand({
-  name: "jobs",
-  purpose: "List the room's jobs and those submitted from this computer",
   examples: [
     "sleap-rtc jobs",
     "sleap-rtc jobs --mine --state failed --since 7d",
@@ -73,7 +66,7 @@ export const jobsCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "noWorker", "protocol", "terminated"],
   parser,
   async run(given, io) {
-    await (await import("./ticket/launch.ts")).resumeBackground(io);
+    await (await import("../downloader/launch.ts")).resumeBackground(io.env);
     const { mine, states, name, ageMs, limit, json } = given;
     const job = given.job === undefined ? undefined : await resolveJobId(given, io);
     const sinceMs = ageMs === undefined ? undefined : Date.now() - ageMs;
@@ -82,13 +75,16 @@ export const jobsCommand = defineCommand({
       json
         ? [jsonText({ jobs: jobs.map((job) => jobFacts(job, now)) })]
         : jobLines(jobs, now, io, job === undefined ? "job" : "task");
+    const { ProgressPoll } = await import("./watch/progress_poll.ts");
     return await withRoom(given, io, async (room) => {
+      await using poll = new ProgressPoll(room.options);
+      const complete = async (jobs: JobView[]) => json ? jobs : await poll.addTo(jobs);
       if (given.watch) {
         const { watchJobs } = await import("./watch/jobs_watch.ts");
-        return await watchJobs({ json, query, lines }, room, io);
+        return await watchJobs({ json, query, complete, lines }, room, io);
       }
       const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
-      for (const line of lines(await room.list({ ...query, unread }))) io.out(line);
+      for (const line of lines(await complete(await room.list({ ...query, unread })))) io.out(line);
       return EXIT.ok;
     });
   },

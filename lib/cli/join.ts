@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { roleOf } from "../protocol/member/invite_role.ts";
@@ -14,6 +14,7 @@ import { logOptions, openLog } from "./option/log_option.ts";
 import { caOption, readSecret, serverLayer, serverOption } from "./option/room_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 const parser = merge(
   object({
@@ -25,14 +26,12 @@ const parser = merge(
     })),
     server: serverOption,
     ca: caOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   logOptions,
 );
 
 export const joinCommand = defineCommand({
-  name: "join",
-  purpose: "Join a room with an invite and remember it",
   examples: ["sleap-rtc join", "sleap-rtc join lab.invite", "pbpaste | sleap-rtc join"],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser,
@@ -69,11 +68,12 @@ export const joinCommand = defineCommand({
     const person = personOf({ client_id: session.peerId, pass });
     if (given.json) io.out(jsonText({ ...roomFacts(saved, rooms), person, role }));
     else {
-      io.out(
-        cleanText(
-          `Joined ${roomLabel(roomId, saved.name)} at ${server} as ${person} (role: ${role}).`,
-        ),
-      );
+      const name = person.startsWith("@") ? `the computer ${person.slice(1)}` : person;
+      const label = roomLabel(roomId, saved.name);
+      io.out(cleanText(`Joined ${label} at ${server} as ${name} (role: ${role}).`));
+      if (name !== person) {
+        io.err(`This invite names no person, so your jobs are listed under ${person}.`);
+      }
       for (const line of NEXT_STEPS) io.err(line);
       if (role !== "user") io.err(WORKER_STEP);
     }

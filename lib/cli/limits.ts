@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import type { LedgerReading } from "../client/record/room_ledger.ts";
@@ -20,16 +20,12 @@ import {
 } from "../protocol/record/ledger_record.ts";
 import { defineCommand } from "./command/command.ts";
 import { hoursValue } from "./option/duration_value.ts";
-import {
-  ledgerFor,
-  RECORD_EXITS,
-  type RecordFlags,
-  recordOptions,
-} from "./record/ledger_access.ts";
+import { ledgerFor, type RecordFlags, recordOptions } from "./record/ledger_access.ts";
 import { ownedRoomAccess } from "./room/owned_room.ts";
 import { withRoomLinks } from "./room/room_links.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { tableLines } from "./view/table.ts";
 
 const hours = hoursValue(LIMIT_HOURS_MAX);
@@ -48,10 +44,7 @@ const parser = merge(
     hold: optional(option("--hold", hours, {
       description: message`Set the maximum hours of holds in any 7 days (owner only)`,
     })),
-    reset: withDefault(
-      flag("--reset", { description: message`Restore the default limits (owner only)` }),
-      false,
-    ),
+    reset: toggle("--reset", message`Restore the default limits (owner only)`),
   }),
   recordOptions,
 );
@@ -70,15 +63,13 @@ interface Row extends Allowance {
 }
 
 export const limitsCommand = defineCommand({
-  name: "limits",
-  purpose: "Show or set weekly limits on high priority and holds",
   examples: [
     "sleap-rtc limits",
     "sleap-rtc limits --high 4 --hold 12",
     "sleap-rtc limits ann --high 100",
     "sleap-rtc limits ann --reset",
   ],
-  exits: RECORD_EXITS,
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const { high, hold, reset } = given;

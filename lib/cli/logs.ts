@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
 import type { LogLine } from "../api/tasks/job_log.ts";
+import { ProgressBars } from "../api/view/progress_bars.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
@@ -12,7 +13,8 @@ import { withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Job", {
@@ -22,39 +24,33 @@ const parser = merge(
       false,
     ),
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", { description: message`Print one JSON object per line` }),
-      false,
-    ),
+    json: toggle("--json", message`Print one JSON object per line`),
   }),
   roomOptions,
   logOptions,
 );
 
 export const logsCommand = defineCommand({
-  name: "logs",
-  purpose: "Print a job's output",
   examples: [
     "sleap-rtc logs",
     "sleap-rtc logs job-abcdefghijkl -f",
     "sleap-rtc logs job-abcdefghijklt7 --json",
   ],
-  exits: [
-    "jobFailed",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", ...WORKER_EXITS],
   parser,
   async run(given, io) {
+    const { follow, json } = given;
     const jobId = await resolveJobId(given, io);
     return await withRoom(given, io, async (room) => {
       const tell = (note: string) => io.err(cleanText(note));
-      for await (const line of room.jobWithId(jobId).log({ follow: given.follow, tell })) {
-        io.out(logText(line, given.json));
+      const bars = new ProgressBars();
+      try {
+        for await (const line of room.jobWithId(jobId).log({ follow, tell })) {
+          const text = logText(line, json);
+          for (const shown of follow || json ? [text] : bars.push(text)) io.out(shown);
+        }
+      } finally {
+        for (const bar of bars.open) io.out(bar);
       }
       return EXIT.ok;
     });

@@ -1,10 +1,11 @@
-/** The `models` command: lists, publishes and withdraws models. */
+/** The `models` command: lists, publishes, downloads and withdraws models. */
 
+import { dirname } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PublicModel } from "../api/public/contract.ts";
@@ -21,36 +22,37 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { modelJson, modelTableLines } from "./view/model_table.ts";
 
 const parser = merge(
   object("Models", {
-    action: optional(argument(wordValue(["list", "publish", "withdraw"], { metavar: "ACTION" }), {
-      description:
-        message`list (the default): show the models. publish: share one with the room. withdraw: delete a published model from the workers`,
-    })),
+    action: optional(
+      argument(wordValue(["list", "publish", "get", "withdraw"], { metavar: "ACTION" }), {
+        description:
+          message`list (the default): show the models. publish: share one with the room. get: download a published model. withdraw: delete a published model from the workers`,
+      }),
+    ),
     models: multiple(argument(path({ metavar: "FOLDER|NAME" }), {
       description:
-        message`For publish: latest, a run name, a job, or the folders of a model or pair. For withdraw: a published name`,
+        message`For publish: latest, a run name, a job, or the folders of a model or pair. For get and withdraw: a published name`,
     })),
     name: optional(option("--as", string({ metavar: "NAME" }), {
       description: message`With publish: the name, which always means these files from then on`,
     })),
+    output: optional(option("--output", path({ metavar: "FOLDER", type: "directory" }), {
+      description: message`With get: a new folder (default: models/NAME in the project)`,
+    })),
     project: optional(
       option("--project", path({ metavar: "FOLDER", type: "directory", mustExist: true }), {
-        description: message`The project's folder (default: the current one)`,
+        description: message`The project's folder (default: the one that you are in)`,
       }),
     ),
-    local: withDefault(
-      flag("--local", {
-        description: message`List only the project's models, without asking the room`,
-      }),
-      false,
-    ),
+    local: toggle("--local", message`List only the project's models, without asking the room`),
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
   logOptions,
@@ -59,34 +61,26 @@ const parser = merge(
 type Given = InferValue<typeof parser>;
 
 export const modelsCommand = defineCommand({
-  name: "models",
-  purpose: "List your project's and your lab's models, or publish one",
   examples: [
     "sleap-rtc models",
     "sleap-rtc models publish latest --as flies-v1",
     "sleap-rtc models publish centroid-run centered-run --as flies-v2",
+    "sleap-rtc models get flies-v1",
     "sleap-rtc models withdraw flies-v1",
   ],
-  exits: [
-    "badInput",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["badInput", ...WORKER_EXITS],
   parser,
   async run(given, io) {
-    const { action = "list", models, name, local, project } = given;
+    const { action = "list", models, name, local, project, output } = given;
     const misplaced = name !== undefined && action !== "publish" && "--as" ||
+      output !== undefined && action !== "get" && "--output" ||
       local && action !== "list" && "--local" ||
       project !== undefined && action === "withdraw" && "--project" ||
       models.length > 0 && action === "list" && "a model";
     if (misplaced) {
       throw new UsageError(`\`models ${action}\` does not take ${misplaced}. Remove it.`);
     }
-    await { list, publish, withdraw }[action](given, io);
+    await { list, publish, get, withdraw }[action](given, io);
     return EXIT.ok;
   },
 });
@@ -95,7 +89,9 @@ async function list(given: Given, io: Io): Promise<void> {
   const { project = ".", json } = given;
   const { localRow } = await import("../api/public/model_rows.ts");
   const models = given.local
-    ? (await (await openLocalModels(io)).list(project)).map(localRow)
+    ? await openLocalModels(io).then(async (local) =>
+      (await local.list(await local.projectOf(project))).map(localRow)
+    )
     : await withRoom(given, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
       if (!json && (error instanceof Failure || error instanceof ConfigError)) {
         io.err("The room cannot be asked. Add --local to list only this project's models.");
@@ -139,11 +135,20 @@ async function publish(given: Given, io: Io): Promise<void> {
   );
 }
 
+async function get(given: Given, io: Io): Promise<void> {
+  const name = publishedName(given);
+  const { output, project } = given;
+  const model = await withRoom(given, io, (room) => room.getModel(name, { output, project }));
+  report(model, given, io, `${model.name} is saved in ${dirname(model.folders[0] ?? "")}`);
+}
+
+function publishedName({ action, models: [name, ...others] }: Given): string {
+  if (name !== undefined && others.length === 0) return name;
+  throw new UsageError(`Name one published model, as in \`models ${action} flies-v1\`.`);
+}
+
 async function withdraw(given: Given, io: Io): Promise<void> {
-  const [name, ...others] = given.models;
-  if (name === undefined || others.length > 0) {
-    throw new UsageError("Name one published model, as in `models withdraw flies-v1`.");
-  }
+  const name = publishedName(given);
   const model = await withRoom(given, io, (room) => room.withdrawModel(name));
   report(model, given, io, `Withdrew ${model.name}. Only the same files can get that name again.`);
 }

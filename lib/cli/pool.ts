@@ -4,8 +4,6 @@ import { defineCommand } from "./command/command.ts";
 import { poolOptions } from "./pool/pool_option.ts";
 
 export const poolCommand = defineCommand({
-  name: "pool",
-  purpose: "Start workers on a Slurm cluster when jobs are queued",
   examples: [
     "sleap-rtc pool slurm --max 4 --time 8h --idle 10m -- --partition gpu --gres gpu:1",
     "sleap-rtc pool slurm --max 2 --time 2d --name a100 --mount lab=/mnt/lab -- --gres gpu:a100:1 --mem 64G",

@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { multiple, optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "./command/command.ts";
@@ -13,6 +13,8 @@ import { submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const { mounts, dryRun, reattach, rtc, json } = submissionOptions;
@@ -20,11 +22,9 @@ const { mounts, dryRun, reattach, rtc, json } = submissionOptions;
 const parser = merge(
   object("Job", {
     job: jobArgument,
-    failed: withDefault(
-      flag("--failed", {
-        description: message`Submit only what failed, was cancelled or was never submitted`,
-      }),
-      false,
+    failed: toggle(
+      "--failed",
+      message`Submit only what failed, was cancelled or was never submitted`,
     ),
     models: multiple(option("--model", string({ metavar: "NAME" }), {
       description: message`Train only this model of a pair, by name or number; may be repeated`,
@@ -45,23 +45,12 @@ const parser = merge(
 );
 
 export const rerunCommand = defineCommand({
-  name: "rerun",
-  purpose: "Submit a job again, or the failed videos of a batch",
   examples: [
     "sleap-rtc rerun job-abcdefghijkl",
     "sleap-rtc rerun job-abcdefghijkl --failed --detach",
     "sleap-rtc rerun job-abcdefghijkl --model centered_instance",
   ],
-  exits: [
-    "jobFailed",
-    "badInput",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
   run: unattended(async (given, io) => {
     const jobId = await resolveJobId(given, io);

@@ -2,8 +2,6 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import { count } from "../base/text/amount.ts";
 import type { JobResult } from "../client/job/following.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
@@ -18,41 +16,38 @@ import type { ResultsReport } from "./job/result_summary.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { type Measured, missingFacts } from "./view/job_report.ts";
 
 const parser = merge(
   object("Job", {
     job: lastJobArgument,
     output: outputOption,
-    open: withDefault(
-      flag("--open", { description: message`Open the predictions in SLEAP` }),
-      false,
-    ),
+    open: toggle("--open", message`Open the predictions in SLEAP`),
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", { description: message`Print one JSON object per line` }),
-      false,
-    ),
+    json: toggle("--json", message`Print one JSON object per line`),
   }),
   roomOptions,
   logOptions,
 );
 
 export const resultsCommand = defineCommand({
-  name: "results",
-  purpose: "Download a job's results, or the files from a failed job",
   examples: [
     "sleap-rtc results",
     "sleap-rtc results job-abcdefghijkl",
     "sleap-rtc results job-abcdefghijkl --open",
     "sleap-rtc results job-abcdefghijkl --output copy --json",
   ],
-  exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     if (given.open) return await (await import("./job/opened_results.ts")).fetchAndOpen(given, io);
     const jobId = await resolveJobId(given, io);
-    using _foreground = await (await import("./ticket/launch.ts")).inForeground([jobId], io);
+    using _foreground = await (await import("../downloader/launch.ts")).inForeground(
+      [jobId],
+      io.env,
+    );
     return await withRoom(given, io, async (room) => {
       const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
       const { output, json } = given;

@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { Review } from "../api/public/contract.ts";
@@ -17,6 +17,7 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 /** Videos that the summary names. */
 const NAMED_MAX = 5;
@@ -34,15 +35,13 @@ const parser = merge(
       REVIEW_FRAMES.usual,
     ),
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
   logOptions,
 );
 
 export const reviewCommand = defineCommand({
-  name: "review",
-  purpose: "Collect a job's worst predictions in a project, to correct them in SLEAP",
   examples: [
     "sleap-rtc review --output fixes.slp",
     "sleap-rtc review job-abcdefghijkl --output fixes.slp --frames 100",
@@ -52,7 +51,10 @@ export const reviewCommand = defineCommand({
   async run(given, io) {
     const { output, frames, json } = given;
     const jobId = await resolveJobId(given, io);
-    using _foreground = await (await import("./ticket/launch.ts")).inForeground([jobId], io);
+    using _foreground = await (await import("../downloader/launch.ts")).inForeground(
+      [jobId],
+      io.env,
+    );
     return await withRoom(given, io, async (room) => {
       const review = await room.jobWithId(jobId).review({ output, frames });
       for (const warning of review.warnings) io.err(`Warning: ${cleanText(warning)}`);

@@ -13,6 +13,8 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import type { RoomActionFlags } from "./room/action_flags.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 /** Maximum number of names in one command: enough for a full room. */
 const NAMES_MAX = 64;
@@ -52,15 +54,13 @@ const parser = merge(
       false,
     ),
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
   logOptions,
 );
 
 export const roomCommand = defineCommand({
-  name: "room",
-  purpose: "Manage a room and its members",
   examples: [
     "sleap-rtc room list",
     "sleap-rtc room use 'Fly lab'",
@@ -70,7 +70,7 @@ export const roomCommand = defineCommand({
     "sleap-rtc room rotate --output new.invite",
     "sleap-rtc room forget gpu-3 gpu-4",
   ],
-  exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     rejectUnusedArguments(given);

@@ -11,6 +11,7 @@ import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 const parser = merge(
@@ -32,22 +33,11 @@ const parser = merge(
 );
 
 export const runCommand = defineCommand({
-  name: "run",
-  purpose: "Run one of a worker's custom commands on your files",
   examples: [
     "sleap-rtc run to-csv predictions.slp",
     "sleap-rtc run to-nwb day1.slp day2.slp --output nwb --worker gpu-box",
   ],
-  exits: [
-    "jobFailed",
-    "badInput",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
   run: unattended((given, io) => sendJob(describedJob("run", given), given, io)),
 });

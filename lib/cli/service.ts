@@ -1,15 +1,16 @@
 /** The `service` command: runs a long-lived command under the system's service manager. */
 
 import { homedir, userInfo } from "node:os";
+import { resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { object } from "@optique/core/constructs";
 import { formatMessage, message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { multiple, optional } from "@optique/core/modifiers";
 import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
-import { planWatch } from "../api/requests/job_plan.ts";
+import { planWatch } from "../api/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { windowsAccount } from "../os/platform/windows_session.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
@@ -23,18 +24,19 @@ import {
   SERVICE_KINDS,
   type ServiceId,
   serviceName,
-} from "./service/service_file.ts";
+} from "../service/service_file.ts";
 import {
   type Host,
   inspectCommand,
   installService,
   servicePath,
   uninstallService,
-} from "./service/service_manager.ts";
+} from "../service/service_manager.ts";
 import { planService, prepareServiceTrainer, type ServiceRequest } from "./service/service_plan.ts";
 import { signalCommand } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { topParser } from "./top.ts";
 import { describeTracking, type TrackFlags, trackParser } from "./track.ts";
 import { upParser } from "./up.ts";
@@ -51,34 +53,19 @@ const parser = object({
   args: multiple(argument(string({ metavar: "OPTIONS" }), {
     description: message`Options for that command`,
   })),
-  user: withDefault(
-    flag("--user", {
-      description: message`Use your own account's services (default, except for root)`,
-    }),
-    false,
-  ),
-  system: withDefault(
-    flag("--system", {
-      description: message`Use the system's services; needs administrator rights`,
-    }),
-    false,
-  ),
+  user: toggle("--user", message`Use your own account's services (default, except for root)`),
+  system: toggle("--system", message`Use the system's services; needs administrator rights`),
   runAs: optional(option("--run-as", string({ metavar: "USER" }), {
     description: message`Account for a system service (default: the user who ran sudo)`,
   })),
-  print: withDefault(
-    flag("--print", { description: message`Print the service file and change nothing` }),
-    false,
-  ),
+  print: toggle("--print", message`Print the service file and change nothing`),
   manager: optional(option("--manager", wordValue(MANAGERS, { metavar: "MANAGER" }), {
     description: message`Format for --print (default: this system's)`,
   })),
-  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  json: jsonOption,
 });
 
 const command = defineCommand({
-  name: "service",
-  purpose: "Run a command such as up or worker as a background service",
   examples: [
     "sleap-rtc service install up",
     "sleap-rtc service install worker --gpu 0 --mount lab=/mnt/lab",
@@ -131,7 +118,7 @@ const command = defineCommand({
 /** `sleap-rtc service`, with the options of the service's command passed through. */
 export const serviceCommand: Command = {
   ...command,
-  execute: (args, io) => command.execute(separateOptions(args), io),
+  execute: (args, io, title) => command.execute(separateOptions(args), io, title),
 };
 
 /** Moves the options of the service's command behind `--`, so that users need not type it. */
@@ -180,7 +167,7 @@ function identify(given: InferValue<typeof parser>, { uid }: Host): ServiceId {
 function parseOptions(
   kind: ServiceId["kind"],
   args: readonly string[],
-): Pick<ServiceRequest, "args" | "usage" | "worker" | "room" | "checkInputs"> {
+): Pick<ServiceRequest, "args" | "usage" | "worker" | "room" | "pinInputs"> {
   const parse = <T>(options: Parser<"sync", T, unknown>): T => {
     const result = parseSync(options, args);
     if (result.success) return result.value;
@@ -197,7 +184,7 @@ function parseOptions(
       args,
       usage: trackParser.usage,
       room: watch,
-      checkInputs: (io) => checkWatch(watch, io),
+      pinInputs: (typed, io) => pinWatch(watch, typed, io),
     };
   }
   if (kind === "dashboard") {
@@ -220,10 +207,24 @@ function parseOptions(
     : { args, usage: workerParser.usage, worker, room };
 }
 
-/** Returns `--watch` unless it was typed. A wrong folder or model fails now, and not in the log. */
-async function checkWatch(given: TrackFlags, io: Io): Promise<string[]> {
+/**
+ * Returns the options of a watch with the model that they mean now, because a name could mean another
+ * after a restart. A wrong folder or model fails now, and not in the log.
+ */
+async function pinWatch(given: TrackFlags, args: readonly string[], io: Io): Promise<string[]> {
   checkWatchFlags({ ...given, watch: true });
   const description = await describeTracking(given, io);
-  await using _plan = await planWatch(description, await planContext(given, io));
-  return given.watch ? [] : ["--watch"];
+  await using plan = await planWatch(description, await planContext(given, io), given.modelDigest);
+  const { modelFolders, modelDigest, description: { after } } = plan;
+  const replaced = ["--model", "--after", "--model-digest"];
+  const isReplaced = (word: string, index: number) =>
+    [...replaced, "--watch"].includes(word.replace(/=.*/s, "")) ||
+    replaced.includes(args[index - 1] ?? "");
+  const model = modelFolders.flatMap((folder) => ["--model", resolve(folder)]);
+  if (modelDigest !== undefined) model.push("--model-digest", modelDigest);
+  // The ID of a publication or a training can only ever mean one content.
+  else if (after !== undefined) model.push("--after", after);
+  const end = args.includes("--") ? args.indexOf("--") : args.length;
+  const kept = args.slice(0, end).filter((word, index) => !isReplaced(word, index));
+  return [...kept, ...model, "--watch", ...args.slice(end)];
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { SignalingOptions, SignalingServer } from "../../signaling/server.ts";
@@ -30,6 +30,7 @@ import {
   tlsOf,
 } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object({
@@ -48,10 +49,7 @@ const parser = merge(
     data: optional(option("--data", path({ metavar: "FOLDER", type: "directory" }), {
       description: message`Folder for rooms and keys (default: ~/.local/share/sleap-rtc/signal)`,
     })),
-    json: withDefault(
-      flag("--json", { description: message`Print a JSON object when ready` }),
-      false,
-    ),
+    json: toggle("--json", message`Print a JSON object when ready`),
   }),
   backendOptions,
   clusterOptions,
@@ -64,8 +62,6 @@ const parser = merge(
 );
 
 export const signalCommand = defineCommand({
-  name: "signal",
-  purpose: "Run a signaling server",
   examples: [
     "sleap-rtc signal",
     "sleap-rtc signal --host 127.0.0.1 --port 9000 --data /srv/sleap-rtc",

@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
@@ -11,6 +11,7 @@ import { defineCommand } from "./command/command.ts";
 import { recordOptions } from "./record/ledger_access.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { localTime } from "./terminal/local_time.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Bundle", {
@@ -18,17 +19,12 @@ const parser = merge(
       description:
         message`File to create (default: sleap-rtc-support-TIME.json in the current folder)`,
     })),
-    offline: withDefault(
-      flag("--offline", { description: message`Collect information from this computer only` }),
-      false,
-    ),
+    offline: toggle("--offline", message`Collect information from this computer only`),
   }),
   recordOptions,
 );
 
 export const supportBundleCommand = defineCommand({
-  name: "support-bundle",
-  purpose: "Collect diagnostics for a bug report, without secrets",
   examples: ["sleap-rtc support-bundle", "sleap-rtc support-bundle --offline --output gpu-1.json"],
   exits: ["terminated"],
   parser,

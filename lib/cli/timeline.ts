@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { multiple, optional } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { mergeTimelines } from "../mesh/timeline/merge.ts";
@@ -11,9 +11,10 @@ import { jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { parseTimeOrDuration } from "./option/time_value.ts";
 import { requireValue } from "./option/typed_value.ts";
-import { RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
+import { recordOptions } from "./record/ledger_access.ts";
 import { clockNotes, timelineLines } from "./record/timeline_view.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object("Timeline", {
@@ -21,12 +22,9 @@ const parser = merge(
       description:
         message`Support bundles or timeline files to merge, instead of contacting the room`,
     })),
-    merge: withDefault(
-      flag("--merge", {
-        description:
-          message`Merge the timelines of all workers in the room (default: this computer only)`,
-      }),
-      false,
+    merge: toggle(
+      "--merge",
+      message`Merge the timelines of all workers in the room (default: this computer only)`,
     ),
     since: optional(option("--since", string({ metavar: "DURATION" }), {
       description: message`Only events from this recent period, such as 2h`,
@@ -36,14 +34,12 @@ const parser = merge(
 );
 
 export const timelineCommand = defineCommand({
-  name: "timeline",
-  purpose: "Show the workers' event logs in time order",
   examples: [
     "sleap-rtc timeline",
     "sleap-rtc timeline --merge --since 2h",
     "sleap-rtc timeline --merge gpu-1.json gpu-2.json",
   ],
-  exits: RECORD_EXITS,
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const sinceMs = given.since === undefined

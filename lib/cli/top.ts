@@ -2,92 +2,87 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
+import { UsageError } from "../base/usage_error.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { checkShareFlags, shareOptions } from "./web/share_option.ts";
 
-export const topParser = merge(
-  object({
-    web: withDefault(
-      flag("--web", {
-        description: message`Open a dashboard of jobs, models and results in your browser`,
-      }),
-      false,
-    ),
+const dashboardParser = merge(
+  object("Dashboard", {
     port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
-      description: message`Port for --web (default: any free port, or 8800 with --share)`,
+      description: message`Port to listen on (default: any free port, or 8800 with --share)`,
     })),
-    readOnly: withDefault(
-      flag("--read-only", {
-        description: message`With --web, offer no way to stop, cancel, rerun or download jobs`,
-      }),
-      false,
-    ),
-    once: withDefault(
-      flag("--once", {
-        description: message`Print once and exit (default if the output is not a terminal)`,
-      }),
-      false,
-    ),
+    readOnly: toggle("--read-only", message`Offer no way to stop, cancel, rerun or download jobs`),
+  }),
+  object({
     rtc: rtcOption,
-    json: withDefault(
-      flag("--json", {
-        description:
-          message`Print one JSON object per change (only one with --once; the URL with --web)`,
-      }),
-      false,
-    ),
+    json: toggle("--json", message`Print JSON: one object per change, or the dashboard's URL`),
   }),
   shareOptions,
   roomOptions,
   logOptions,
 );
 
+const modeOptions = (options: { readonly hidden?: true }) =>
+  object({
+    web: toggle("--web", message`Open the dashboard in your browser`),
+    once: toggle("--once", message`Print once and exit (default if the output is not a terminal)`),
+  }, options);
+
+export const topParser = merge(modeOptions({}), dashboardParser);
+
+/** The alias of `top --web`, with a help of its own. */
+export const dashboardCommand = defineCommand({
+  examples: ["sleap-rtc dashboard", "sleap-rtc dashboard --share", "sleap-rtc dashboard --link"],
+  exits: WORKER_EXITS,
+  // It takes all options of `top`, but does not list the two that are of no use here.
+  parser: merge(modeOptions({ hidden: true }), dashboardParser),
+  run: (given, io) => runTop({ ...given, web: true }, io),
+});
+
 export const topCommand = defineCommand({
-  name: "top",
-  purpose: "Watch workers, jobs and connections live",
   examples: [
     "sleap-rtc top",
     "sleap-rtc top --web",
-    "sleap-rtc top --web --share",
     "sleap-rtc top --once",
     "sleap-rtc top --json",
   ],
-  exits: ["serverUnreachable", "refused", "noWorker", "workerLost", "protocol", "terminated"],
+  exits: WORKER_EXITS,
   parser: topParser,
-  async run(given, io) {
-    const { once, json, logLevel, web, port } = given;
-    if (web && once) {
-      throw new UsageError("--web and --once cannot be used together. Remove one of them.");
-    }
-    checkShareFlags(given);
-    if (given.link || given.revokeLink) {
-      return await (await import("./web/shared_dashboard.ts")).printLink(given, io);
-    }
-    if (web && given.share) {
-      return await (await import("./web/shared_dashboard.ts")).shareDashboard(given, io);
-    }
-    if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
-    if (port !== undefined || given.readOnly || given.share) {
-      const name = given.share ? "--share" : port === undefined ? "--read-only" : "--port";
-      throw new UsageError(`${name} only applies to the dashboard. Add --web, or remove ${name}.`);
-    }
-    const mode = json
-      ? once ? "json_once" : "json"
-      : once || !io.isTerminal
-      ? "page_once"
-      : "screen";
-    // Log lines on the same terminal would garble the full-screen view.
-    const quiet = mode === "screen" && io.isErrTerminal && logLevel === undefined && !given.verbose;
-    const flags = quiet ? { ...given, logLevel: "error" as const } : given;
-    const { showTop } = await import("./watch/top_watch.ts");
-    return await withJobs(flags, io, (options) => showTop(mode, options, io));
-  },
+  run: runTop,
 });
+
+async function runTop(given: InferValue<typeof topParser>, io: Io): Promise<number> {
+  const { once, json, logLevel, web, port } = given;
+  if (web && once) {
+    throw new UsageError("--web and --once cannot be used together. Remove one of them.");
+  }
+  checkShareFlags(given);
+  if (given.link || given.revokeLink) {
+    return await (await import("./web/shared_dashboard.ts")).printLink(given, io);
+  }
+  if (web && given.share) {
+    return await (await import("./web/shared_dashboard.ts")).shareDashboard(given, io);
+  }
+  if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
+  if (port !== undefined || given.readOnly || given.share) {
+    const name = given.share ? "--share" : port === undefined ? "--read-only" : "--port";
+    throw new UsageError(`${name} only applies to the dashboard. Add --web, or remove ${name}.`);
+  }
+  const mode = json ? once ? "json_once" : "json" : once || !io.isTerminal ? "page_once" : "screen";
+  // Log lines on the same terminal would garble the full-screen view.
+  const quiet = mode === "screen" && io.isErrTerminal && logLevel === undefined && !given.verbose;
+  const flags = quiet ? { ...given, logLevel: "error" as const } : given;
+  const { showTop } = await import("./watch/top_watch.ts");
+  return await withJobs(flags, io, (options) => showTop(mode, options, io));
+}

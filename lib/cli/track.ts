@@ -2,15 +2,16 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message, metavar } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { JobDescription } from "../api/requests/job_description.ts";
 import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
+import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
@@ -24,7 +25,9 @@ import { trackRunnerOption, trainerVersionOption } from "./option/runner_option.
 import { trackingOptions } from "./option/tracking_option.ts";
 import { batchSizeValue, requireValue, typedValue, wordValue } from "./option/typed_value.ts";
 import { checkWatchFlags, watchOptions } from "./option/watch_option.ts";
+import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** The options of `track`. */
@@ -40,12 +43,9 @@ export const trackParser = merge(
         errors: { tooFew: message`Missing ${metavar("FILE")}. Name the video or labels to track.` },
       },
     ),
-    recursive: withDefault(
-      flag("--recursive", {
-        description:
-          message`Also track the videos in subfolders, and keep their structure under --output`,
-      }),
-      false,
+    recursive: toggle(
+      "--recursive",
+      message`Also track the videos in subfolders, and keep their structure under --output`,
     ),
     models: multiple(option("--model", path({ metavar: "FOLDER|NAME" }), {
       description:
@@ -70,12 +70,7 @@ export const trackParser = merge(
         description: message`Only suggested, user-labelled or previously predicted frames`,
       }),
     ),
-    excludeUserLabeled: withDefault(
-      flag("--exclude-user-labeled", {
-        description: message`Skip user-labelled frames`,
-      }),
-      false,
-    ),
+    excludeUserLabeled: toggle("--exclude-user-labeled", message`Skip user-labelled frames`),
     frames: optional(option("--frames", string({ metavar: "FRAMES" }), {
       description: message`Only these frames, such as 0-99,150`,
     })),
@@ -85,6 +80,11 @@ export const trackParser = merge(
           message`Also export the predictions as a table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated`,
       }),
     ),
+    ignoreFlags: multiple(
+      option("--ignore-flag", wordValue(QUALITY_FLAG_KINDS, { metavar: "FLAG" }), {
+        description: message`Turn off a quality rule, such as lost_animal; may be repeated`,
+      }),
+    ),
     videoIndex: optional(option("--video-index", integer({ min: 0, max: 1_000, metavar: "N" }), {
       description: message`Only this video in the labels file (the first is 0)`,
     })),
@@ -92,12 +92,7 @@ export const trackParser = merge(
       description:
         message`Split one video into N ranges for several GPUs (default: when it is long and GPUs are free)`,
     })),
-    resume: withDefault(
-      flag("--resume", {
-        description: message`Resume a batch of videos and skip the finished ones`,
-      }),
-      false,
-    ),
+    resume: toggle("--resume", message`Resume a batch of videos and skip the finished ones`),
     ...submissionOptions,
   }),
   object({ options: trackingOptions }),
@@ -112,8 +107,6 @@ export const trackParser = merge(
 export type TrackFlags = InferValue<typeof trackParser>;
 
 export const trackCommand = defineCommand({
-  name: "track",
-  purpose: "Track animals in videos with a trained model",
   examples: [
     "sleap-rtc track day1 --model latest",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",
@@ -127,16 +120,7 @@ export const trackCommand = defineCommand({
     "sleap-rtc track labels.pkg.slp --runner demo --model demo-run",
     "sleap-rtc track labels.slp --model run --only suggested --dry-run",
   ],
-  exits: [
-    "jobFailed",
-    "badInput",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser: trackParser,
   run(typed, io) {
     checkWatchFlags(typed);
@@ -155,7 +139,8 @@ export async function describeTracking(typed: TrackFlags, io: Io): Promise<JobDe
   const after = typed.after === undefined
     ? undefined
     : await resolveJobId({ ...typed, job: typed.after }, io);
-  const given = { ...typed, after, frames: selectedFrames(typed.frames, io.err) };
+  const ignoreFlags = typed.ignoreFlags.length > 0 ? typed.ignoreFlags : undefined;
+  const given = { ...typed, after, ignoreFlags, frames: selectedFrames(typed.frames, io.err) };
   return describedJob("track", given);
 }
 

@@ -2,18 +2,18 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, optional, withDefault } from "@optique/core/modifiers";
+import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { resolve } from "node:path";
 import { SLOTS_MAX } from "../base/limits.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { shellWord } from "../os/shell_word.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { defineCommand } from "./command/command.ts";
-import { shellWord } from "./command/room_hint.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
 import { legacyOption, withLegacy } from "./legacy/option.ts";
@@ -21,8 +21,9 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trainerVersionOption, trainRunnerOption } from "./option/runner_option.ts";
 import { batchSizeValue, wordValue } from "./option/typed_value.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
 
 /** Has its own error message, because the parser's would round the minimum to 0. */
@@ -79,17 +80,13 @@ const parser = merge(
       description:
         message`Continue training a model folder, a pair or a .ckpt file, by default with its own configuration; may be repeated`,
     })),
-    predict: withDefault(
-      flag("--predict", {
-        description: message`After training, predict on the labels and download predictions.slp`,
-      }),
-      false,
+    predict: toggle(
+      "--predict",
+      message`After training, predict on the labels and download predictions.slp`,
     ),
-    sequential: withDefault(
-      flag("--sequential", {
-        description: message`Train several models in order on one GPU, even if more GPUs are free`,
-      }),
-      false,
+    sequential: toggle(
+      "--sequential",
+      message`Train several models in order on one GPU, even if more GPUs are free`,
     ),
     sweep: multiple(option("--sweep", string({ metavar: "KEY=A,B" }), {
       description:
@@ -104,8 +101,6 @@ const parser = merge(
 );
 
 export const trainCommand = defineCommand({
-  name: "train",
-  purpose: "Train a model on a worker and download the results",
   examples: [
     "sleap-rtc train labels.slp --type bottomup",
     "sleap-rtc train labels.slp --write-config configs",
@@ -118,16 +113,7 @@ export const trainCommand = defineCommand({
     "sleap-rtc train labels.pkg.slp --runner demo --epochs 20 --predict",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --min-gpu-memory 16000 --json",
   ],
-  exits: [
-    "jobFailed",
-    "badInput",
-    "serverUnreachable",
-    "refused",
-    "noWorker",
-    "workerLost",
-    "protocol",
-    "terminated",
-  ],
+  exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
   run: (given, io) =>
     given.writeConfig === undefined ? train(given, io) : saveConfigs(given.writeConfig, given, io),
@@ -143,7 +129,11 @@ async function saveConfigs(folder: string, given: Given, io: Io): Promise<number
   if (given.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
   const { writeDefaultConfigs } = await import("../api/requests/config_export.ts");
   const configs = await writeDefaultConfigs(given, folder);
-  const words = [given.file, ...given.moreFiles, ...configs.flatMap((file) => ["--config", file])];
+  const words = [
+    ...[given.file, ...given.moreFiles],
+    ...given.valLabels.flatMap((file) => ["--val-labels", file]),
+    ...configs.flatMap((file) => ["--config", file]),
+  ];
   const command = words.map(shellWord).join(" ");
   if (given.json) io.out(jsonText({ configs: configs.map((file) => resolve(file)) }));
   else {

@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
+import { optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
@@ -19,6 +19,7 @@ import { installedText, runInstallation } from "./option/trainer_offer.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { tableLines } from "./view/table.ts";
 
 const parser = object("Trainer", {
@@ -32,18 +33,13 @@ const parser = object("Trainer", {
   build: optional(option("--build", wordValue(TORCH_BUILDS, { metavar: "BUILD" }), {
     description: message`PyTorch build to install (default: chosen for this computer's GPUs)`,
   })),
-  force: withDefault(
-    flag("--force", { description: message`Remove a version even if a running worker uses it` }),
-    false,
-  ),
-  json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+  force: toggle("--force", message`Remove a version even if a running worker uses it`),
+  json: jsonOption,
 });
 
 type Given = InferValue<typeof parser>;
 
 export const trainerCommand = defineCommand({
-  name: "trainer",
-  purpose: "Install, list or remove sleap-nn for this computer's workers",
   examples: [
     "sleap-rtc trainer install",
     "sleap-rtc trainer install 0.3.4 --build cu126",

@@ -2,8 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { optional } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import type { Log } from "../base/log.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
@@ -14,6 +14,7 @@ import { workerLayer } from "./option/worker_layer.ts";
 import type { HostedRoom } from "./room/hosted_room.ts";
 import { startServer } from "./signal.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 import { serveRoom, workerOptions } from "./worker.ts";
 
 const ALL_ADDRESSES = ["0.0.0.0", "::"];
@@ -38,18 +39,13 @@ export const upParser = merge(
       description:
         message`Address to put in invites (default: as last time, or this computer's IP address)`,
     })),
-    noInvite: withDefault(
-      flag("--no-invite", { description: message`Print no invite, to keep it out of logs` }),
-      false,
-    ),
+    noInvite: toggle("--no-invite", message`Print no invite, to keep it out of logs`),
   }),
   workerOptions,
   logOptions,
 );
 
 export const upCommand = defineCommand({
-  name: "up",
-  purpose: "Start a server, a room and a worker on this computer",
   examples: [
     "sleap-rtc up",
     "sleap-rtc up --install-trainer",

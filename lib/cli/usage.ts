@@ -12,8 +12,8 @@ import { WEEKS_KEPT } from "../mesh/ledger/ledger.ts";
 import { type PersonUsage, sumOver, usageByPerson } from "../mesh/ledger/usage.ts";
 import { jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
-import { ledgerFor, RECORD_EXITS, recordOptions } from "./record/ledger_access.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { ledgerFor, recordOptions } from "./record/ledger_access.ts";
+import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { localTime } from "./terminal/local_time.ts";
 import { type Column, tableLines } from "./view/table.ts";
@@ -31,10 +31,8 @@ const parser = merge(
 );
 
 export const usageCommand = defineCommand({
-  name: "usage",
-  purpose: "Show GPU hours by person and week",
   examples: ["sleap-rtc usage", "sleap-rtc usage --weeks 52 --json"],
-  exits: RECORD_EXITS,
+  exits: WORKER_EXITS,
   parser,
   async run(given, io) {
     const { records, staleBecause } = await ledgerFor(given, io);

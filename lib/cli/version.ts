@@ -10,10 +10,9 @@ import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 
 export const versionCommand = defineCommand({
-  name: "version",
-  purpose: "Show version and system information",
   examples: ["sleap-rtc version", "sleap-rtc version --verbose", "sleap-rtc version --json"],
   exits: [],
   parser: object({
@@ -23,7 +22,7 @@ export const versionCommand = defineCommand({
       }),
       false,
     ),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   async run({ json, verbose }, io) {
     const facts = await programFacts();

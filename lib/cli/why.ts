@@ -1,9 +1,6 @@
 /** The `why` command: explains why a job is queued or has failed. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import { jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
@@ -12,21 +9,20 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { jsonOption } from "./terminal/toggle.ts";
 import { whyFacts, whyLines } from "./view/why_text.ts";
 
 const parser = merge(
   object("Job", {
     job: lastJobArgument,
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
   logOptions,
 );
 
 export const whyCommand = defineCommand({
-  name: "why",
-  purpose: "Show why a job is queued or has failed",
   examples: [
     "sleap-rtc why",
     "sleap-rtc why job-abcdefghijkl",

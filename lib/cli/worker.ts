@@ -5,7 +5,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { Failure } from "../base/failure.ts";
@@ -37,6 +37,7 @@ import { workerLayer } from "./option/worker_layer.ts";
 import { runnerSetup, slotPlace } from "./option/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 /** The options that `worker` and `up` share. */
 export const workerOptions = object("Worker", {
@@ -68,17 +69,10 @@ export const workerOptions = object("Worker", {
       message`Absolute path to sleap-nn (default: search PATH and uv, pipx and conda environments)`,
   })),
   installTrainer: installTrainerOption,
-  untried: withDefault(
-    flag("--untried", {
-      description: message`Skip the short training self-test at startup`,
-    }),
-    false,
-  ),
-  noStandby: withDefault(
-    flag("--no-standby", {
-      description: message`Do not keep sleap-nn loaded while idle; predictions then start slower`,
-    }),
-    false,
+  untried: toggle("--untried", message`Skip the short training self-test at startup`),
+  noStandby: toggle(
+    "--no-standby",
+    message`Do not keep sleap-nn loaded while idle; predictions then start slower`,
   ),
   sandbox: sandboxOption,
   mounts: mountOption,
@@ -97,12 +91,9 @@ export const workerOptions = object("Worker", {
         message`How long to wait for running jobs after SIGTERM or Ctrl-C (default: until they finish; a second signal stops them)`,
     }),
   ),
-  leaveJobs: withDefault(
-    flag("--leave-jobs", {
-      description:
-        message`On SIGTERM or Ctrl-C, exit immediately and leave jobs running; the worker reattaches to them when it restarts`,
-    }),
-    false,
+  leaveJobs: toggle(
+    "--leave-jobs",
+    message`On SIGTERM or Ctrl-C, exit and leave jobs running; the worker reattaches to them when it restarts`,
   ),
   rtc: rtcOption,
   directPort: withDefault(
@@ -112,22 +103,14 @@ export const workerOptions = object("Worker", {
     }),
     0,
   ),
-  noDirect: withDefault(
-    flag("--no-direct", { description: message`Do not open a port for direct TCP connections` }),
-    false,
-  ),
-  json: withDefault(
-    flag("--json", { description: message`Print a JSON object when ready` }),
-    false,
-  ),
+  noDirect: toggle("--no-direct", message`Do not open a port for direct TCP connections`),
+  json: toggle("--json", message`Print a JSON object when ready`),
 });
 
 /** The options of `worker`. */
 export const workerParser = merge(workerOptions, lifetimeOptions, roomOptions, logOptions);
 
 export const workerCommand = defineCommand({
-  name: "worker",
-  purpose: "Share this computer's GPUs with a room",
   examples: [
     "sleap-rtc worker",
     "sleap-rtc worker --invite-file lab.invite --name gpu-box --tag a5000",
@@ -243,7 +226,7 @@ export async function serveRoom(
       leaving,
       manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
       directPort: given.noDirect ? undefined : given.directPort,
-      ready: (ready: ReadyFacts) => {
+      ready: (ready: ReadyInfo) => {
         onReady?.();
         printReady({ ...ready, ...facts }, name, given.json, io);
       },
@@ -274,7 +257,7 @@ export function shutdownPolicyOf({ leaveJobs, drainTimeout }: {
 }
 
 /** The fields that a worker prints once it has joined its room. */
-interface ReadyFacts {
+interface ReadyInfo {
   readonly peer_id: PeerId;
   readonly room_id: string;
   /** Absent if the room has no name. */
@@ -282,7 +265,7 @@ interface ReadyFacts {
   readonly rtc: string;
 }
 
-function printReady(facts: ReadyFacts, name: string, isJson: boolean, io: Io): void {
+function printReady(facts: ReadyInfo, name: string, isJson: boolean, io: Io): void {
   if (isJson) return io.out(jsonText({ event: "ready", ...facts }));
   const room = cleanText(facts.room_name ?? facts.room_id);
   io.out(`Worker ${cleanText(name)} ready in room ${room} (${facts.rtc})`);

@@ -45,13 +45,13 @@ const factsSchema = z.object({
   saved_at_ms: z.number(),
 });
 /** The stored description of a copy. */
-export type CopyFacts = z.infer<typeof factsSchema>;
+export type CopyInfo = z.infer<typeof factsSchema>;
 
 /** The copy of one job. It exists on disk from its first `save` on. */
 export class JobCopy {
   readonly folder: string;
   readonly quota: CopyQuota;
-  #facts: CopyFacts;
+  #facts: CopyInfo;
   /** The value of {@linkcode sleptMs} when this process last saw the job's progress. */
   #sleptMs = -Infinity;
   #indexes: ReadonlyMap<Sha256, number> | undefined;
@@ -59,7 +59,7 @@ export class JobCopy {
 
   constructor(
     folder: string,
-    facts: Pick<CopyFacts, "spec" | "inputs"> & Partial<CopyFacts>,
+    facts: Pick<CopyInfo, "spec" | "inputs"> & Partial<CopyInfo>,
     quota = new CopyQuota(dirname(folder)),
   ) {
     this.folder = folder;
@@ -79,7 +79,7 @@ export class JobCopy {
     return facts && new JobCopy(folder, facts, quota);
   }
 
-  get facts(): CopyFacts {
+  get facts(): CopyInfo {
     return this.#facts;
   }
 
@@ -165,7 +165,7 @@ export class JobCopy {
    * @param trainer The version of the trainer that wrote them, if their worker has said so.
    * @throws {Error} If the disk fails.
    */
-  async hold(checkpoints: CopyFacts["checkpoints"], trainer?: string): Promise<void> {
+  async hold(checkpoints: CopyInfo["checkpoints"], trainer?: string): Promise<void> {
     const { folder: arrived } = this.placeOf("checkpoints");
     const held = join(this.folder, "held");
     await Deno.mkdir(held, { recursive: true, mode: 0o700 });
@@ -192,7 +192,7 @@ export class JobCopy {
    *
    * @throws {Error} If the disk fails.
    */
-  save(changes: Partial<CopyFacts> = {}): Promise<void> {
+  save(changes: Partial<CopyInfo> = {}): Promise<void> {
     this.#facts = { ...this.#facts, ...changes, saved_at_ms: Date.now() };
     return this.#inTurn(async () => {
       await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });

@@ -8,7 +8,7 @@ import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { type Instant, SECOND_MS } from "../base/time.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
-import { QueuePlace } from "../client/job/queue_place.ts";
+import { QueuePlace, workerWithoutTurn } from "../client/job/queue_place.ts";
 import { type LinkedOptions, LinkedSession } from "../client/room/linked_session.ts";
 import type { Session } from "../client/room/session.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
@@ -30,7 +30,7 @@ import { InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { Keeper } from "./keeper.ts";
 import { KeeperLinks } from "./keeper_links.ts";
-import type { QueueTicket } from "./run_start.ts";
+import type { QueuedRun } from "./run_start.ts";
 import { SessionPool } from "./session_pool.ts";
 import { headerOf } from "./task_order.ts";
 import { type TaskHeader, TaskStore } from "./task_store.ts";
@@ -150,7 +150,7 @@ export class LocalKeeper implements AsyncDisposable {
     return this.#keeper.scheduler;
   }
 
-  /** The jobs that were attended to and have tasks. */
+  /** The jobs that were subscribed to and have tasks. */
   get jobIds(): JobId[] {
     return [...this.#jobs].flatMap(([id, tasks]) => tasks.size > 0 ? id : []);
   }
@@ -183,7 +183,7 @@ export class LocalKeeper implements AsyncDisposable {
    * @param drives Whether this process hands their tasks over and starts them, if no other one does.
    * @throws {Failure} If the room cannot be seen.
    */
-  async attend(jobs: readonly JobId[] | "all", { drives = false } = {}): Promise<void> {
+  async subscribe(jobs: readonly JobId[] | "all", { drives = false } = {}): Promise<void> {
     this.#takesAll ||= jobs === "all";
     const named = jobs === "all" ? await this.store.jobIds() : jobs;
     const ids = named.filter((id) => !isPublicationId(id));
@@ -219,11 +219,11 @@ export class LocalKeeper implements AsyncDisposable {
           .flatMap(({ info }) => info.after.map(parentJobId)),
       );
     const unknown = [...needed().difference(this.#jobs)];
-    if (unknown.length > 0) await this.attend(unknown);
+    if (unknown.length > 0) await this.subscribe(unknown);
     if (!drives) return;
     for (const id of ids) await this.drive(id);
     const undriven = [...needed().difference(this.#driven)];
-    if (undriven.length > 0) await this.attend(undriven, { drives });
+    if (undriven.length > 0) await this.subscribe(undriven, { drives });
   }
 
   /**
@@ -467,7 +467,7 @@ export class LocalKeeper implements AsyncDisposable {
     if (!isKnown) this.#listeners.forEach((hear) => hear(task));
   }
 
-  async #queue(jobId: JobId, needs: () => Needs, signal: AbortSignal): Promise<QueueTicket> {
+  async #queue(jobId: JobId, needs: () => Needs, signal: AbortSignal): Promise<QueuedRun> {
     const place = await QueuePlace.open(this.#linked.backend, {
       ...this.#options,
       signal,
@@ -479,7 +479,10 @@ export class LocalKeeper implements AsyncDisposable {
     // The backlog grows while a batch is submitted.
     const timer = setInterval(() => place.change(needs()), SECOND_MS);
     return {
-      turn: (isNews) => place.turn(isNews),
+      turn: (isNews) =>
+        place.turn(isNews).catch((error: unknown) =>
+          workerWithoutTurn(error, this.list.workers, needs())
+        ),
       change: (changed) => place.change(changed),
       get workers() {
         return place.workers;

@@ -13,14 +13,22 @@ import type { SentInputs } from "../client/job/worker_session.ts";
 import { type ProvenJob, TaskRefused, type WorkerClient } from "../client/room/worker_client.ts";
 import type { JobVerdict } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
+import { UNKEPT } from "../protocol/compat/sentences.ts";
 import { mandateProof } from "../protocol/job/mandate.ts";
 import type { FileEntry, Manifest } from "../protocol/job/manifest.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { runIdOf, trainerVersionSchema } from "../protocol/job/run.ts";
-import type { Run, RunOutcome, TaskInfo, TaskRecord } from "../protocol/job/task.ts";
+import {
+  parentJobId,
+  type Run,
+  type RunOutcome,
+  type TaskInfo,
+  type TaskRecord,
+} from "../protocol/job/task.ts";
 import type { JobEvent } from "../protocol/link/job_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
+import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isResuming } from "../sleap/runner/trainer_choice.ts";
 import { trainerFactsOf } from "../sleap/runner/trainer_facts.ts";
@@ -38,7 +46,6 @@ import {
   runKey,
   type Task,
   taskState,
-  UNKEPT,
 } from "./core/task_record.ts";
 import { syncTree } from "./file_linking.ts";
 import { ChangedInput, type InputCheck } from "./input_check.ts";
@@ -47,8 +54,8 @@ import type { RunResults } from "./run_results.ts";
 import {
   LastingRefusal,
   outdatedWorker,
+  type QueuedRun,
   type QueueEntry,
-  type QueueTicket,
   requireWillingWorker,
   type RunRequest,
   startInTurn,
@@ -82,7 +89,7 @@ export interface OperationParts {
   /** Returns the workers of the room, as last seen. */
   workers(): readonly WorkerView[];
   /** Joins the room's queue. */
-  queue(request: QueueEntry): Promise<QueueTicket>;
+  queue(request: QueueEntry): Promise<QueuedRun>;
   push(input: SchedulerInput): void;
   /** Reports the progress of a task's upload. */
   watch(id: JobId, event: SubmissionEvent): void;
@@ -273,6 +280,11 @@ export class RunningOperation {
         // A training of two models may have been stopped during the first.
         if (wanted === undefined && !isModel(names)) {
           throw new LastingRefusal(`${task} ended without one of its models`);
+        }
+        // A training's own prediction runs in any case, as it does on a single worker.
+        const isAwaited = parentJobId(task) !== parentJobId(copy.mandate.job_id);
+        if (isAwaited && (await readLastEpoch(join(found.folder, from)))?.isDiverged) {
+          throw new LastingRefusal(`The training ${task} diverged`);
         }
       }
     }

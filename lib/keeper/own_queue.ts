@@ -6,7 +6,7 @@ import { holderOf } from "../client/job/queue_status.ts";
 import { newLinkId } from "../os/random_ids.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
-import type { QueueEntry, QueueTicket } from "./run_start.ts";
+import type { QueuedRun, QueueEntry } from "./run_start.ts";
 
 /** Between two renewals of a request, which also update its backlog. */
 const RENEW_MS = SECOND_MS;
@@ -36,8 +36,8 @@ export class OwnQueue {
     for (const wake of this.#waiting) wake();
   }
 
-  /** Joins the queue until the ticket is disposed of. Each renewal retries a refused request. */
-  join({ runId: jobId, needs, report, signal }: QueueEntry): QueueTicket {
+  /** Joins the queue until the result is disposed of. Each renewal retries a refused request. */
+  join({ runId: jobId, needs, report, signal }: QueueEntry): QueuedRun {
     const place = newLinkId();
     const workers = this.#workers;
     let refusals = 0;

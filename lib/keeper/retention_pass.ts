@@ -198,7 +198,7 @@ export async function pruneClientFolder(
   }
 }
 
-const TASK_FOLDERS = ["submitted", "tasks", "copies"];
+const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed"];
 
 /** A record of a job, or the folder with a task's inputs and checkpoints. */
 interface TaskFile {

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { type Instant, SECOND_MS } from "../base/time.ts";
 import type { JobFinder } from "../files/jobs/job_archive.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
@@ -26,10 +26,14 @@ import type { CopyFromClient } from "../protocol/link/copy_message.ts";
 import { personOf } from "../protocol/member/person.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
+import { poolOf } from "../protocol/worker/pool.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
+import type { Departure } from "./core/handover.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
+import type { TaskScheduler } from "./core/scheduler.ts";
+import { StalledJobs } from "./core/stalled_job.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,
@@ -57,6 +61,8 @@ import { type TaskHeader, TaskStore } from "./task_store.ts";
 
 /** Tasks that one worker remembers. Higher: more memory, and a slower start. */
 const KEPT_TASKS_MAX = 5 * TASKS_MAX;
+/** How long a handover waits for a worker that is joining. Higher: an unreachable one delays restarts. */
+const JOINING_MS = 5 * SECOND_MS;
 
 /** The worker's services that its keeper uses. */
 export interface RoomKeeperOptions extends SessionPoolOptions {
@@ -110,13 +116,17 @@ export class RoomKeeper implements KeptTasks {
   /** Unfinished tasks of clients that predate tasks. */
   readonly #claimed = new Set<JobId>();
   readonly #marked = new Set<JobId>();
+  readonly #stalled = new StalledJobs();
   /** Tasks whose files are arriving. */
   readonly #arrivals = new Claims();
+  /** Those of the arrivals that come from this worker's own runs, and so take only a moment. */
+  readonly #adoptions = new Claims();
   readonly #stopped = new AbortController();
   #mesh: KeeperMesh | undefined;
   #queue: OwnQueue | undefined;
   #workers: readonly (WorkerView & SeenWorker)[] = [];
   #seen: KeeperMesh["entries"] | undefined;
+  #leftAt: Instant = -Infinity;
   #ticking = Promise.resolve();
 
   private constructor(options: RoomKeeperOptions) {
@@ -258,26 +268,58 @@ export class RoomKeeper implements KeptTasks {
 
   /** Starts to keep the task of a run that its owner has started here directly. */
   adopt(spec: MandatedSpec, folder: JobFolder): void {
-    const { self, room } = this.#options;
-    const { number, mandate: { job_id: id }, is_kept } = spec.run;
-    if (is_kept === true || isPublicationId(id)) return;
-    const at_ms = systemClock.wallMs();
-    const adopting = this.#arrivals.released([id]).then(async () => {
-      const header = headerOf(spec, room.roomId, at_ms);
-      if (!this.#fits(spec) || this.exchange.dependencyRefusal(header.info)) return;
-      const known = this.#task(id);
-      const hasInputs = known?.hasInputs === true || await this.intake.adopt(spec, folder);
-      const record = mergeRecords(EMPTY_RECORD, runChange({ number, worker: self, at_ms }));
-      this.#hold(header, record, hasInputs);
-    });
-    this.#arrivals.claim([id], adopting);
-    this.#background.begin("Cannot keep the job of a run", id, () => adopting);
+    if (spec.run.is_kept === true) return;
+    this.#adopt(spec, systemClock.wallMs(), async (known) => ({
+      hasInputs: known?.hasInputs === true || await this.intake.adopt(spec, folder),
+    }));
+  }
+
+  /** Starts to keep the result of a run that another keeper has started here, so as to hand it over. */
+  adoptResult(spec: MandatedSpec, folder: JobFolder, startedAtMs: number): void {
+    const own = this.#mesh?.entries.get(this.#options.self);
+    // A pool serves its workers' results from their folders.
+    if (own !== undefined && poolOf(own) !== undefined) return;
+    this.#adopt(
+      spec,
+      startedAtMs,
+      async (known) =>
+        known || await this.intake.adoptFinished(spec, folder) ? { hasInputs: false } : undefined,
+    );
+  }
+
+  /** Whether this worker is drained or shutting down. */
+  get isLeaving(): boolean {
+    return this.#keeper.scheduler.isLeaving;
+  }
+
+  /** Starts to hand its tasks over to the workers that stay, or ends that. */
+  leave(departure: Departure | undefined): void {
+    this.#leftAt = systemClock.now();
+    this.#look();
+    this.#keeper.push({ type: "leaving", departure });
+  }
+
+  /** Returns the tasks that it is still handing over, or that no worker that stays has. */
+  async handovers(): Promise<TaskScheduler["handovers"]> {
+    await this.#adoptions.released();
+    this.#look();
+    const mayGetHelp = systemClock.now() < this.#leftAt + JOINING_MS && this.#hasNewcomer;
+    return this.#keeper.scheduler.handovers
+      .map((one) => one.isLastCopy && mayGetHelp ? { ...one, isPending: true } : one);
   }
 
   /** Returns the path of an input that this worker keeps for the task of that run. */
   async storedInput(runId: JobId, entry: FileEntry): Promise<string | undefined> {
     const id = jobOfRunId(runId);
     return this.#task(id)?.hasInputs ? (await this.#store.copy(id))?.inputPath(entry) : undefined;
+  }
+
+  /** Returns this worker's copy of a model that is published in its room, and not withdrawn. */
+  async publishedCopy(id: JobId): Promise<JobCopy | undefined> {
+    const task = this.#task(id);
+    const isOffered = task?.hasInputs && !isClosedTask(task) &&
+      this.exchange.publications.some(({ info }) => info.id === id);
+    return isOffered ? await this.#store.copy(id) : undefined;
   }
 
   /** Returns whether a worker on another machine can restart the task of a run. */
@@ -332,6 +374,33 @@ export class RoomKeeper implements KeptTasks {
     await this.#background.done();
     await this.intake.done();
     await this.#sessions.close();
+  }
+
+  /** A replacement reports that it is ready before it has met the others. */
+  get #hasNewcomer(): boolean {
+    return [...this.#mesh?.view.liveness ?? []].some(([worker, life]) =>
+      life !== "dead" && life !== "left" && !this.#keeper.scheduler.presence.isAlive(worker)
+    );
+  }
+
+  /** @param store Stores the task's files. Returns `undefined` if there is nothing to keep. */
+  #adopt(
+    spec: MandatedSpec,
+    at_ms: number,
+    store: (known: KeptTask | undefined) => Promise<{ hasInputs: boolean } | undefined>,
+  ): void {
+    const { self, room } = this.#options;
+    const { number, mandate: { job_id: id } } = spec.run;
+    if (isPublicationId(id)) return;
+    const adopting = this.#arrivals.released([id]).then(async () => {
+      const header = headerOf(spec, room.roomId, at_ms);
+      if (!this.#fits(spec) || this.exchange.dependencyRefusal(header.info)) return;
+      const stored = await store(this.#task(id));
+      const record = mergeRecords(EMPTY_RECORD, runChange({ number, worker: self, at_ms }));
+      if (stored !== undefined) this.#hold(header, record, stored.hasInputs);
+    });
+    for (const claims of [this.#arrivals, this.#adoptions]) claims.claim([id], adopting);
+    this.#background.begin("Cannot keep the job of a run", id, () => adopting);
   }
 
   async #load(task: Task): Promise<void> {
@@ -532,7 +601,20 @@ export class RoomKeeper implements KeptTasks {
       if (this.#keeper.scheduler.isIdle) continue;
       this.#look();
       this.#keeper.push({ type: "tick" });
+      this.#endStalledJobs();
     }
+  }
+
+  #endStalledJobs(): void {
+    const jobs = () => new Map([...this.#jobs.keys()].map((id) => [id, this.tasksOf(id)]));
+    const facts = {
+      wallMs: systemClock.wallMs(),
+      isWatching: this.#keeper.scheduler.presence.isWatching,
+      taskOf: (id: JobId) => this.#task(id),
+    };
+    const inputs = this.#stalled.check(jobs, facts, systemClock.now())
+      .map((change) => ({ type: "news", ...change } as const));
+    if (inputs.length > 0) this.#keeper.push({ type: "batch", inputs });
   }
 
   #look(): void {

@@ -13,7 +13,7 @@ import type { TaskInfo } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import { syncTree } from "./file_linking.ts";
-import type { CopyFacts } from "./job_copy.ts";
+import type { CopyInfo } from "./job_copy.ts";
 
 /** The finished runs on one worker. */
 export class RunResults {
@@ -61,7 +61,7 @@ export class RunResults {
    */
   async add(
     runId: JobId,
-    { spec, inputs }: Pick<CopyFacts, "spec" | "inputs">,
+    { spec, inputs }: Pick<CopyInfo, "spec" | "inputs">,
     fill: (folder: JobFolder, partsFolder: string) => Promise<boolean>,
   ): Promise<boolean> {
     const staging = join(this.#staging, randomUUID());

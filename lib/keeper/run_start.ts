@@ -11,8 +11,9 @@ import type { QueuePlace } from "../client/job/queue_place.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { type Rejection, rejectionBy } from "../client/job/rejection.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
-import { delay } from "../client/room/delay.ts";
+import { ReceiverDiskFault } from "../files/transfer/file_sender.ts";
 import { systemClock } from "../os/clock.ts";
+import { delay } from "../os/pause.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
@@ -26,12 +27,8 @@ const DISCOVER_AGAIN_MS = SECOND_MS;
 /** Between two attempts at a worker that is held for the run and could not be reached. */
 const TURN_AGAIN_MS = SECOND_MS;
 
-/** How workers of every release end an upload that their disk cannot take. */
-const WORKER_DISK_FAULT =
-  /The receiver stopped the transfer: (The disk for|Cannot write to|Not enough disk space)/;
-
 /** A run's request in the room's queue. Disposing of it leaves the queue. */
-export type QueueTicket = Pick<QueuePlace, "turn" | "change" | "workers"> & AsyncDisposable;
+export type QueuedRun = Pick<QueuePlace, "turn" | "change" | "workers"> & AsyncDisposable;
 
 /** A keeper's request for the room's queue. */
 export interface QueueEntry {
@@ -61,7 +58,7 @@ export interface RunRequest {
   commit(worker: PeerId): void;
   watch(event: SubmissionEvent): void;
   /** Drives the run to its end, for an owner who stays. Otherwise it is left once it has started. */
-  attend?(worker: PeerId, job: Omit<DrivenJob, "state">): Promise<Rejection | undefined>;
+  follow?(worker: PeerId, job: Omit<DrivenJob, "state">): Promise<Rejection | undefined>;
 }
 
 /** How a run waits for its turn. */
@@ -70,7 +67,7 @@ export interface RunQueue {
   needs(): Needs;
   /** Adds the preferences that the room can meet now to the needs of a request. */
   narrow(needs: Needs): Needs;
-  join(needs: () => Needs): Promise<QueueTicket>;
+  join(needs: () => Needs): Promise<QueuedRun>;
   /** Told why some workers do not take the run, while it waits for others. */
   report(reason: string): void;
   /** Returns why a worker is out of the question, without asking it. */
@@ -115,10 +112,10 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
   const eligibility = eligibilityOf(request, queue);
   let restriction: Pick<Needs, "workers"> = {};
   const needs = () => queue.narrow({ ...queue.needs(), ...restriction });
-  await using ticket = await queue.join(needs);
+  await using queued = await queue.join(needs);
   const turns = new RejectedTurns();
   for (;;) {
-    const worker = await ticket.turn((workers) => eligibility.isWorthAsking(workers));
+    const worker = await queued.turn((workers) => eligibility.isWorthAsking(workers));
     if (worker !== undefined) {
       const failure = queue.objection(worker);
       if (failure === undefined) request.watch({ type: "worker_chosen", worker, available: 1 });
@@ -131,10 +128,10 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
       } else await delay(TURN_AGAIN_MS, request.signal);
     }
     if (!eligibility.hasRefusals) continue;
-    const { workers } = await requireWillingWorker(eligibility, ticket.workers);
+    const { workers } = await requireWillingWorker(eligibility, queued.workers);
     if (eligibility.refusalText !== undefined) queue.report(eligibility.refusalText);
     restriction = workers === undefined ? {} : { workers };
-    ticket.change(needs());
+    queued.change(needs());
   }
 }
 
@@ -182,7 +179,7 @@ function eligibilityOf({ sessions, signal, spec, files }: RunRequest, queue: Run
 
 /** Once the run is recorded, its keepers find out what became of it, so every end counts as a start. */
 async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection | undefined> {
-  const { runId: jobId, files, reattachMs, signal, attend } = request;
+  const { runId: jobId, files, reattachMs, signal, follow } = request;
   const worker = view.peer_id;
   const { run, ...bare } = request.spec;
   // An earlier release would restart any job that has a mandate.
@@ -214,7 +211,7 @@ async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection
           isCommitted = true;
         },
       };
-      if (attend !== undefined) return await attend(worker, job);
+      if (follow !== undefined) return await follow(worker, job);
       const settled = () => Promise.resolve(started.abort());
       const isLinkReusable = () => started.signal.aborted;
       const state = new JobState();
@@ -222,10 +219,10 @@ async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection
       return end.type === "rejected" && !isCommitted ? rejectionBy(worker, end.cause) : undefined;
     }, worker);
   } catch (failure) {
-    if (isCommitted && attend !== undefined) throw failure;
+    if (isCommitted && follow !== undefined) throw failure;
     if (isCommitted) return undefined;
     if (!(failure instanceof Failure) || failure.kind !== "job_refused") throw failure;
-    if (WORKER_DISK_FAULT.test(failure.message)) return { failure, mayPass: false };
+    if (failure.cause instanceof ReceiverDiskFault) return { failure, mayPass: false };
     // A worker that is taken away during the upload ends the lease.
     await delay(DISCOVER_AGAIN_MS, signal);
     const isStaying = (await request.workers()).some(({ peer_id, alive, status }) =>

@@ -133,8 +133,9 @@ export class TaskExchange {
         const { peer_id: worker } = hello;
         const asked = this.#queries.get(worker);
         if (hello.role === "client" || asked === undefined) return;
-        const unknown = asked.query === message.query ? [...asked.unknown] : [];
-        return this.#parts.push({ type: "synced", worker, query: message.query, unknown });
+        const { query, is_leaving: isLeaving } = message;
+        const unknown = asked.query === query ? [...asked.unknown] : [];
+        return this.#parts.push({ type: "synced", worker, query, unknown, isLeaving });
       }
       default:
         message satisfies never;
@@ -159,13 +160,16 @@ export class TaskExchange {
 
   /** A client counts on this answer to mean that its cancellation is on the disk. */
   #confirm(link: PeerLink, query: number): void {
+    const { store, scheduler } = this.#parts;
     try {
-      this.#parts.store.flush();
-      sendToPeer(link, { type: "task_synced", query });
+      store.flush();
     } catch (error) {
-      if (link.hello?.role === "client") link.close(`Cannot save tasks: ${errorMessage(error)}`);
-      else sendToPeer(link, { type: "task_synced", query });
+      if (link.hello?.role === "client") {
+        return link.close(`Cannot save tasks: ${errorMessage(error)}`);
+      }
     }
+    const intent = scheduler.isLeaving ? { is_leaving: true } as const : {};
+    sendToPeer(link, { type: "task_synced", query, ...intent });
   }
 
   #queueQuery(link: PeerLink, query: TaskQuery): void {

@@ -131,6 +131,16 @@ export class TaskIntake {
     }
   }
 
+  /** Stores the order of a task whose run has finished here. Returns false if the run has expired. */
+  async adoptFinished(spec: MandatedSpec, run: JobFolder): Promise<boolean> {
+    const { store } = this.#parts;
+    const manifest = await run.manifest();
+    if (manifest === undefined) return false;
+    const facts = { spec, inputs: withoutCheckpoints(manifest), is_released: true } as const;
+    await store.add(new JobCopy(store.folderOf(spec.run.mandate.job_id), facts));
+    return true;
+  }
+
   /** Returns how many more bytes of inputs it would take. */
   keepableBytes(): Promise<number> {
     return this.#parts.store.quota.inputBytesLeft();

@@ -119,7 +119,8 @@ function inPackage(root: string, path: string): string {
  * @throws {UsageError} If the job would read a file outside `folder`, or an external video.
  */
 export function requireSelfContained(job: PreparedJob, folder: string): void {
-  const files = [job.packagePath, ...job.others.map(({ local }) => local)];
+  const files = [job.packagePath, ...job.others.map(({ local }) => local)]
+    .map((file) => job.madeOf?.get(file) ?? file);
   const hasVideos = job.videos?.some(({ isNeeded, local }) => isNeeded || local !== undefined);
   if (!hasVideos && files.every((file) => isWithin(folder, resolve(file)))) return;
   throw refused(

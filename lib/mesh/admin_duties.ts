@@ -1,6 +1,6 @@
 /**
- * Carries out the decisions of `Election`: verifies candidates, claims or resigns the admin role at
- * the server, and logs the outcome. As admin, it also introduces newcomers.
+ * Carries out the decisions of `Election`: verifies candidates, claims the admin role at the
+ * server, and logs the outcome. As admin, it also introduces newcomers.
  */
 
 import { isRequestId, type PeerId, type RequestId } from "../base/id.ts";
@@ -67,17 +67,11 @@ export class AdminDuties {
       living: this.#candidates(own.candidate.gpuMemoryMb, membership.living(now)),
       linked: { has: (peerId) => links.to(peerId) !== undefined },
       inGrace: this.#inGrace(now),
-      server: server.tieBreaker(election.term, now),
+      server: server.freshRecord(now),
     }, now);
     for (const decision of decisions) this.#carryOut(decision, now);
     this.#pingServer(now);
-    const needsClaim = server.needsClaim(self, election.term);
-    if (election.leads && needsClaim) this.#claim();
-    // With exactly half of the voters, do not resign yet: the server may break the tie in our
-    // favour.
-    const isPartitioned = election.majority.partitionedSince !== undefined &&
-      !election.majority.tied;
-    if (isPartitioned && server.reachable && server.adminPeerId === self) this.#resign();
+    if (election.claims && server.needsClaim(self, election.term)) this.#claim();
   }
 
   /** If this worker is the admin, introduces a newly linked worker and the others to each other. */
@@ -133,61 +127,60 @@ export class AdminDuties {
       case "follow":
         this.#report(decision.peerId, decision, now);
         if (links.to(decision.peerId) !== undefined) {
-          outbox.log("debug", "already_linked", "Already connected to new admin");
+          outbox.log("info", "already_linked", "Already connected to new admin");
         }
         return;
       case "demote":
         outbox.log("info", "demoted", "Another worker is now the admin", { term: decision.term });
         return;
-      case "partition": {
-        const { partitioned, living, agreed, missing } = decision;
-        const reach = `${living} of ${agreed} workers are reachable`;
+      case "quorum":
         heartbeats.dueNow(now);
-        if (!partitioned) {
-          return outbox.log("info", "healed", `Healed: ${reach}`, { living, agreed });
-        }
-        const names = missing.slice(0, MISSING_NAMED_MAX).map(workerArgument).join(" ");
-        // A newcomer has no missing voters of its own. It has only heard that the others are
-        // partitioned.
-        const message = missing.length === 0
-          ? "Partitioned: most workers are unreachable, so worker lists may be out of date. " +
-            "Jobs keep running. The other workers' logs list the missing workers."
-          : `Partitioned: ${reach}, so worker lists may be out of date. Jobs keep running. If the ` +
-            `missing workers are permanently offline, run \`sleap-rtc room forget ${names}\``;
-        return outbox.log("warning", "partitioned", message, { living, agreed, missing });
-      }
+        return this.#reportQuorum(decision);
     }
     decision satisfies never;
   }
 
+  #reportQuorum(change: Extract<Decision, { type: "quorum" }>): void {
+    const { before, quorum, living, agreed, missing } = change;
+    const { outbox } = this.#parts;
+    const reach = `${living} of ${agreed} workers are reachable`;
+    if (quorum !== "none") {
+      const state = quorum === "witness" ? `${reach}, with the server as witness` : reach;
+      const facts = { living, agreed, quorum };
+      return before === "none"
+        ? outbox.log("info", "healed", `Healed: ${state}`, facts)
+        : outbox.log("info", "quorum_changed", state, facts);
+    }
+    const names = missing.slice(0, MISSING_NAMED_MAX).map(workerArgument).join(" ");
+    // A newcomer has no missing voters of its own. It has only heard that the others are
+    // partitioned.
+    const message = missing.length === 0
+      ? "Partitioned: most workers are unreachable, so worker lists may be out of date. " +
+        "Jobs keep running. The other workers' logs list the missing workers."
+      : `Partitioned: ${reach}, so worker lists may be out of date. Jobs keep running. If the ` +
+        `missing workers are permanently offline, run \`sleap-rtc room forget ${names}\``;
+    outbox.log("warning", "partitioned", message, { living, agreed, missing });
+  }
+
   /**
-   * Pings the server while its answer could break a tie, now or once a suspect is declared dead,
-   * because only a fresh answer counts.
+   * Pings the server while it is needed as a witness, now or once a suspect is declared dead, because
+   * only a fresh record counts. If we do not hear its admin, it must check that worker: a
+   * frozen one keeps its socket open.
    */
   #pingServer(now: Instant): void {
-    const { election, membership, outbox, server } = this.#parts;
-    const mayBootstrap = election.majority.mayBootstrap && server.adminPeerId === undefined;
-    const mayDecide = election.majority.tied || mayBootstrap || membership.hasSuspects;
-    if (!mayDecide || !server.isPingDue(now)) return;
-    server.pingSent(now);
-    outbox.add({ type: "tell_server", message: { type: "ping" } });
+    const { self, election, membership, outbox, server } = this.#parts;
+    if (election.quorum === "majority" && !membership.hasSuspects) return;
+    const { adminPeerId: admin } = server;
+    const checksAdmin = admin !== undefined && admin !== self && !membership.isAlive(admin, now);
+    if (!server.takePing(checksAdmin, now)) return;
+    const message = { type: "ping", ...(checksAdmin && { check_admin: true }) } as const;
+    outbox.add({ type: "tell_server", message });
   }
 
   #claim(): void {
     const { election, outbox, server } = this.#parts;
     server.claimSent(election.term);
     const message = { type: "claim_admin", term: election.term } as const;
-    outbox.add({ type: "tell_server", message });
-  }
-
-  /**
-   * Gives up the admin role at the server. Workers on the other side of the partition wait for
-   * this.
-   */
-  #resign(): void {
-    const { outbox, server } = this.#parts;
-    const message = { type: "resign_admin", term: server.term } as const;
-    server.resigned();
     outbox.add({ type: "tell_server", message });
   }
 

@@ -6,12 +6,17 @@
 import type { LinkId, PeerId } from "../base/id.ts";
 import { WORKERS_DEFAULT } from "../base/limits.ts";
 import type { Instant } from "../base/time.ts";
-import { type Heartbeat, NO_REPORT, type RoomReport } from "../protocol/link/heartbeat.ts";
+import {
+  type HeardWorker,
+  type Heartbeat,
+  NO_REPORT,
+  type RoomReport,
+  roomReportSchema,
+} from "../protocol/link/heartbeat.ts";
 import type { Election } from "./election/election.ts";
 import type { LinkTable } from "./links/link_table.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { RoomState } from "./replica/room_state.ts";
-import { reportDelta, shareUnchanged } from "./report_delta.ts";
 import type { Outbox } from "./step/outbox.ts";
 import type { MeshTiming } from "./step/timing.ts";
 
@@ -25,6 +30,11 @@ const EARLY_BEATS_MAX = 4;
  * slowly.
  */
 const TURNS_PER_BEAT = 3;
+
+const FIELDS: readonly (keyof RoomReport)[] = roomReportSchema.keyof().options;
+
+/** The changed fields of a report. */
+type ReportDelta = { -readonly [Field in keyof RoomReport]?: RoomReport[Field] };
 
 export interface HeartbeatsParts {
   readonly links: LinkTable;
@@ -133,7 +143,8 @@ export class Heartbeats {
       admin_peer_id: election.admin ?? null,
       term: election.term,
       agreed_term: majority.agreedTerm,
-      partitioned: majority.partitionedSince !== undefined,
+      partitioned: election.quorum !== "majority",
+      seeks_witness: election.seeksWitness,
       cut_off: majority.cutOff,
       agreed: [...majority.agreed],
       joining: [...majority.joining],
@@ -153,4 +164,42 @@ function isUrgent(beat: Heartbeat, links: number): boolean {
       ? links < WORKERS_DEFAULT
       : field !== "type" && field !== "ages" && field !== "heads"
   );
+}
+
+/** Returns the fields of `report` that differ from `before`, compared by reference. */
+function reportDelta(report: RoomReport, before: RoomReport): ReportDelta {
+  const delta: ReportDelta = {};
+  for (const field of FIELDS) if (report[field] !== before[field]) copy(field, report, delta);
+  return delta;
+}
+
+/**
+ * Returns `report` with unchanged fields replaced by the objects from `before`, or `before` itself
+ * if nothing changed.
+ */
+function shareUnchanged(before: RoomReport, report: RoomReport): RoomReport {
+  const delta: ReportDelta = {};
+  for (const field of FIELDS) {
+    if (!isSame(report[field], before[field])) copy(field, report, delta);
+  }
+  return Object.keys(delta).length === 0 ? before : { ...before, ...delta };
+}
+
+function copy<Field extends keyof RoomReport>(
+  field: Field,
+  from: RoomReport,
+  to: ReportDelta,
+): void {
+  to[field] = from[field];
+}
+
+function isSame(one: RoomReport[keyof RoomReport], other: RoomReport[keyof RoomReport]): boolean {
+  if (one === other || !Array.isArray(one) || !Array.isArray(other)) return one === other;
+  return one.length === other.length && one.every((item, index) => isSameItem(item, other[index]));
+}
+
+function isSameItem(one: string | HeardWorker, other: string | HeardWorker | undefined): boolean {
+  if (typeof one !== "object" || typeof other !== "object") return one === other;
+  return one.peer_id === other.peer_id && one.incarnation === other.incarnation &&
+    one.direct === other.direct;
 }

@@ -59,8 +59,8 @@ export class MeshNode {
   }
 
   /** Returns why the queue denies this job a free slot, or `undefined` if the job may take it. */
-  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
-    return this.#parts.queue.objectionTo(client, jobId, slot);
+  refusalOf(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#parts.queue.refusalOf(client, jobId, slot);
   }
 
   /** Returns the possible relays for a link to that worker, in the order to try them. */
@@ -244,7 +244,7 @@ export class MeshNode {
     if (isSuspected || hasNoted) heartbeats.dueSoon(now);
     heartbeats.beat(now);
     subscribers.reconcile(now);
-    const { admin, majority: { partitionedSince } } = election;
+    const { admin, partitionedSince } = election;
     this.#parts.formation.report(admin !== undefined && partitionedSince === undefined, now);
     this.#parts.tally.reconcile(now);
     this.#scheduleWake(now);
@@ -258,13 +258,12 @@ export class MeshNode {
   }
 
   #scheduleWake(now: Instant): void {
-    const { election, dialler, links, membership, subscribers, outbox, heartbeats, queue } =
-      this.#parts;
+    const { election, dialler, roster, subscribers, outbox, heartbeats, queue } = this.#parts;
     const nextAt = Math.min(
       heartbeats.nextAt,
       subscribers.nextAt,
       queue.nextAt,
-      membership.nextAt(links.isEmpty),
+      roster.nextAt,
       election.nextAt(now),
       dialler.nextAt(now),
     );

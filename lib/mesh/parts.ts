@@ -33,8 +33,8 @@ import { Subscribers } from "./view/subscribers.ts";
 import { WorkerQueries } from "./view/worker_queries.ts";
 
 /**
- * Missed server pings before its view stops counting. Higher: half of a room keeps its admin longer
- * on a dead socket; lower: a slow server cannot break ties.
+ * Missed server pings before its view stops counting. Higher: a minority keeps its admin longer on
+ * a dead socket; lower: a slow server cannot be a witness.
  */
 const SERVER_PINGS_MISSED_MAX = 3;
 

@@ -163,6 +163,7 @@ export class PeerListener {
       term: report.term,
       agreedTerm: report.agreed_term,
       partitioned: report.partitioned,
+      seeksWitness: report.seeks_witness,
       noted: { has: (peerId) => agreed.includes(peerId) || joining.includes(peerId) },
     });
     // Adopt the voter set only from a settled voter. A newcomer does not know the membership
@@ -170,7 +171,7 @@ export class PeerListener {
     const isSettledVoter = report.admin_peer_id !== null && !report.partitioned &&
       report.agreed.includes(from);
     // The sender must know that we are partitioned. Otherwise its report may predate the split.
-    const knowsWeArePartitioned = election.majority.partitionedSince !== undefined &&
+    const knowsWeArePartitioned = election.quorum !== "majority" &&
       report.cut_off.includes(self);
     if (isSettledVoter && (knowsWeArePartitioned || election.majority.isNewcomer)) {
       election.rejoin(report.agreed, report.joining, report.agreed_term);

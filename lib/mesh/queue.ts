@@ -107,8 +107,8 @@ export class Queue {
   }
 
   /** Returns why this job may not take a free slot now, or `undefined` if it may. */
-  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
-    return this.#slotHold.objectionTo(client, jobId, slot);
+  refusalOf(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#slotHold.refusalOf(client, jobId, slot);
   }
 
   /**

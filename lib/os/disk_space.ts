@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { Failure, type FailureKind } from "../base/failure.ts";
+import { DiskFailure, type FailureKind } from "../base/failure.ts";
 import { ancestorsOf } from "./platform/paths.ts";
 import { isSystemError, PLATFORM } from "./platform/platform.ts";
 
@@ -44,12 +44,12 @@ export async function explainDiskError(
   if (isFullDisk(error)) {
     const free = diskAmount(await freeBytes(folder));
     const message = `The disk for ${place} is full (${free} free); free some space and ${advice}`;
-    return new Failure(context.kind, message, { cause: error });
+    return new DiskFailure(context.kind, message, { cause: error });
   }
   if (!isUnwritableDisk(error)) return error;
   const reason = error instanceof Error ? error.message : String(error);
   const message = `Cannot write to ${place}: ${reason}; check the disk and ${advice}`;
-  return new Failure(context.kind, message, { cause: error });
+  return new DiskFailure(context.kind, message, { cause: error });
 }
 
 /** @throws {Failure} If the disk of `folder` has less than `bytes` + `reserveBytes` free. */
@@ -64,7 +64,7 @@ export async function requireFreeSpace(
   const free = await freeBytes(folder);
   if (bytes === 0 || free >= bytes + reserveBytes) return;
   const reserve = reserveBytes === 0 ? "" : ` plus ${diskAmount(reserveBytes)} in reserve`;
-  throw new Failure(
+  throw new DiskFailure(
     words.kind,
     `Not enough disk space for ${words.folder ?? folder}: ${diskAmount(bytes)}${reserve} ` +
       `needed, ${diskAmount(free)} free; free some space and ${words.next}`,

@@ -1,7 +1,7 @@
 /** Notices that this program's files were replaced or removed while it runs. */
 
 /** Why a worker takes no jobs after an upgrade. */
-export const UPGRADE_NOTICE =
+const UPGRADE_NOTICE =
   "sleap-rtc was upgraded or removed on this worker, which must be restarted to take jobs again";
 
 /** A compiled binary, or Deno with the script of the npm package, the wheel or the sources. */

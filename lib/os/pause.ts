@@ -1,4 +1,4 @@
-/** Provides an abortable sleep. */
+/** Provides abortable sleeps. */
 
 /** Resolves after `delayMs`, or as soon as `ended` is aborted. */
 export function pause(delayMs: number, ended: AbortSignal): Promise<void> {
@@ -12,4 +12,10 @@ export function pause(delayMs: number, ended: AbortSignal): Promise<void> {
     ended.addEventListener("abort", end, { once: true });
     if (ended.aborted) end();
   });
+}
+
+/** Waits for `delayMs`. @throws The signal's own reason, if it is aborted. */
+export async function delay(delayMs: number, signal: AbortSignal): Promise<void> {
+  await pause(delayMs, signal);
+  signal.throwIfAborted();
 }

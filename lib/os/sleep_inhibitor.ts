@@ -1,6 +1,7 @@
 /** Asks the operating system not to sleep when idle. The request ends with this process. */
 
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
+import { join } from "node:path";
 import { findExecutable } from "./executable.ts";
 
 /** A switch that never throws or waits. */
@@ -24,6 +25,14 @@ export async function openSleepInhibitor(refused: Refused): Promise<SleepInhibit
   const hasSystemd = existsSync("/run/systemd/system");
   const commands = await inhibitorCommands({ os: Deno.build.os, env, hasSystemd });
   return commands.length === 0 ? undefined : startInhibitorShell(commands, refused);
+}
+
+/** Returns whether a Linux computer has a desktop, which may suspend it, unless sleep is disabled. */
+export function hasSleepingDesktop(units = "/etc/systemd/system"): boolean {
+  const isMasked = (unit: string) =>
+    existsSync(join(units, unit)) && realpathSync(join(units, unit)) === "/dev/null";
+  return existsSync(join(units, "display-manager.service")) &&
+    !["sleep.target", "suspend.target"].some(isMasked);
 }
 
 /** The state belongs to the calling thread, so the calls must not be `nonblocking`. */

@@ -6,7 +6,7 @@
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
 import { MINUTE_MS } from "../base/time.ts";
-import { openSleepInhibitor, type SleepInhibitor } from "./sleep_inhibitor.ts";
+import { hasSleepingDesktop, openSleepInhibitor, type SleepInhibitor } from "./sleep_inhibitor.ts";
 
 /**
  * How long the computer stays awake after the last hold. An idle computer may sleep as soon as it is
@@ -55,6 +55,17 @@ function deferInBackground(action: () => void, ms: number): () => void {
   return () => clearTimeout(timer);
 }
 
+/** Returns the log entry for a refusal. systemd grants the request only to local sessions. */
+export function refusalNotice(reason: string, maySleep: boolean): ["info" | "warning", string] {
+  const problem = `Cannot keep this computer awake: ${reason}`;
+  if (!maySleep) return ["info", problem];
+  return [
+    "warning",
+    `${problem.replace(/\.$/, "")}. Its desktop may suspend it during a job. Start sleap-rtc ` +
+    "from that desktop, or run `sudo systemctl mask sleep.target` to turn off sleep.",
+  ];
+}
+
 let isEnabled = false;
 let processLock: WakeLock | undefined;
 
@@ -66,9 +77,10 @@ export async function enableWakeLock(log: Log): Promise<void> {
   if (isEnabled) return;
   isEnabled = true;
   let isReported = false;
-  // Not a warning, because it is usual on servers, which do not sleep.
+  // Read now, while the process may. A refusal is usual on servers, which do not sleep.
+  const maySleep = hasSleepingDesktop();
   const refused = (reason: string) => {
-    if (!isReported) log.write("info", `Cannot keep this computer awake: ${reason}`);
+    if (!isReported) log.write(...refusalNotice(reason, maySleep));
     isReported = true;
   };
   try {

@@ -1,5 +1,6 @@
 /** Converts user-supplied run and member names to the form that every peer accepts. */
 
+import { basename } from "node:path";
 import type { z } from "zod";
 import { encodeName, isReadableName } from "./name/name_encoding.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
@@ -9,6 +10,17 @@ import { memberNameSchema } from "./member/pass.ts";
 /** Parses the name of a run. */
 export function parseRunName(typed: string): Parsed<string> {
   return parseName(typed, runNameSchema);
+}
+
+/** Derives a run name from a file name: `fly labels.pkg.slp` becomes `fly-labels`. */
+export function runNameOf(file: string): string {
+  const stem = basename(file).replace(/(\.pkg)?\.(slp|zip)$/i, "");
+  const letters = Array.from(stem.replace(/[^\p{L}\p{M}\p{N}._-]+/gu, "-").replace(/^[.-]+/, ""));
+  for (let length = Math.min(letters.length, 64); length > 0; length--) {
+    const name = parseRunName(letters.slice(0, length).join(""));
+    if (name.ok) return name.value;
+  }
+  return "training";
 }
 
 /** Parses the name on a personal invite. */

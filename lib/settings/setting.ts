@@ -12,6 +12,7 @@ import { mountLabelSchema, type PathMap, pathMapSchema } from "../protocol/job/m
 import { roomIdSchema } from "../protocol/name/name.ts";
 import { ICE_SERVERS_MAX, iceServerSchema } from "../protocol/signal/ice_server.ts";
 import { roomSecretSchema, roomTokenSchema, serverUrlSchema } from "../protocol/signal/invite.ts";
+import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../sleap/quality/video_quality.ts";
 import { commandNameSchema } from "../sleap/runner/command.ts";
 import { type UserFolders, userFolders } from "./user_folders.ts";
 
@@ -88,6 +89,8 @@ export interface Settings {
   readonly ice_servers: z.infer<typeof iceServerSchema>[];
   /** Maps path prefixes in labels to folders on the worker. */
   readonly maps: PathMap[];
+  /** The quality rules that are turned off. */
+  readonly ignore_flags: QualityFlagKind[];
   readonly "worker.name": string;
   readonly "worker.folder": string;
   readonly "worker.gpu_memory_mb": number;
@@ -130,6 +133,7 @@ export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } =
   rtc: anyCase.pipe(rtcChoiceSchema),
   ice_servers: z.array(iceServerSchema).max(ICE_SERVERS_MAX),
   maps: z.array(pathMapSchema).max(32),
+  ignore_flags: z.array(anyCase.pipe(z.enum(QUALITY_FLAG_KINDS))),
   "worker.name": z.string().min(1).max(40),
   "worker.folder": pathSchema,
   "worker.gpu_memory_mb": z.preprocess(

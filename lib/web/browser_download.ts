@@ -1,6 +1,7 @@
 /** Sends results to the browser, from this computer or straight from their worker. */
 
 import { basename, join } from "node:path";
+import { pathNames, sharedFolders } from "../api/view/job_names.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
@@ -29,8 +30,8 @@ export async function fileDownload(
 
 /** Returns a ZIP file of a job's results. With several tasks, each has a folder. */
 export function archiveDownload(shown: ShownJob, sources: ResultSources): Response {
-  const { runName, folderName, jobId } = shown.job;
-  const name = safeName(folderName ?? runName ?? jobId);
+  const { title, runName, jobId } = shown.job;
+  const name = safeName(pathNames(title ?? runName ?? jobId).at(-1) ?? jobId);
   return attachment(`${name}.zip`, zipStream(membersOf(shown, sources)));
 }
 
@@ -39,12 +40,13 @@ async function* membersOf(
   { jobs, remote }: ResultSources,
 ): AsyncGenerator<ZipMember, void> {
   const delivering = tasks.filter((task) => task === job || task.role !== "shard");
+  const shared = sharedFolders(delivering.map(({ input = "" }) => input));
   const missing: string[] = [];
   const folders = new Set<string>();
   for (const { jobId, state, input = jobId } of delivering) {
     const id = jobOfRunId(jobId);
-    const name = safeName(input.split(/[/\\]/).at(-1) ?? id);
-    // Videos in different folders may have one name, and some file systems ignore case.
+    const name = pathNames(input).slice(shared.length).map(safeName).join("/");
+    // Two names may differ only in unsafe characters or case, which some file systems ignore.
     const folder = folders.has(name.toLowerCase()) ? `${name}.${id}` : name;
     folders.add(name.toLowerCase());
     const results = state !== "succeeded"

@@ -5,7 +5,7 @@ import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { SECOND_MS } from "../base/time.ts";
-import type { SurveyedRoom } from "../client/survey/room_survey.ts";
+import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 
@@ -36,9 +36,9 @@ export class EarlierModels {
     this.#log = log;
   }
 
-  /** Takes the next survey, and returns the earlier models of each run in it. */
+  /** Takes the next snapshot, and returns the earlier models of each run in it. */
   update(
-    { workers }: SurveyedRoom,
+    { workers }: MonitoredRoom,
     isOurs: (runId: JobId) => boolean,
   ): Map<JobId, readonly ProgressSummary[]> {
     const runs = new Map<JobId, Run>();

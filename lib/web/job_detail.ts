@@ -1,5 +1,6 @@
 /** Decides what a job's page shows and which actions it offers. */
 
+import { parseJobOptions } from "../api/requests/job_description.ts";
 import { missingText } from "../api/view/job_models.ts";
 import { isActive, type JobView } from "../api/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
@@ -13,8 +14,10 @@ import { pageJobsOf } from "./page_jobs.ts";
 import { obstacleSentences } from "./page_model.ts";
 import { type ShownJob, shownJob, type ShownRoom } from "./shown_job.ts";
 
+const DEFAULTS = new Map(Object.entries({ ...parseJobOptions({}), runner: "sleap-nn" }));
+
 /** The context that a job's page needs besides its rows. */
-export interface DetailFacts {
+export interface DetailInfo {
   readonly room: ShownRoom;
   /** The description that it was submitted with, if that was on this computer. */
   readonly description: unknown;
@@ -33,26 +36,26 @@ export function deliveringTasks(shown: ShownJob): JobView[] {
 }
 
 /** Returns the page of a job, or of a task that is shown as one. */
-export function pageDetailOf(shown: ShownJob, facts: DetailFacts): PageDetail {
+export function pageDetailOf(shown: ShownJob, facts: DetailInfo): PageDetail {
   const { room, nowMs } = facts;
   const row = shown.job;
   const nameOf = namesAmong(room.list.workers);
   const onPage = (jobs: readonly ShownJob[]) => pageJobsOf(jobs, room, nameOf, nowMs, Infinity);
   const [job] = onPage([shown]);
   if (job === undefined) throw new Error(`${row.jobId} has no row on the page`);
-  const isTask = parentJobId(row.jobId) !== job.jobId;
+  const parentId = parentJobId(row.jobId);
+  const isTask = parentId !== job.jobId;
   const others = shown.tasks.filter((task) => task !== row && !isTraining(task, room));
   const tasks = onPage(others.map((task) => shownJob(task)))
     .map((task, index) => {
-      const { input, failure = "" } = others[index] ?? {};
-      return { ...task, name: cleanText(input ?? task.jobId), failure: cleanText(failure) };
+      const { title, input, failure = "" } = others[index] ?? {};
+      return { ...task, name: cleanText(title ?? input ?? task.name), failure: cleanText(failure) };
     });
   return {
     job,
-    title: isTask && row.role === undefined && row.input
-      ? cleanText(row.input.split(/[/\\]/).at(-1) ?? "")
-      : job.name,
-    parentId: isTask ? parentJobId(row.jobId) : null,
+    parent: isTask
+      ? { id: parentId, name: cleanText(room.titles.get(parentId) ?? parentId) }
+      : null,
     input: cleanText(row.input ?? ""),
     submittedAtMs: row.submittedAtMs ?? null,
     causes: causesOf(row, facts).map(cleanText),
@@ -69,7 +72,7 @@ export function pageDetailOf(shown: ShownJob, facts: DetailFacts): PageDetail {
   };
 }
 
-function sourceOf(task: JobView, { room, downloads }: DetailFacts): ResultSource {
+function sourceOf(task: JobView, { room, downloads }: DetailInfo): ResultSource {
   const { state, isOurs, kind = "train" } = task;
   const taskId = jobOfRunId(task.jobId);
   const isOwnTraining = isOurs && kind === "train" && isTraining(task, room);
@@ -88,7 +91,7 @@ function hasResults({ job, tasks }: ShownJob): boolean {
   );
 }
 
-function causesOf(row: JobView, { room, nowMs }: DetailFacts): string[] {
+function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
   const { failure, trouble, waitsFor = [], queueStatus, counts, state, detail, missing } = row;
   return [
     ...failure === undefined ? [] : [failure],
@@ -102,7 +105,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailFacts): string[] {
   ];
 }
 
-function actionsFor(row: JobView, isTask: boolean, facts: DetailFacts): PageAction[] {
+function actionsFor(row: JobView, isTask: boolean, facts: DetailInfo): PageAction[] {
   const { state, counts, kind } = row;
   if (state === "running") return kind === "run" ? ["cancel"] : ["stop", "cancel"];
   if (state === "queued") return ["cancel"];
@@ -115,14 +118,15 @@ function actionsFor(row: JobView, isTask: boolean, facts: DetailFacts): PageActi
   ];
 }
 
-/** Options that are unset, off or empty are left out. */
+/** Leaves out the options that are unset or have their default, and those that the page has elsewhere. */
 function optionsOf(description: unknown): PageDetail["options"] {
   if (typeof description !== "object" || description === null) return [];
   const textOf = (value: unknown) => typeof value === "string" ? value : JSON.stringify(value);
   return Object.entries(description).flatMap(([name, value]): PageDetail["options"] => {
     if (name === "options") return optionsOf(value);
     const text = [value].flat().map(textOf).join(", ");
-    if (["", "false"].includes(text)) return [];
+    const isDefault = ["", "false"].includes(text) || DEFAULTS.get(name) === value;
+    if (isDefault || ["kind", "after"].includes(name)) return [];
     return [[
       cleanText(name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)),
       cleanText(text),

@@ -1,7 +1,9 @@
 /** Serves the routes under `/api`. The server has already checked the token and the origin. */
 
+import { createReadStream } from "node:fs";
 import { Hono } from "hono";
 import { HTTPException } from "hono/http-exception";
+import { getMimeType } from "hono/utils/mime";
 import type { Room } from "../api/room.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
@@ -13,7 +15,6 @@ import { cleanText } from "../protocol/name/terminal_text.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import { readFrameTimes } from "../sleap/labels/videos/frame_index.ts";
 import { archiveDownload, fileDownload } from "./browser_download.ts";
-import { fileResponse } from "./file_response.ts";
 import { performAction } from "./job_actions.ts";
 import { deliveringTasks, pageDetailOf } from "./job_detail.ts";
 import { type FoundJob, JobSource } from "./job_source.ts";
@@ -261,4 +262,27 @@ function required<T>(found: T | undefined): T {
 
 function refusal(status: 403 | 404 | 409, message: string): HTTPException {
   return new HTTPException(status, { message });
+}
+
+/** Serves an image or video, whole or in the requested byte range; 404 if it is gone. */
+async function fileResponse(path: string, range: string | null): Promise<Response> {
+  const info = await Deno.stat(path).catch((error: unknown) => {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  });
+  if (!info?.isFile || info.size === 0) return new Response("No such file", { status: 404 });
+  const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(range ?? "") ?? [];
+  const [start, end] = [Number(from ?? 0), Math.min(to ? Number(to) : Infinity, info.size - 1)];
+  if (start > end) {
+    return new Response("", { status: 416, headers: { "content-range": `bytes */${info.size}` } });
+  }
+  return new Response(ReadableStream.from(createReadStream(path, { start, end })), {
+    status: from === undefined ? 200 : 206,
+    headers: {
+      // Browsers play .mov and .m4v files as MP4.
+      "content-type": getMimeType(path.toLowerCase()) ?? "video/mp4",
+      "content-length": String(end - start + 1),
+      "accept-ranges": "bytes",
+      ...(from !== undefined && { "content-range": `bytes ${start}-${end}/${info.size}` }),
+    },
+  });
 }

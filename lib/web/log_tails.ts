@@ -1,5 +1,6 @@
 /** Follows the logs that open pages ask for, and keeps the last lines of each. */
 
+import { ProgressBars } from "../api/view/progress_bars.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
@@ -63,6 +64,7 @@ class LogTail {
   readonly #name = randomName(8);
   readonly #closed = new AbortController();
   readonly #lines: string[] = [];
+  readonly #bars = new ProgressBars();
   #characters = 0;
   #dropped = 0;
   #note = "";
@@ -95,6 +97,7 @@ class LogTail {
       cursor: `${this.#name}.${this.#dropped + this.#lines.length}`,
       isRestart,
       lines: this.#lines.slice(isRestart ? 0 : from).map(cleanText),
+      bars: this.#bars.open.map(cleanText),
       dropped: this.#dropped,
       note: this.#note,
       isComplete: this.#isComplete,
@@ -108,8 +111,10 @@ class LogTail {
 
   #add(line: string): void {
     this.#note = "";
-    this.#lines.push(line);
-    this.#characters += line.length;
+    for (const closed of this.#bars.push(line)) {
+      this.#lines.push(closed);
+      this.#characters += closed.length;
+    }
     while (this.#lines.length > LOG_LINES_MAX || this.#characters > TEXT_MAX) {
       this.#characters -= this.#lines.shift()?.length ?? 0;
       this.#dropped++;

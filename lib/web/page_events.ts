@@ -2,11 +2,12 @@
 
 import { isPeerId, type PeerId } from "../base/id.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
-import type { SurveyedRoom } from "../client/survey/room_survey.ts";
 import { type MergedEntry, mergeTimelines } from "../mesh/timeline/merge.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import type { RunRecord } from "../protocol/record/ledger_record.ts";
 import type { PageEvent } from "./page/model.ts";
+import type { ShownRoom } from "./shown_job.ts";
 
 /** Events on the page; `sleap-rtc timeline` has all. */
 const EVENTS_MAX = 200;
@@ -20,13 +21,14 @@ const ENDINGS = {
 };
 
 /** Merging takes a while, and a timeline seldom changes. */
-const merged = new WeakMap<SurveyedRoom["timeline"], readonly MergedEntry[]>();
+const merged = new WeakMap<ShownRoom["timeline"], readonly MergedEntry[]>();
 
 type NameOf = (worker: PeerId) => string;
 type EventText = readonly [PageEvent["kind"], string];
 
 /** The latest events, newest first. */
-export function pageEventsOf({ timeline, runs }: SurveyedRoom, nameOf: NameOf): PageEvent[] {
+export function pageEventsOf(room: ShownRoom, nameOf: NameOf): PageEvent[] {
+  const { timeline, runs } = room;
   const entries = merged.get(timeline) ?? mergeTimelines(timeline);
   merged.set(timeline, entries);
   const elections = new Elections(nameOf);
@@ -39,7 +41,7 @@ export function pageEventsOf({ timeline, runs }: SurveyedRoom, nameOf: NameOf): 
     if (entry.event.startsWith("peer_")) seenAtMs.set(text, atMs);
     return [{ id: `${entry.worker} ${entry.sequence}`, atMs, kind, text }];
   });
-  return [...recorded, ...runs.slice(0, EVENTS_MAX).flatMap((run) => eventsOf(run, nameOf))]
+  return [...recorded, ...runs.slice(0, EVENTS_MAX).flatMap((run) => eventsOf(run, room, nameOf))]
     .sort((one, other) => one.atMs - other.atMs).slice(-EVENTS_MAX).reverse()
     .map((event) => ({ ...event, text: cleanText(event.text) }));
 }
@@ -104,8 +106,9 @@ function describeEntry(
   }
 }
 
-function eventsOf(run: RunRecord, nameOf: NameOf): PageEvent[] {
-  const { person, run_name: name, state, started_at_ms: atMs, duration_ms: tookMs } = run;
+function eventsOf(run: RunRecord, { titles }: ShownRoom, nameOf: NameOf): PageEvent[] {
+  const { person, state, started_at_ms: atMs, duration_ms: tookMs } = run;
+  const name = titles.get(jobOfRunId(run.job_id)) ?? run.run_name;
   const id = `${run.job_id} on ${run.worker} ${atMs}`;
   const text = `${person} started ${name} on ${nameOf(run.worker)}`;
   const start: PageEvent = { id, atMs, kind: "job", text };

@@ -1,16 +1,17 @@
 /** Converts the job API's list into the page's jobs, with the progress that workers report. Pure. */
 
+import { withProgress } from "../api/view/active_runs.ts";
 import {
+  countsText,
   isActive,
   type JobView,
   type StateLabel,
   stateLabel,
-  type TaskCounts,
 } from "../api/view/task_view.ts";
 import type { PeerId } from "../base/id.ts";
 import { share } from "../base/text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
-import type { WantedRun } from "../client/survey/room_survey.ts";
+import type { WantedRun } from "../client/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
@@ -65,7 +66,7 @@ export function pageJobsOf(
   const views = new Map(room.list.workers.map((view) => [view.peer_id, view]));
   const labelsOf = (task: JobView): TaskLabels => {
     const { worker, state } = task;
-    // The survey has a link to every worker, so it is the first to notice a dead one.
+    // The monitor has a link to every worker, so it is the first to notice a dead one.
     const isCutOff = state === "running" && worker && views.get(worker)?.alive === false;
     return {
       worker: worker === undefined ? "" : nameOf(worker),
@@ -81,7 +82,11 @@ export function pageJobsOf(
     return {
       id: worker === undefined || counts !== undefined ? jobId : `${jobId} on ${worker}`,
       jobId: jobOfRunId(jobId),
-      name: cleanText(job.folderName ?? job.runName ?? summary?.run_name ?? jobId),
+      name: cleanText(
+        job.title ?? job.runName ?? withProgress(job, (task) => summaryOf(task, room)).runName ??
+          jobId,
+      ),
+      model: cleanText(job.model ?? ""),
       kind: cleanText(job.kind ?? ""),
       owner: cleanText(job.person ?? "you"),
       ...labelsOf(job),
@@ -121,8 +126,11 @@ function jobProgress(
     return { progress: `Number ${position} in the queue`, share: null };
   }
   // The finished tasks of other people's jobs are not listed, so their models cannot be counted.
-  const isComplete = counts === undefined || (models.length > 0 && counts.total !== undefined);
-  return isComplete ? trainingProgress(models) : batchProgress(counts);
+  if (counts === undefined || (models.length > 0 && counts.total !== undefined)) {
+    return trainingProgress(models);
+  }
+  const done = counts.total === undefined ? null : share(counts.succeeded, counts.total);
+  return { progress: countsText(counts), share: done };
 }
 
 function trainingProgress(models: readonly PageJobModel[]): Progress {
@@ -131,14 +139,4 @@ function trainingProgress(models: readonly PageJobModel[]): Progress {
   const done = models.filter(({ state }) => state === "done").length;
   const sum = models.reduce((sum, one) => sum + (one.state === "done" ? 1 : one.share ?? 0), 0);
   return { progress: `${done} of ${models.length} models done`, share: sum / models.length };
-}
-
-function batchProgress({ total, succeeded, ...counts }: TaskCounts): Progress {
-  const parts = [
-    ...total === undefined ? [] : [`${succeeded} of ${total} done`],
-    ...(["running", "queued", "failed", "cancelled"] as const)
-      .filter((state) => counts[state] > 0).map((state) => `${counts[state]} ${state}`),
-  ];
-  const done = total === undefined ? null : share(succeeded, total);
-  return { progress: parts.join(", "), share: done };
 }

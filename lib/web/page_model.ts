@@ -1,12 +1,13 @@
-/** Turns a surveyed room into what the page shows. Pure. */
+/** Turns a snapshot of the room into what the page shows. Pure. */
 
+import { isAvailable, onlineGpus } from "../api/view/room_gpus.ts";
 import { isJobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { groupedSentences } from "../client/job/message_groups.ts";
 import { type QueueStatus, queueStatusOf } from "../client/job/queue_status.ts";
 import { weekStarts } from "../client/record/week.ts";
 import { freeTimeText } from "../client/room/free_time_text.ts";
-import type { ProbedWorker, SurveyedRoom } from "../client/survey/room_survey.ts";
+import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
 import { usageByPerson } from "../mesh/ledger/usage.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
@@ -17,7 +18,7 @@ import type { PageModel, PageRequest, PageUsage } from "./page/model.ts";
 import { pageEventsOf } from "./page_events.ts";
 import { pageJobsOf } from "./page_jobs.ts";
 import { pageLinksOf, pageWorkersOf } from "./page_workers.ts";
-import type { ShownJob, ShownRoom } from "./shown_job.ts";
+import { runTitle, type ShownJob, type ShownRoom } from "./shown_job.ts";
 
 /**
  * A list older than this is flagged as out of date. Lower: a mere election triggers the warning.
@@ -33,10 +34,12 @@ export function pageModelOf(
   nowMs: number,
 ): PageModel {
   const nameOf = namesAmong(room.list.workers);
+  const gpus = onlineGpus(room.list);
   return {
     room: cleanText(room.name),
     warning: warningOf(room),
     workers: pageWorkersOf(room, nameOf, nowMs),
+    gpus: { free: gpus.filter(isAvailable).length, total: gpus.length },
     links: pageLinksOf(room),
     isLoadingJobs: jobs === undefined,
     jobs: pageJobsOf(jobs ?? [], room, nameOf, nowMs),
@@ -46,7 +49,7 @@ export function pageModelOf(
   };
 }
 
-function warningOf({ list, listAgeMs }: SurveyedRoom): string {
+function warningOf({ list, listAgeMs }: MonitoredRoom): string {
   if (listAgeMs > OUT_OF_DATE_MS) {
     return "Cannot reach the server or any worker. This is the last known state.";
   }
@@ -55,11 +58,12 @@ function warningOf({ list, listAgeMs }: SurveyedRoom): string {
     : "";
 }
 
-function queueOf(room: SurveyedRoom, nowMs: number): PageRequest[] {
+function queueOf(room: ShownRoom, nowMs: number): PageRequest[] {
   const { list } = room;
   return (list.waiting ?? []).map((request) => {
     const { job_id: id, queued_at_ms: sinceMs, needs, is_present } = request;
-    const row = { id, owner: cleanText(personOf(ownerOf(request))), sinceMs };
+    const name = cleanText(runTitle(id, undefined, room));
+    const row = { id, name, owner: cleanText(personOf(ownerOf(request))), sinceMs };
     if (!is_present) {
       return {
         ...row,
@@ -79,7 +83,7 @@ function queueOf(room: SurveyedRoom, nowMs: number): PageRequest[] {
 /** Returns why a queued job does not run yet. */
 export function obstacleSentences(
   { turnAt, obstacles }: QueueStatus,
-  { list, workers }: SurveyedRoom,
+  room: ShownRoom,
   nowMs: number,
 ): string[] {
   if (turnAt !== undefined) return ["This job is about to start"];
@@ -88,20 +92,16 @@ export function obstacleSentences(
   );
   const reasons = fitFirst.map(({ worker, reason, freeAtMs }) => ({
     worker,
-    text: `${withRunNames(reason, workers.get(worker))}${freeTimeText(freeAtMs, nowMs)}`,
+    // The rest of the page calls jobs by their names, not their IDs.
+    text: reason.replace(/\S+/g, (word) => isJobId(word) ? runTitle(word, worker, room) : word) +
+      freeTimeText(freeAtMs, nowMs),
   }));
-  const all = groupedSentences(reasons, list.workers.map(({ peer_id }) => peer_id));
+  const all = groupedSentences(reasons, room.list.workers.map(({ peer_id }) => peer_id));
   const rest = all.length > REASONS_MAX ? [`and ${all.length - REASONS_MAX} more`] : [];
   return [...all.slice(0, REASONS_MAX).map(cleanText), ...rest];
 }
 
-/** The rest of the page calls jobs by their run names, not their ids. */
-function withRunNames(text: string, worker: ProbedWorker | undefined): string {
-  const nameOf = (word: string) => isJobId(word) ? worker?.progress.get(word)?.run_name : undefined;
-  return text.split(" ").map((word) => nameOf(word) ?? word).join(" ");
-}
-
-function usageOf({ list, runs }: SurveyedRoom, nowMs: number): PageUsage[] {
+function usageOf({ list, runs }: MonitoredRoom, nowMs: number): PageUsage[] {
   const running = new Set(
     list.workers.filter(({ alive }) => alive).flatMap((worker) =>
       jobsOf(worker).map(({ job_id }) => `${job_id} ${worker.peer_id}`)

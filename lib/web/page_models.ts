@@ -18,8 +18,8 @@ export function pageTrainedModelsOf(models: readonly PublicModel[]): PageTrained
   }));
 }
 
-function placeOf({ published }: PublicModel): string {
-  if (published === undefined) return "this computer";
+function placeOf({ published, problem }: PublicModel): string {
+  if (published === undefined) return `this computer${problem ? `, but ${problem}` : ""}`;
   const { by, state, copies } = published;
   return `published by ${by}, ${state === "available" ? `on ${count(copies, "worker")}` : state}`;
 }

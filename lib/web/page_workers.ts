@@ -2,7 +2,7 @@
 
 import type { PeerId } from "../base/id.ts";
 import type { LinkRates } from "../client/room/link_rates.ts";
-import type { ProbedWorker, SurveyedRoom } from "../client/survey/room_survey.ts";
+import type { MonitoredRoom, ProbedWorker } from "../client/monitor/room_monitor.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
@@ -14,6 +14,7 @@ import { jobsOf, slotsOf } from "../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
 import { isTransferring } from "./page/mesh_layout.ts";
 import type { PageGpu, PageGpuState, PageLink, PagePath, PageWorker } from "./page/model.ts";
+import { runTitle, type ShownRoom } from "./shown_job.ts";
 
 const PATHS: Readonly<Record<LinkRates["path"], PagePath>> = {
   host: "local",
@@ -24,21 +25,18 @@ const PATHS: Readonly<Record<LinkRates["path"], PagePath>> = {
 
 /** The workers, in the order of the list. */
 export function pageWorkersOf(
-  { list, workers }: SurveyedRoom,
+  room: ShownRoom,
   nameOf: (worker: PeerId) => string,
   nowMs: number,
 ): PageWorker[] {
-  return list.workers.map((worker) => {
-    const probed = workers.get(worker.peer_id);
-    return {
-      id: worker.peer_id,
-      name: nameOf(worker.peer_id),
-      isAdmin: worker.is_admin && worker.alive,
-      isAlive: worker.alive,
-      note: cleanText(noteOf(worker, probed, nowMs)),
-      gpus: isPool(worker) ? [] : slotsOf(worker).map((slot) => gpuOf(slot, probed)),
-    };
-  });
+  return room.list.workers.map((worker) => ({
+    id: worker.peer_id,
+    name: nameOf(worker.peer_id),
+    isAdmin: worker.is_admin && worker.alive,
+    isAlive: worker.alive,
+    note: cleanText(noteOf(worker, room.workers.get(worker.peer_id), nowMs)),
+    gpus: isPool(worker) ? [] : slotsOf(worker).map((slot) => gpuOf(slot, room)),
+  }));
 }
 
 function noteOf(worker: WorkerView, probed: ProbedWorker | undefined, nowMs: number): string {
@@ -52,9 +50,9 @@ function noteOf(worker: WorkerView, probed: ProbedWorker | undefined, nowMs: num
   return isCapable(worker.metadata, "progress") ? "" : "Update this worker to see its loss curves";
 }
 
-function gpuOf(slot: WorkerView, probed: ProbedWorker | undefined): PageGpu {
+function gpuOf(slot: WorkerView, room: ShownRoom): PageGpu {
   const { gpu_model: model, gpu_memory_used_mb: usedMb } = slot.metadata.properties;
-  const [state, note] = stateOf(slot, probed);
+  const [state, note] = stateOf(slot, room);
   return {
     model: typeof model === "string" ? cleanText(model).replace(/^NVIDIA (GeForce )?/, "") : "",
     state,
@@ -64,12 +62,12 @@ function gpuOf(slot: WorkerView, probed: ProbedWorker | undefined): PageGpu {
   };
 }
 
-function stateOf(slot: WorkerView, probed: ProbedWorker | undefined): [PageGpuState, string] {
+function stateOf(slot: WorkerView, room: ShownRoom): [PageGpuState, string] {
   const { alive, status, current_job: job, metadata: { properties } } = slot;
   if (!alive) return ["down", "not responding"];
   if (job !== null) {
     if (status === "reserved") return ["reserved", `reserved for ${personOf(job)}`];
-    return ["busy", probed?.progress.get(job.job_id)?.run_name ?? job.job_id];
+    return ["busy", runTitle(job.job_id, slot.peer_id, room)];
   }
   const fault = properties["gpu_fault"] ?? properties["trainer_fault"];
   if (typeof fault === "string") return ["down", fault];
@@ -82,7 +80,7 @@ function stateOf(slot: WorkerView, probed: ProbedWorker | undefined): [PageGpuSt
 /**
  * Lists each link between live workers once, and links to clients that have a job or a transfer.
  */
-export function pageLinksOf({ list, workers }: SurveyedRoom): PageLink[] {
+export function pageLinksOf({ list, workers }: MonitoredRoom): PageLink[] {
   const living = new Map(list.workers.filter(({ alive }) => alive).map((w) => [w.peer_id, w]));
   const links = new Map<string, PageLink>();
   for (const [from, worker] of living) {

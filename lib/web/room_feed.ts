@@ -1,11 +1,11 @@
-/** Keeps the page's model current: jobs from the job API, and the rest from a survey of the room. */
+/** Keeps the page's model current: jobs from the job API, and the rest from a monitor of the room. */
 
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { type Instant, SECOND_MS } from "../base/time.ts";
 import { LinkedSession } from "../client/room/linked_session.ts";
-import { RoomSurvey, type WantedRun } from "../client/survey/room_survey.ts";
+import { RoomMonitor, type WantedRun } from "../client/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
 import { EarlierModels } from "./earlier_models.ts";
 import { JobSource } from "./job_source.ts";
@@ -13,7 +13,7 @@ import type { PageModel } from "./page/model.ts";
 import { hasCurves, shownRuns } from "./page_jobs.ts";
 import { pageModelOf } from "./page_model.ts";
 import { RemoteJobs } from "./remote_jobs.ts";
-import type { ShownJob, ShownRoom } from "./shown_job.ts";
+import { type ShownJob, type ShownRoom, taskTitles } from "./shown_job.ts";
 
 /** For how long a run's progress is fetched after a page has last asked for it. */
 const WATCH_MS = 10 * SECOND_MS;
@@ -25,7 +25,8 @@ export class RoomFeed {
   /** Settles when both the jobs and the room are known, or the feed has ended. */
   readonly #ready = Promise.withResolvers<void>();
   #jobs: readonly ShownJob[] | undefined;
-  #surveyed: ShownRoom | undefined;
+  #titles = taskTitles([]);
+  #snapshot: ShownRoom | undefined;
 
   constructor(room: Room) {
     this.#room = room;
@@ -49,26 +50,27 @@ export class RoomFeed {
     const list = async () => {
       for await (const jobs of new JobSource(this.#room).watch()) {
         if (failed.signal.aborted) return;
-        this.#jobs = jobs;
+        [this.#jobs, this.#titles] = [jobs, taskTitles(jobs)];
       }
     };
-    const survey = new RoomSurvey(linked, options, () => this.#wantedRuns()).run((surveyed) => {
-      this.#surveyed = { ...surveyed, earlierModels: earlier.update(surveyed, isOurs) };
+    const monitor = new RoomMonitor(linked, options, () => this.#wantedRuns()).run((snapshot) => {
+      const earlierModels = earlier.update(snapshot, isOurs);
+      this.#snapshot = { ...snapshot, earlierModels, titles: this.#titles };
       if (this.#jobs !== undefined) this.#ready.resolve();
-      show(pageModelOf(this.#surveyed, this.#jobs, Date.now()));
+      show(pageModelOf(this.#snapshot, this.#jobs, Date.now()));
     });
-    await Promise.all([list(), survey].map((one) => one.catch((error) => failed.abort(error))));
+    await Promise.all([list(), monitor].map((one) => one.catch((error) => failed.abort(error))));
     if (!signal.aborted) failed.signal.throwIfAborted();
   }
 
   /**
-   * Returns the latest survey, once the jobs have been listed.
+   * Returns the latest monitor, once the jobs have been listed.
    *
    * @throws {Failure} If the feed has ended before that.
    */
   async current(): Promise<ShownRoom> {
     await this.#ready.promise;
-    if (this.#surveyed !== undefined && this.#jobs !== undefined) return this.#surveyed;
+    if (this.#snapshot !== undefined && this.#jobs !== undefined) return this.#snapshot;
     throw new Failure("server_unreachable", "The dashboard could not enter the room");
   }
 

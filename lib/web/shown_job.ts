@@ -1,8 +1,8 @@
 /** Defines the dashboard server's view of a job, before it is converted for the page. */
 
 import { type JobView, taskAsJob, type TaskView } from "../api/view/task_view.ts";
-import type { JobId } from "../base/id.ts";
-import type { SurveyedRoom } from "../client/survey/room_survey.ts";
+import type { JobId, PeerId } from "../base/id.ts";
+import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 
@@ -12,10 +12,29 @@ export interface ShownJob {
   readonly tasks: readonly JobView[];
 }
 
-/** A survey of the room, with the progress that workers no longer report. */
-export interface ShownRoom extends SurveyedRoom {
+/** A snapshot of the room, with the progress that workers no longer report. */
+export interface ShownRoom extends MonitoredRoom {
   /** The last summary of each model that a run has finished, by the run's ID. */
   readonly earlierModels: ReadonlyMap<JobId, readonly ProgressSummary[]>;
+  /** The name of each job and task whose record this member may read. */
+  readonly titles: ReadonlyMap<JobId, string | undefined>;
+}
+
+/** Returns the {@linkcode ShownRoom.titles} of jobs. */
+export function taskTitles(jobs: readonly ShownJob[]): ShownRoom["titles"] {
+  return new Map(
+    jobs.flatMap(({ job, tasks }) =>
+      [job, ...tasks].map((
+        { jobId, title, runName },
+      ) => [jobOfRunId(jobId), title ?? job.title ?? runName])
+    ),
+  );
+}
+
+/** Returns the name of a run, or its ID if neither its record nor its worker tells it. */
+export function runTitle(id: JobId, worker: PeerId | undefined, room: ShownRoom): string {
+  return room.titles.get(jobOfRunId(id)) ??
+    (worker && room.workers.get(worker)?.progress.get(id)?.run_name) ?? id;
 }
 
 /** Returns a job of the job API as the dashboard uses it. */
@@ -26,10 +45,10 @@ export function shownJob(job: JobView): ShownJob {
 
 /** Returns what the worker of a task reports about it. */
 export function summaryOf(
-  { jobId, worker }: JobView,
-  { workers }: SurveyedRoom,
+  { jobId, runId = jobId, worker }: TaskView,
+  { workers }: MonitoredRoom,
 ): ProgressSummary | undefined {
   const progress = worker && workers.get(worker)?.progress;
   // A task that is shown as a job of its own lacks its run's ID.
-  return progress?.get(jobId) ?? [...progress ?? []].find(([id]) => jobOfRunId(id) === jobId)?.[1];
+  return progress?.get(runId) ?? [...progress ?? []].find(([id]) => jobOfRunId(id) === jobId)?.[1];
 }

@@ -1,6 +1,6 @@
 /**
- * Serves copies: a run's files to its owner and its keeper, and cached files to holders of a grant.
- * Each link carries one copy at a time.
+ * Serves copies: a run's files to its owner and its keeper, published models to all members, and cached
+ * files to holders of a grant. Each link carries one copy at a time.
  */
 
 import { join } from "node:path";
@@ -10,11 +10,12 @@ import type { FileCache } from "../files/transfer/file_cache.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
 import { GRANTED_BYTES_MIN, grantProof } from "../files/transfer/file_grant.ts";
 import { FileSender } from "../files/transfer/file_sender.ts";
-import type { TaskRequest } from "../keeper/room_keeper.ts";
+import type { RoomKeeper, TaskRequest } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { withoutCheckpoints } from "../protocol/job/checkpoint.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
+import { isPublicationId } from "../protocol/job/publication.ts";
 import type { CopyFromClient, FileGrant } from "../protocol/link/copy_message.ts";
 import type { TransferMessage } from "../protocol/link/transfer_message.ts";
 import type { GuardedRuns } from "./guarded_runs.ts";
@@ -25,11 +26,17 @@ type Served = { readonly entry: FileEntry; readonly local: string };
 export class CopySource {
   readonly #runs: Pick<GuardedRuns, "get">;
   readonly #cache: FileCache;
+  readonly #keeper: Pick<RoomKeeper, "publishedCopy">;
   readonly #sending = new Map<PeerLink, { client: PeerId; jobId: JobId; sender: FileSender }>();
 
-  constructor(runs: Pick<GuardedRuns, "get">, cache: FileCache) {
+  constructor(
+    runs: Pick<GuardedRuns, "get">,
+    cache: FileCache,
+    keeper: Pick<RoomKeeper, "publishedCopy">,
+  ) {
     this.#runs = runs;
     this.#cache = cache;
+    this.#keeper = keeper;
   }
 
   /**
@@ -45,6 +52,11 @@ export class CopySource {
       if (request.type === "files_fetch") return await send(granted);
       const files = granted.map(({ entry }) => entry.sha256);
       return void sendToPeer(link, { type: "files_had", job_id, files });
+    }
+    if (request.type === "copy_fetch" && isPublicationId(job_id)) {
+      const { manifest, pathOf } = (await this.#keeper.publishedCopy(job_id))?.files ?? {};
+      if (!manifest || !pathOf) throw new Failure("job_refused", "The model is not on this worker");
+      return await send(manifest.files.map((entry, index) => ({ entry, local: pathOf(index) })));
     }
     const run = this.#runs.get(job_id);
     const isAllowed = run?.isOpenTo(client, request.proof) === true;

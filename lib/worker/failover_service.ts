@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import type { Departure } from "../keeper/core/handover.ts";
 import {
   type KeeperMesh,
   RoomKeeper,
@@ -23,12 +24,14 @@ import type { Hello } from "../protocol/link/hello.ts";
 import type { JobFromClient } from "../protocol/link/job_message.ts";
 import { type TaskMessage, TASKS_PROPERTY } from "../protocol/link/task_message.ts";
 import type { TransferMessage } from "../protocol/link/transfer_message.ts";
+import { LEAVING_PROPERTIES } from "../protocol/worker/leaving.ts";
 import type { Properties } from "../protocol/worker/worker.ts";
 import { CopyRequests } from "./copy_requests.ts";
 import { CopySource } from "./copy_source.ts";
 import type { JobEffect } from "./core/jobs/job_effect.ts";
 import { refusalMessage } from "./core/slot/refusal.ts";
 import { GATHERED_FOLDER, gatherFiles } from "./file_gathering.ts";
+import type { GuardedRun } from "./guarded_run.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
 import type { JobService } from "./jobs/job_service.ts";
 import { LabWebhook, WEBHOOK_PROPERTY } from "./lab_webhook.ts";
@@ -37,6 +40,8 @@ import { LabWebhook, WEBHOOK_PROPERTY } from "./lab_webhook.ts";
 const POLL_MS = SECOND_MS;
 /** The maximum length of a list property. */
 const CLAIMS_MAX = 64;
+/** Unfetched results of other keepers' tasks that are remembered for a handover. */
+const UNFETCHED_MAX = 1_000;
 
 export interface FailoverOptions extends Omit<RoomKeeperOptions, "finished" | "uploads"> {
   readonly jobService: Pick<JobService, "supersede" | "uploads">;
@@ -54,6 +59,8 @@ export class FailoverService implements TaskListener {
   readonly #source: CopySource;
   readonly #webhook: LabWebhook;
   readonly #requests: CopyRequests;
+  /** Successful runs of other keepers' tasks, until a keeper asks for the results or their owner has them. */
+  readonly #unfetched = new Map<JobId, GuardedRun>();
   readonly #stopped = new AbortController();
   #room: KeeperMesh | undefined;
   #watching = Promise.resolve();
@@ -65,7 +72,7 @@ export class FailoverService implements TaskListener {
     this.#tasks = tasks;
     this.#webhook = webhook;
     this.#runs = new GuardedRuns({ ...options, clock: systemClock });
-    this.#source = new CopySource(this.#runs, options.cache);
+    this.#source = new CopySource(this.#runs, options.cache, keeper);
     this.#requests = new CopyRequests({
       source: this.#source,
       keeper,
@@ -106,6 +113,7 @@ export class FailoverService implements TaskListener {
     return {
       ...(claims.length > 0 && { [CLAIMS]: claims }),
       ...(this.keeper.hasTasks && { [TASKS_PROPERTY]: true }),
+      ...(this.keeper.isLeaving && LEAVING_PROPERTIES),
       ...(this.#options.webhook && { [WEBHOOK_PROPERTY]: true }),
     };
   }
@@ -121,16 +129,28 @@ export class FailoverService implements TaskListener {
   /** Tracks runs and leases from the job effects. */
   observe(effect: JobEffect): void {
     this.#requests.observe(effect);
+    if (effect.type === "send_results" && !effect.isDelivery) this.#unfetched.delete(effect.jobId);
     if (!this.#runs.observe(effect)) return;
     // Publish at once: a worker that is being evicted may not reach the next poll.
     this.#options.changed();
     const run = effect.type === "run" ? this.#runs.get(effect.jobId) : undefined;
     if (run !== undefined) this.keeper.adopt(run.spec, run.folder);
+    if (effect.type === "note" && effect.event.type === "job_done") {
+      this.#noteResult(effect.event.job_id);
+    }
+  }
+
+  /** Starts to hand this worker's tasks and results over, or ends that. */
+  leave(departure: Departure | undefined): void {
+    this.keeper.leave(departure);
+    this.#adoptResults();
+    this.#options.changed();
   }
 
   /** The owner of a run has downloaded its files. */
   delivered(runId: JobId): void {
     this.keeper.delivered(runId);
+    this.#unfetched.delete(runId);
     if (this.#runs.delivered(runId)) this.#options.changed();
   }
 
@@ -181,6 +201,23 @@ export class FailoverService implements TaskListener {
     await this.#tasks.done();
     await this.keeper.stop();
     await this.#webhook.stop();
+  }
+
+  #noteResult(runId: JobId): void {
+    const run = this.#runs.get(runId);
+    if (run?.spec.run.is_kept === true) this.#unfetched.set(runId, run);
+    const [oldest] = this.#unfetched.keys();
+    if (oldest && this.#unfetched.size > UNFETCHED_MAX) this.#unfetched.delete(oldest);
+    this.#adoptResults();
+  }
+
+  /** Otherwise a worker would exit right after its last job, before any keeper has fetched the result. */
+  #adoptResults(): void {
+    if (!this.keeper.isLeaving) return;
+    for (const { spec, folder, startedAtMs } of this.#unfetched.values()) {
+      this.keeper.adoptResult(spec, folder, startedAtMs);
+    }
+    this.#unfetched.clear();
   }
 
   /** The run ends as lost. As cancelled, it would cancel its task at keepers that know no newer run. */

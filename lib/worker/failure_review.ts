@@ -11,11 +11,11 @@
 
 import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
+import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
-import { DISK_ERROR } from "../sleap/labels/training_package/refusal.ts";
 import { machineFaultOf } from "../sleap/runner/machine_fault.ts";
-import { AT_SMALLEST_BATCH, isOutOfGpuMemory } from "../sleap/runner/out_of_memory.ts";
+import { isOutOfGpuMemory } from "../sleap/runner/out_of_memory.ts";
 import { runnerJobOf } from "../sleap/runner/registry.ts";
 import { failed } from "./core/jobs/verdict.ts";
 import type { Verdict } from "./core/slot/slot_input.ts";
@@ -47,25 +47,27 @@ export async function reviewRun(
   const watch = run.isOnCpu ? undefined : gpuWatch;
   if (verdict.type !== "failed") return verdict;
   const { exitCode, reason } = verdict;
-  const outage = await outageDuring(run, reason, mounts);
+  const outage = await outageDuring(run, verdict, mounts);
   if (outage !== undefined) {
     remark(`The job will run again, because ${outage}`);
     return { type: "lost", reason: `${outage} on its worker` };
   }
   const fault = machineFaultOf(reason, exitCode);
   watch?.failed(slots, fault !== undefined);
-  if (isOutOfGpuMemory(reason)) return failed(exitCode, `${memoryAdvice(spec, reason)} ${reason}`);
-  if (fault === undefined) return verdict;
+  // An error that a full GPU and a broken one share moves the job first.
+  const advised = isOutOfGpuMemory(reason) ? `${memoryAdvice(spec, reason)} ${reason}` : reason;
+  if (fault === undefined) return failed(exitCode, advised);
+  const final = failed(exitCode, `${advised} (for the worker's owner: ${fault.advice})`);
   if (spec.run === undefined || spec.run.number >= (spec.run.terms?.runs_max ?? RUNS_MAX)) {
-    return verdict;
+    return final;
   }
   if (hasMoved(spec.run)) {
-    if (watch === undefined) return verdict;
+    if (watch === undefined) return final;
     remark("The worker is testing whether this error is its own");
     if (!await watch.confirmFault(slots, spec.run.chosen_trainer)) {
       return failed(
         exitCode,
-        `${reason} (on a second attempt; the worker passed its self-test, so the job is not retried)`,
+        `${advised} (on a second attempt; the worker passed its self-test, so the job is not retried)`,
       );
     }
   }
@@ -76,7 +78,7 @@ export async function reviewRun(
 
 async function outageDuring(
   { spec, inputs }: EndedRun,
-  reason: string,
+  { reason, isUnreadable }: Extract<Verdict, { type: "failed" }>,
   mounts: Reviewer["mounts"],
 ): Promise<string | undefined> {
   const runsMax = Math.min(spec.run?.terms?.runs_max ?? RUNS_MAX, OUTAGE_RUNS_MAX);
@@ -84,7 +86,7 @@ async function outageDuring(
   const shared = (await inputs())?.files.map((file) => file.shared?.mount) ?? [];
   const hasVideos = spec.video_sources?.some(({ from }) => from === "mount") === true;
   const used = mounts.labels.filter((label) => hasVideos || shared.includes(label));
-  const wasCut = used.length > 0 && (DISCONNECTED.test(reason) || reason.includes(DISK_ERROR));
+  const wasCut = used.length > 0 && (DISCONNECTED.test(reason) || isUnreadable);
   return await mounts.outage(used) ?? (wasCut ? "a mount was disconnected" : undefined);
 }
 
@@ -94,7 +96,7 @@ function hasMoved({ terms, number, suspects }: RunOrder): boolean {
 }
 
 function memoryAdvice(spec: JobSpec, reason: string): string {
-  const size = reason.endsWith(AT_SMALLEST_BATCH) ? 1 : runnerJobOf(spec).batchSize?.();
+  const size = isAtSmallestBatch(reason) ? 1 : runnerJobOf(spec).batchSize?.();
   const larger = "a larger GPU with --min-gpu-memory";
   if (size === undefined) return `The GPU ran out of memory. Ask for ${larger}.`;
   const auto = spec.kind === "train" ? ", --batch-size auto" : "";

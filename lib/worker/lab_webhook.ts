@@ -124,7 +124,10 @@ export class LabWebhook {
 
   #messageAbout(jobId: JobId): EndMessage[] {
     const tasks = this.#parts.tasksOf(jobId);
-    const lastMs = tasks.reduce((last, task) => Math.max(last, lastEventMs(task)), 0);
+    const lastMs = tasks.reduce(
+      (last, task) => Math.max(last, lastEventMs(task), task.record.trouble?.at_ms ?? 0),
+      0,
+    );
     const share = systemClock.wallMs() - lastMs > NOTICE_MS ? undefined : shareOf(tasks);
     if (share === undefined) return [];
     const notice = noticeOf(share);

@@ -52,13 +52,14 @@ export class MaintenanceNote {
    */
   async watch(
     ended: AbortSignal,
-    changed: (reason: string | undefined) => void,
+    changed: (reason: string | undefined, hasNote: boolean) => void,
     otherReason?: () => Promise<string | undefined>,
   ): Promise<void> {
     let last: string | undefined;
     while (!ended.aborted) {
-      const reason = await this.#reasonOrFault() ?? await otherReason?.();
-      if (reason !== last) changed(reason);
+      const noted = await this.#reasonOrFault();
+      const reason = noted ?? await otherReason?.();
+      if (reason !== last) changed(reason, noted !== undefined);
       last = reason;
       await pause(POLL_MS, ended);
     }

@@ -9,15 +9,15 @@ import type { WorkerManager } from "../pool/slurm/worker_manager.ts";
 import { isTryingTrainer } from "../protocol/worker/fitness.ts";
 import { holdOn } from "../protocol/worker/hold.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
-import type { JobService } from "./jobs/job_service.ts";
 
 /** A worker that has registered with the server. */
 export interface ManagedParts {
   readonly peer: MeshPeer;
-  readonly jobService: JobService;
   /** The room's worker limit, if the server reports it. */
   readonly workersMax: number | undefined;
   describe(): void;
+  /** Stops accepting jobs, and shuts down when idle or after `limitMs`. */
+  drain(notice: string, limitMs: number): void;
 }
 
 /** Does nothing if the worker has no manager. */
@@ -41,8 +41,7 @@ export class Management {
   }
 
   /** Starts the manager, which runs until the worker stops. */
-  begin({ peer, jobService, workersMax = WORKERS_DEFAULT, describe }: ManagedParts): void {
-    const { resolve, reject } = this.#over;
+  begin({ peer, workersMax = WORKERS_DEFAULT, describe, drain }: ManagedParts): void {
     this.noteActivity();
     this.#running = this.#manager?.run({
       room() {
@@ -52,9 +51,9 @@ export class Management {
       idleMs: () => isOccupied(peer.view) ? 0 : systemClock.now() - this.#activeAt,
       describe,
       forget: (peerIds) => peer.forget(peerIds),
-      drain: (notice, limitMs) => void jobService.drain(notice, limitMs).then(resolve, reject),
+      drain,
     }, this.#ended.signal);
-    this.#running?.catch(reject);
+    this.#running?.catch(this.#over.reject);
   }
 
   /** Waits for the manager to finish, and rethrows its error. */

@@ -14,7 +14,8 @@ import { loadAutomerge } from "../net/room/automerge_module.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { MeshPeer } from "../net/room/mesh_peer.ts";
 import { systemClock } from "../os/clock.ts";
-import { UPGRADE_NOTICE, watchInstallation } from "../os/installation.ts";
+import { watchInstallation } from "../os/installation.ts";
+import { PLATFORM } from "../os/platform/platform.ts";
 import { selfCommand, selfFiles } from "../os/self_command.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
@@ -36,12 +37,13 @@ import { WorkerAccounting } from "./record/worker_accounting.ts";
 import { SUPERVISOR_PROGRAM } from "./trainer/supervisor_process.ts";
 import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
-import { describeWorker, type WorkerDynamicFacts, type WorkerFacts } from "./worker_description.ts";
+import { WorkerDeparture } from "./worker_departure.ts";
+import { describeWorker, type WorkerDynamicInfo, type WorkerInfo } from "./worker_description.ts";
 import { adoptOldFolder, holdWorkerFolder } from "./worker_folder.ts";
 import { WorkerSlots } from "./worker_slots.ts";
 
 /** A worker's startup settings. */
-export interface WorkerOptions extends WorkerFacts {
+export interface WorkerOptions extends WorkerInfo {
   readonly identity: PeerIdentity;
   readonly rtc: RtcChoice;
   /** The lab's webhook, if this worker posts to it. */
@@ -69,7 +71,8 @@ export interface WorkerOptions extends WorkerFacts {
   /** What happens to running jobs at shutdown. */
   readonly leaving: ShutdownPolicy;
   /**
-   * Starts a graceful shutdown: new jobs are refused, and running ones are handled per `leaving`.
+   * Starts a graceful shutdown: new jobs are refused, running ones are handled per `leaving`, and
+   * what it keeps is handed over.
    */
   readonly signal: AbortSignal;
   /** Forces the shutdown: running jobs are ended at once, and their clients are told. */
@@ -120,6 +123,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   });
   const executables = {
     ...options.executables,
+    hasUnlistedGpu: options.slots.some(({ device, memoryMb = 0 }) => !device && memoryMb > 0),
     self: selfCommand(),
     stageRunner: selfCommand(SUPERVISOR_PROGRAM),
   };
@@ -141,6 +145,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         sandbox: options.sandbox,
         bytecodeFolder: join(options.folder, "bytecode", versions.length > 1 ? version : ""),
         hasGpu: memoryMb > 0,
+        prediction: PLATFORM.forksTrainers ? selfTest.runner.trialPrediction : undefined,
         ended,
       });
     },
@@ -185,8 +190,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     delivered: (runId) => failover.delivered(runId),
     storedInput: (runId, entry) => failover.keeper.storedInput(runId, entry),
     keeper: () => failover.keeper,
-    queueObjection: (client, { job_id, spec }, slot) =>
-      books.objectionTo(client, spec) ?? peer.objectionTo(client, job_id, slot),
+    queueRefusal: (client, { job_id, spec }, slot) =>
+      books.refusalOf(client, spec) ?? peer.refusalOf(client, job_id, slot),
     status: (work) => {
       slots.work = work;
       publishWork(work);
@@ -214,15 +219,26 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     jobService,
     changed: () => describe(),
   });
+  const left = new AbortController();
+  const departure = new WorkerDeparture({
+    failover,
+    folder: options.folder,
+    log,
+    isBusy: () => slots.jobIds.length > 0,
+  });
+  const shutDown = (notice: string, policy: ShutdownPolicy) => {
+    const drained = jobService.drain(notice, policy.job === "ends" ? policy.drainMs : 0);
+    departure.shutDown(policy, drained, left.signal).then(over.resolve, over.reject);
+  };
   // Recover before joining the room, so that no recovered job's slot is leased to another.
   await jobService.recover();
   jobService.maintain(options.manager?.refusal, "pool");
   await slots.watch(() => [Deno.pid, ...jobService.pids]);
   // A recovered job needs its GPU to itself, so only idle slots are tested.
   const known = options.isTrainerTried ? trainerWatch?.testIdle() : undefined;
-  let hold: WorkerDynamicFacts["hold"];
+  let hold: WorkerDynamicInfo["hold"];
   let needsRestart = false;
-  const news = (): WorkerDynamicFacts => ({
+  const news = (): WorkerDynamicInfo => ({
     hold,
     needsRestart,
     tasks: failover.properties,
@@ -253,7 +269,9 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       tasks: failover,
       stepped: () => failover.keeper.stepped(),
       registered: (roomName, workersMax) => {
-        management.begin({ peer, jobService, workersMax, describe });
+        const drain = (notice: string, drainMs: number) =>
+          shutDown(notice, { job: "ends", drainMs });
+        management.begin({ peer, workersMax, describe, drain });
         const named = roomName === undefined ? {} : { room_name: roomName };
         const facts = { peer_id: peerId, room_id: room.roomId, ...named, rtc: backend.name };
         Promise.resolve(known).then(() => options.ready(facts));
@@ -293,23 +311,23 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     describe();
   });
   failover.watch(peer);
-  const left = new AbortController();
   let isInMaintenance = false;
   if (options.keepsStandbys) {
     jobService.keepStandbys(() => !isInMaintenance && !signal.aborted && !trainerWatch?.isInDoubt);
   }
-  const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason) => {
+  const watching = new MaintenanceNote(options.folder).watch(left.signal, (reason, hasNote) => {
     log.write("info", reason ?? "The worker is accepting jobs again", { event: "maintenance" });
     isInMaintenance = reason !== undefined;
-    needsRestart = reason === UPGRADE_NOTICE;
+    needsRestart = isInMaintenance && !hasNote;
     describe();
     jobService.maintain(reason);
+    departure.setDrained(hasNote);
   }, upgradeNotice);
+  const reporting = departure.report(left.signal);
   const { leaving, insistence } = options;
   const stop = () => {
     log.write("info", shutdownMessage(leaving, slots.jobIds));
-    const limitMs = leaving.job === "ends" ? leaving.drainMs : 0;
-    jobService.drain(shutdownNotice(leaving), limitMs).then(over.resolve, over.reject);
+    shutDown(shutdownNotice(leaving), leaving);
   };
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
@@ -321,6 +339,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     signal.removeEventListener("abort", stop);
     left.abort();
     await watching;
+    await reporting;
+    await departure.end();
     // Stop the jobs before leaving, so that their clients get the verdicts.
     const stays = leaving.job === "stays" && !insistence.aborted;
     await jobService.stop(stays ? "leave_job" : "end_job");

@@ -23,7 +23,7 @@ import type { Sandbox } from "./trainer/sandbox.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
 
 /** The facts that are constant while a worker runs. */
-export interface WorkerFacts {
+export interface WorkerInfo {
   readonly room: RoomAccess;
   /** Its display name. The peer ID is this name plus the key's digest. */
   readonly name: string;
@@ -44,7 +44,7 @@ export interface WorkerFacts {
 }
 
 /** The facts that change. */
-export interface WorkerDynamicFacts {
+export interface WorkerDynamicInfo {
   /** Properties that advertise its runs and the tasks that it keeps. */
   readonly tasks: Properties;
   /** The runs in its CPU slots. */
@@ -62,10 +62,10 @@ export interface WorkerDynamicFacts {
 
 /** Returns the metadata to publish to the room. */
 export function describeWorker(
-  facts: WorkerFacts,
+  facts: WorkerInfo,
   rtc: BackendName,
   { gpus, trainer, brokenTrainers = [], hold, needsRestart, tasks, cpuJobs = [] }:
-    WorkerDynamicFacts,
+    WorkerDynamicInfo,
 ): Metadata {
   const { name, tags, runners, mounts, executables, sandbox } = facts;
   const commands = Object.keys(executables.commands ?? {});

@@ -47,6 +47,12 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
   }
 }
 
+/** Returns whether a worker is running in that folder. */
+export async function isWorkerRunning(path: string): Promise<boolean> {
+  using lock = await tryLockFile(join(path, "lock"));
+  return lock === undefined;
+}
+
 /**
  * Moves the data that a worker stored under its protocol 1 id into its default folder, which the caller
  * holds. Overwrites nothing, and finishes at the next start if it is interrupted.

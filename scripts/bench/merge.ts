@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
+import { MERGE_PROGRAM } from "../../lib/sleap/runner/shard_command.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
@@ -25,17 +26,20 @@ export const bench: Bench = {
     stack.defer(() => Deno.remove(output, { recursive: true }));
     const each = Math.floor(frames / SHARDS);
     await pythonOutput(python, "-c", WRITE_SHARDS, output, `${SHARDS}`, `${each}`);
+    await Deno.writeTextFile(join(output, MERGE_PROGRAM.name), MERGE_PROGRAM.text);
     const job = { kind: "track", runner: "sleap-nn", run_name: "run", package: "video.mp4" };
     const spec = { ...job, models: ["model"] };
     const [stage] = runnerJobOf(shardParts(spec, SHARDS).at(-1)?.spec ?? spec).stages(
-      { inputOf: (path) => join(output, path), output, texts: "", names: "" },
+      { inputOf: (path) => join(output, path), output, texts: output, names: "" },
       {
         programs: { "sleap-nn": { path: "", python, version: "0.3.5" } },
         self: { executable: "", leading: [] },
       },
     );
-    const peakMb = async (program: string, ...args: string[]) =>
-      Number(await pythonOutput(python, "-c", program + REPORT_PEAK, ...args)) * 1_024 / 1e6;
+    const peakMb = async (program: string, ...args: string[]) => {
+      const printed = await pythonOutput(python, "-c", program + REPORT_PEAK, ...args);
+      return Number(printed.trim().split("\n").at(-1)) * 1_024 / 1e6;
+    };
     const [, program = "", ...args] = stage?.command.args ?? [];
     const since = performance.now();
     const mergeMb = await peakMb(program, ...args);

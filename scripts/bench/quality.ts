@@ -1,4 +1,4 @@
-/** Measures how many planted faults the quality table finds, and how many clean videos it flags. */
+/** Measures how many planted faults the quality table finds, and how many unspoiled videos it flags. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { z } from "zod";
 import { readQualityRecord } from "../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
 import { flagsText } from "../../lib/sleap/quality/quality_table.ts";
-import type { QualityFlagKind } from "../../lib/sleap/quality/video_quality.ts";
+import { isPictureFault, type QualityFlagKind } from "../../lib/sleap/quality/video_quality.ts";
 import { QUALITY_PROGRAM } from "../../lib/sleap/runner/quality_stage.ts";
 import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
@@ -24,24 +24,24 @@ const NAMED_BY: Readonly<Record<string, QualityFlagKind>> = {
   extra: "extra_animal",
   fragmented: "fragmented_tracks",
 };
-/** The model itself has failed on an unspoiled video if this share of frames is certainly wrong. */
-const WRONG_SHARE = 0.05;
+/** The rules that a study turns off if its animals may leave the arena. */
+const ABSENCE: readonly QualityFlagKind[] = ["no_animals", "lost_animal"];
 
 const videosSchema = z.array(z.object({
   seed: z.int(),
+  scene: z.string(),
   fault: z.string().nullable(),
   record: z.string(),
-  wrong: z.number(),
 }));
 
-/** A round is one study of five clean and three spoiled videos. Misjudged videos are listed. */
+/** A round is one study of five unspoiled and three spoiled videos. Misjudged videos are listed. */
 export const bench: Bench = {
   summary: "Faults that the quality table finds; needs SLEAP_PYTHON with sleap-nn",
-  rounds: 10,
+  rounds: 20,
   options: {
     source: { value: "NAME", summary: "generated (default), flies or robot" },
     assets: { value: "FOLDER", summary: "sleap-nn's tests/assets, for flies and robot" },
-    seed: { value: "N", summary: "The first seed (default: 100). Tune only on lower ones" },
+    seed: { value: "N", summary: "The first seed (default: 300). Tune only on lower ones" },
     keep: { value: "FOLDER", summary: "Keeps videos and predictions for the next run" },
   },
   async *run({ rounds, options }) {
@@ -54,7 +54,7 @@ export const bench: Bench = {
     if (!options.has("keep")) stack.defer(() => Deno.remove(parent, { recursive: true }));
     const folder = join(parent, source);
     await Deno.mkdir(folder, { recursive: true });
-    const [seed = "100", assets = ""] = [options.get("seed"), options.get("assets")];
+    const [seed = "300", assets = ""] = [options.get("seed"), options.get("assets")];
     await pythonOutput(
       python,
       STUDIES,
@@ -72,10 +72,10 @@ export const bench: Bench = {
       spoiled: 0,
       found: 0,
       named: 0,
-      clean: 0,
+      unspoiled: 0,
       flagged: 0,
-      mispredicted: 0,
-      mispredicted_flagged: 0,
+      flagged_with_all_rules: 0,
+      blank_or_frozen: 0,
     };
     for (const videos of Map.groupBy(all, ({ seed }) => seed).values()) {
       const inputs = await Promise.all(videos.map(async ({ record }) => {
@@ -91,8 +91,9 @@ export const bench: Bench = {
           hasFailed,
         };
       }));
-      const rows = assessQuality(inputs);
-      for (const [at, { fault, record, wrong }] of videos.entries()) {
+      const rows = assessQuality(inputs, videos[0]?.scene === "empty" ? ABSENCE : []);
+      const withAllRules = assessQuality(inputs);
+      for (const [at, { scene, fault, record }] of videos.entries()) {
         const flags = rows[at]?.flags ?? [];
         const isFlagged = Number(flags.length > 0);
         const isNamed = flags.some(({ kind }) => kind === NAMED_BY[fault ?? ""]);
@@ -100,21 +101,14 @@ export const bench: Bench = {
           total.spoiled++;
           total.found += isFlagged;
           total.named += Number(isNamed);
-        } else if (wrong >= WRONG_SHARE) {
-          total.mispredicted++;
-          total.mispredicted_flagged += isFlagged;
         } else {
-          total.clean++;
+          total.unspoiled++;
           total.flagged += isFlagged;
+          total.flagged_with_all_rules += Number(withAllRules[at]?.flags.length !== 0);
+          total.blank_or_frozen += Number(flags.some(isPictureFault));
         }
         if (fault === null ? isFlagged : !isNamed) {
-          const share = wrong.toFixed(2);
-          yield {
-            video: record,
-            fault: fault ?? "none",
-            wrong: share,
-            flags: flagsText(flags),
-          };
+          yield { video: record, scene, fault: fault ?? "none", flags: flagsText(flags) };
         }
       }
     }

@@ -5,7 +5,8 @@ Arguments: SOURCE FIRST_SEED COUNT FOLDER PROGRAM [ASSETS]
 SOURCE is `generated`, or `flies` or `robot`, which are clips of the recordings in ASSETS, the
 folder `tests/assets` of sleap-nn. The robot is predicted with sleap-nn's test model. Its fly models
 saw one frame and miscount in every clip, so one is trained here. PROGRAM is the worker's measuring
-program. Videos, models and predictions in FOLDER are reused. Writes FOLDER/studies.json.
+program. Each generated study shows one of SCENES, which are no faults. Videos, models and
+predictions in FOLDER are reused. Writes FOLDER/studies.json.
 """
 
 import contextlib
@@ -27,9 +28,10 @@ from exact_frames import predict_exactly, run_sleap_nn
 CLEAN, SPOILED = 5, 3
 SIZE, FRAMES = 96, 120
 # Seeds from here on are for reporting. They use the second half of a recording.
-REPORTING_SEED = 100
+REPORTING_SEED = 300
 PICTURE_FAULTS = ["truncated", "blank", "frozen", "dim", "blurred"]
-FAULTS = [*PICTURE_FAULTS, "lost", "extra", "fragmented"]
+ANIMAL_FAULTS = ["lost", "extra", "fragmented"]
+SCENES = ["day", "night", "sleep", "sleep at night", "empty"]
 # The recording, its animals, the frames of a clip, and an animal's radius.
 RECORDINGS = {"flies": ("centered_pair_small", 2, 60, 62), "robot": ("small_robot", 1, 40, 0)}
 CODECS = [("mp4", "libx264"), ("mp4", "libx264"), ("mkv", "libx264"), ("avi", "mpeg4")]
@@ -62,16 +64,41 @@ def walk(rng: Any, length: int) -> Any:
     return np.array(poses)
 
 
-def film(rng: Any, poses: Any) -> Any:
-    """Draws the poses on an uneven floor, with a camera's gain and noise."""
+def act(rng: Any, scene: str, length: int) -> Any:
+    """Returns poses. The animals sleep, or are away, for 30% to 70% of the frames, or for all."""
+    poses, pause = walk(rng, length), int(length * rng.uniform(0.3, 0.7))
+    pause = length if rng.random() < 0.15 else pause
+    start = rng.choice([0, length - pause, *rng.integers(length - pause + 1, size=2)])
+    if "sleep" in scene:
+        moments = np.arange(length)
+        return poses[moments - (moments - start).clip(0, pause)]
+    if scene == "empty":
+        poses[start : start + pause] = -SIZE
+    return poses
+
+
+def film(rng: Any, poses: Any, scene: str) -> Any:
+    """Draws the poses with a camera's gain and noise. An empty arena has a featureless floor."""
     y, x = np.mgrid[:SIZE, :SIZE]
-    images = np.tile(30 + 8 * np.sin(x / 17 + rng.uniform(0, 6)) * np.cos(y / 23), (len(poses), 1, 1))
+    relief = (scene != "empty") * 8 * np.sin(x / 17 + rng.uniform(0, 6)) * np.cos(y / 23)
+    images = np.tile(30 + relief, (len(poses), 1, 1))
     for image, animals in zip(images, poses):
         for head, tail in animals:
             for (column, row), level in ((head, 170), ((head + tail) / 2, 60), (tail, 80)):
                 image += level * np.exp(-((x - column) ** 2 + (y - row) ** 2) / 12)
-    noise = rng.normal(0, rng.uniform(0.5, 4), images.shape)
+    # The codec removes weak noise, so that the frames of a sleeping animal are identical.
+    noise = rng.normal(0, rng.uniform(0, 1.5) if "sleep" in scene else rng.uniform(0.5, 4), images.shape)
     return (images * rng.uniform(0.88, 1.12) + noise).clip(0, 255).astype(np.uint8)[..., None]
+
+
+def switch_lights(rng: Any, images: Any) -> Any:
+    """Gives the day bright walls, and dims the first or last 30% to 70% of the frames."""
+    is_night = np.arange(len(images)) < len(images) * rng.uniform(0.3, 0.7)
+    is_night = is_night[:: rng.choice([1, -1])]
+    is_wall = np.pad(np.zeros((SIZE - 8, SIZE - 8), bool), 4, constant_values=True)
+    night = (images * rng.uniform(0.3, 0.6)).round().astype(np.uint8)
+    day = np.where(is_wall[..., None], 230, images).astype(np.uint8)
+    return np.where(is_night[:, None, None, None], night, day)
 
 
 def encode(rng: Any, images: Any, stem: Path) -> Path:
@@ -91,7 +118,10 @@ def encode(rng: Any, images: Any, stem: Path) -> Path:
 
 def drawn_examples(rng: Any) -> tuple[Any, Any]:
     poses = walk(rng, 4_000)[::20]
-    return np.concatenate([film(rng, part) for part in np.split(poses, 20)]), poses
+    scenes = list(itertools.islice(itertools.cycle(SCENES), 20))
+    clips = [film(rng, part, scene) for part, scene in zip(np.split(poses, 20), scenes)]
+    lit = [switch_lights(rng, clip) if "night" in scene else clip for clip, scene in zip(clips, scenes)]
+    return np.concatenate(lit), poses
 
 
 def fly_poses(image: Any) -> Any:
@@ -132,7 +162,7 @@ def train(folder: Path, recording: Any = None) -> Path:
         labels = folder / "training.pkg.slp"
         sio.Labels(frames).save(str(labels), embed="user")
         config = CONFIG.replace("SCALE", str(SIZE / images.shape[1]))
-        config = config.replace("EPOCHS", "4" if recording is None else "8")
+        config = config.replace("EPOCHS", "14" if recording is None else "8")
         config = config.replace("LABELS", str(labels)).replace("FOLDER", str(folder))
         (folder / "model.yaml").write_text(config)
         run_sleap_nn(["train", "--config-name", "model.yaml", "--config-dir", str(folder)])
@@ -165,7 +195,7 @@ def plant(rng: Any, fault: str, images: Any, radius: int) -> Any:
         sigma = images.shape[1] * rng.uniform(0.015, 0.03) + 1
         images = np.array([cv2.GaussianBlur(one, (0, 0), sigma) for one in images]).reshape(images.shape)
     center, floor = None, np.median(images)
-    for at, image in enumerate(images if fault in ("lost", "extra", "fragmented") else []):
+    for at, image in enumerate(images if fault in ANIMAL_FAULTS else []):
         mask, center = animal_mask(image, radius, center)
         is_inside = start <= at < start + length
         # sleap-nn's tracker forgets an animal after five frames.
@@ -175,16 +205,6 @@ def plant(rng: Any, fault: str, images: Any, radius: int) -> Any:
             corner = np.array([radius, radius])
             image += np.roll(mask * (image - floor), corner - center, axis=(0, 1))
     return images.clip(0, 255).astype(np.uint8)
-
-
-def wrong_frames(labels: Any, animals: int) -> list[bool]:
-    """A frame is certainly wrong with another number of animals, or one that spans a third of it."""
-    longest = max(labels.video.shape[1:3]) / 3
-    return [
-        len(frame) != animals
-        or any(np.linalg.norm(np.ptp(one.numpy(), axis=0)) > longest for one in frame)
-        for frame in labels
-    ]
 
 
 def main(source: str, first: str, count: str, path: str, program: str, assets: str = "") -> None:
@@ -198,7 +218,6 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
         halves = np.array_split(recording, 2)
         test_model = Path(assets, "model_ckpts", "minimal_instance_single_instance")
         model = train(folder, halves[0]) if source == "flies" else test_model
-    faults = FAULTS if radius else PICTURE_FAULTS
     options = ["--model_paths", str(model), *(["--tracking"] if animals > 1 else [])]
     (folder / "names.json").write_text("[]")
     order = json.dumps({"range": [0, None], "keeps_empty_frames": True})
@@ -206,26 +225,31 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
     seeds = range(int(first), int(first) + int(count))
     for seed, number in itertools.product(seeds, range(CLEAN + SPOILED)):
         rng, stem = np.random.default_rng([seed, number]), folder / f"{source}-{seed}-{number}"
-        fault = faults[(seed * SPOILED + number) % len(faults)] if number < SPOILED else None
+        scene = SCENES[seed % len(SCENES)] if source == "generated" else "day"
+        # An animal that is missing is no fault in an arena that it may leave.
+        faults = PICTURE_FAULTS + (ANIMAL_FAULTS if radius and scene != "empty" else [])
+        turn = seed // len(SCENES) + seed
+        fault = faults[(turn * SPOILED + number) % len(faults)] if number < SPOILED else None
         predictions, record = Path(f"{stem}.slp"), Path(f"{stem}.json")
         if not predictions.exists():
             if source == "generated":
-                images = film(rng, walk(rng, length + rng.integers(-5, 6)))
+                images = film(rng, act(rng, scene, length + rng.integers(-5, 6)), scene)
             else:
                 half = halves[seed >= REPORTING_SEED]
                 images = half[(start := rng.integers(len(half) - length)) : start + length]
-            video = encode(rng, plant(rng, fault, images, radius) if fault else images, stem)
+            images = plant(rng, fault, images, radius) if fault in ANIMAL_FAULTS else images
+            images = switch_lights(rng, images) if "night" in scene else images
+            images = plant(rng, fault, images, radius) if fault in PICTURE_FAULTS else images
+            video = encode(rng, images, stem)
             if fault == "truncated":
                 os.truncate(video, int(video.stat().st_size * rng.uniform(0.6, 0.95)))
             # A video that cannot be opened has no predictions, which the table flags too.
             with contextlib.suppress(Exception, SystemExit):
                 predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
-        wrong = [True]
         if predictions.exists():
             sys.argv = ["-c", order, "", str(predictions), str(folder / "names.json"), str(record)]
             exec(program, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
-            wrong = wrong_frames(sio.load_slp(str(predictions), open_videos=False), animals)
-        videos.append({"seed": seed, "fault": fault, "record": record.name, "wrong": np.mean(wrong)})
+        videos.append({"seed": seed, "scene": scene, "fault": fault, "record": record.name})
     (folder / "studies.json").write_text(json.dumps(videos))
 
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { V8_FLAGS } from "../../lib/base/v8_flags.ts";
-import { CHURN_PERCENT, runLoad } from "../../lib/cli/load/server_load.ts";
+import { CHURN_PERCENT, runLoad } from "../../lib/load/server_load.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import type { Bench } from "./bench.ts";
@@ -23,11 +23,13 @@ export const bench: Bench = {
     rooms: { value: "N", summary: "Rooms (100 if left out)" },
     workers: { value: "N", summary: "Workers in each (10 if left out)" },
     seconds: { value: "S", summary: "How long they talk (30 if left out)" },
+    rate: { value: "N", summary: "Messages per second in total (default: one per worker)" },
   },
   async *run({ rounds, options }) {
     const rooms = countOf(options.get("rooms") ?? "100", 1_000);
     const workers = countOf(options.get("workers") ?? "10", 10);
     const seconds = countOf(options.get("seconds") ?? "30", 3_600);
+    const rate = countOf(options.get("rate") ?? String(rooms * workers), 1_000_000);
     for (let round = 0; round < rounds; round++) {
       const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
       const server = new Program({
@@ -38,23 +40,30 @@ export const bench: Bench = {
       });
       try {
         const ready = await server.line(({ event }) => event === "ready", "ready", START_MS_MAX);
+        const cores = { server_cores: 0, generator_cores: 0 };
+        const onExchange = () => {
+          const [ofServer, ofGenerator] = [coreMeter(server.pid), coreMeter(Deno.pid)];
+          return {
+            [Symbol.dispose]: () => {
+              cores.server_cores = ofServer();
+              cores.generator_cores = ofGenerator();
+            },
+          };
+        };
         const load = {
           server: String(ready["url"]),
           rooms,
           workers,
           seconds,
           churnPercent: CHURN_PERCENT,
+          messagesPerSecond: rate,
+          onExchange,
           onMemory: () => {},
           signal: new AbortController().signal,
           log: SILENT_LOG,
         };
-        const pids = [server.pid, Deno.pid];
-        const [startedAt, before] = [performance.now(), pids.map(processorMs)];
-        const { numbers } = await runLoad(load);
-        const [server_cores = 0, generator_cores = 0] = pids.map((pid, at) =>
-          rounded((processorMs(pid) - (before[at] ?? 0)) / (performance.now() - startedAt))
-        );
-        yield { rooms, workers, seconds, ...numbers, server_cores, generator_cores };
+        const { numbers, errorCounts } = await runLoad(load);
+        yield { rooms, workers, seconds, rate, ...numbers, ...errorCounts, ...cores };
       } finally {
         await server.end();
         await Deno.remove(folder, { recursive: true });
@@ -62,6 +71,12 @@ export const bench: Bench = {
     }
   },
 };
+
+/** Returns a function that gives the cores that a process has used since this call, on average. */
+function coreMeter(pid: number): () => number {
+  const [startedAt, beforeMs] = [performance.now(), processorMs(pid)];
+  return () => rounded((processorMs(pid) - beforeMs) / (performance.now() - startedAt));
+}
 
 function countOf(text: string, max: number): number {
   return z.coerce.number().int().min(1).max(max).parse(text);

@@ -53,16 +53,28 @@ def shape(objects: list[Json]) -> dict[str, set[str]]:
     return types
 
 
-def differences(before: Answer, now: Answer | None) -> list[str]:
-    """How an answer (code, JSON objects) differs from the old one in ways that a program would notice."""
+def outline(answer: Answer) -> Json:
+    """The part of an answer that is compared. It holds no IDs or secrets, so it can be recorded."""
+    code, objects = answer
+    return {
+        "code": code,
+        "events": sorted({each.get("event", "") for each in objects}),
+        "types": {path: sorted(kinds) for path, kinds in sorted(shape(objects).items())},
+    }
+
+
+def differences(before: Json, now: Answer | None) -> list[str]:
+    """How an answer differs from the outline of an old one, in ways that a program would notice."""
     assert now, "the tour of the new version did not get this far"
-    if before[0] != now[0]:
-        return [f"code was {before[0]}, is {now[0]} {json.dumps(now[1][-1:])[:200]}"]
+    if before["code"] != now[0]:
+        return [f"code was {before['code']}, is {now[0]} {json.dumps(now[1][-1:])[:200]}"]
+    old = {path: set(kinds) for path, kinds in before["types"].items()}
     # An object that had no event may gain one.
-    events = {each.get("event") for each in before[1]}
-    old, new = (
-        shape(before[1]),
-        shape([each if each.get("event") in events else {**each, "event": ""} for each in now[1]]),
+    new = shape(
+        [
+            each if each.get("event") in before["events"] else {**each, "event": ""}
+            for each in now[1]
+        ]
     )
     faults = []
     lost: tuple[str, ...] = ()

@@ -1,10 +1,8 @@
-"""Runs each scenario on the old release and on rooms with the new one, and compares the two."""
+"""Runs each scenario on each old release and on rooms with the new one, and compares the two."""
 
 from __future__ import annotations
 
-import hashlib
-import json
-import os
+import itertools
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
@@ -12,34 +10,66 @@ from typing import NamedTuple
 
 import scenarios
 from job_room import JobRoom, Versions
-from machines import ROOT
-from release import Version
+from machines import Json, wait_for
+from recording import SCRIPTS
+from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
+from stored_data import STAND_INS, InstalledRoom, stored
 from transcript import Entry, Transcript, entry_changes
-from verdict import FAULTS, check, fault_text
+from verdict import FAULTS, fault_text
 
 Scenario = Callable[[JobRoom], None]
 
-RECORDINGS = FIXTURES / "release_answers"
 SCENARIO_SCRIPTS = "job_room.py", "machines.py", "scenarios.py", "stand_in.py", "transcript.py"
+SCENARIO_SOURCES = (
+    *(SCRIPTS / name for name in SCENARIO_SCRIPTS),
+    *sorted(path for path in PROGRAMS.iterdir() if path.is_file()),
+    *(FIXTURES / name for name in INPUTS),
+)
 # A room is idle about half of the time, so this many fill two cores.
 ROOMS_AT_ONCE = 4
 
 
 class Group(NamedTuple):
-    """`needs` are commands with flags, or files. `rooms` are the versions of laptop, a and b."""
+    """`needs` are commands with flags, or files. `rooms` are the versions of laptop, a and b.
+
+    `sources` are further files on which the answers depend.
+    """
 
     scenario: Scenario
     needs: tuple[str, ...]
     rooms: tuple[str, ...] = ("new new new",)
     gpus: int = 1
+    room_type: type[JobRoom] = JobRoom
+    sources: tuple[Path, ...] = ()
+
+
+class RequeuingRoom(JobRoom):
+    """Restarted workers queue their stored jobs again. Until then, those have no position."""
+
+    def upgrade(self) -> None:
+        super().upgrade()
+        queued = [each.job for each in self._projects if each.name.startswith("queued ")]
+        wait_for(
+            "the stored jobs to be queued again",
+            lambda: all(self.laptop.ask("why", job)["position"] is not None for job in queued),
+        )
 
 
 SPLIT_JOBS = ("track --shards --after", "train --sweep --sequential")
 # The slowest come first.
 GROUPS = {
     "detached": Group(scenarios.detached, (*SPLIT_JOBS, "logs")),
-    "upgraded": Group(scenarios.upgraded, SPLIT_JOBS, ("old old old",), gpus=4),
+    "upgraded": Group(
+        scenarios.upgraded, SPLIT_JOBS, ("old old old",), gpus=4, room_type=RequeuingRoom
+    ),
+    "stored": Group(
+        stored,
+        ("models", "trainer", "top --share", "track --watch"),
+        ("old old old",),
+        room_type=InstalledRoom,
+        sources=(SCRIPTS / "stored_data.py", *sorted(STAND_INS.glob("*.*"))),
+    ),
     "typescript": Group(scenarios.typescript_api, ("mod.ts",)),
     "cancelled": Group(scenarios.cancelled, (*SPLIT_JOBS, "rerun")),
     "followed": Group(scenarios.followed, SPLIT_JOBS),
@@ -70,78 +100,71 @@ def play(group: Group, room: JobRoom) -> Outcome:
     return Outcome(room.transcript(), faults)
 
 
-def scenario_digest() -> str:
-    """The release's answers depend on nothing but its commit, the scenarios and their inputs."""
-    here = Path(__file__).parent
-    scripts = [here / name for name in SCENARIO_SCRIPTS]
-    programs = sorted(path for path in PROGRAMS.iterdir() if path.is_file())
-    digest = hashlib.sha256()
-    for path in [*scripts, *programs, *(FIXTURES / name for name in INPUTS)]:
-        digest.update(path.read_bytes())
-    return digest.hexdigest()
-
-
-def reference(group: Group, baseline: Version, folder: Path, is_cached: bool) -> Outcome:
+def reference(group: Group, old: Release) -> Outcome:
     """Returns the scenario's outcome in a room of the old release, and records it if it is new."""
-    name, digest = group.scenario.__name__, scenario_digest()
-    file = folder / f"{name}.json"
-    saved = json.loads(file.read_text()) if is_cached and file.exists() else {}
-    if saved.get("scenarios") == digest:
-        return Outcome({title: Entry(*entry) for title, entry in saved["steps"].items()}, [])
-    outcome = play(group, JobRoom(f"{name}-old", Versions.all(baseline), baseline, baseline))
+    name = group.scenario.__name__
+    recording = old.recording(name, (*SCENARIO_SOURCES, *group.sources))
+    if (steps := recording.read()) is not None:
+        return Outcome({title: Entry(*entry) for title, entry in steps.items()}, [])
+    outcome = play(group, group.room_type(f"{name}-{old.name}", Versions.all(old), old, old))
     if not outcome.faults:
-        folder.mkdir(parents=True, exist_ok=True)
-        partial = file.with_suffix(f".{os.getpid()}")
-        steps = ",\n".join(
-            f"{json.dumps(title)}: {json.dumps(entry)}"
-            for title, entry in outcome.transcript.items()
-        )
-        partial.write_text(f'{{"scenarios": "{digest}", "steps": {{\n{steps}\n}}}}\n')
-        partial.replace(file)
-        print(f"       (recorded {file.relative_to(ROOT)})")
+        recording.write(outcome.transcript)
     return outcome
 
 
-def compare(title: str, old: Outcome, new: Outcome) -> None:
-    if not check(f"{title}: the old release runs the scenario", lambda: old.faults):
+def with_model_streams(entry: Entry) -> Entry:
+    """The models of a pair or sweep train at the same time, so each gets a stream as a video does."""
+
+    def in_stream(each: Json) -> Json:
+        if each.get("type", each.get("event")) != "model":
+            return each
+        return {**each, "video": f"{each.get('video', '')} model {each.get('index')}"}
+
+    return Entry(entry.code, list(map(in_stream, entry.objects)))
+
+
+def step_changes(old: Entry, new: Entry | None) -> list[str]:
+    return entry_changes(with_model_streams(old), with_model_streams(new) if new else None)
+
+
+def compare(release: Release, title: str, old: Outcome, new: Outcome) -> None:
+    if not release.check(f"{title}: the old release runs the scenario", lambda: old.faults):
         return
-    is_whole = check(f"{title}: the scenario runs to its end", lambda: new.faults)
+    is_whole = release.check(f"{title}: the scenario runs to its end", lambda: new.faults)
     for step, entry in old.transcript.items():
         if is_whole or step in new.transcript:
-            check(f"{title}: {step}", entry_changes, entry, new.transcript.get(step))
+            release.check(f"{title}: {step}", step_changes, entry, new.transcript.get(step))
 
 
-def has(version: Version, need: str) -> bool:
-    return (version.tree / need).is_file() or version.has(*need.split())
+def has(release: Release, need: str) -> bool:
+    return (release.tree / need).is_file() or release.has(*need.split())
 
 
-def job_checks(
-    names: list[str], baseline: Version, current: Version, commit: str, is_cached: bool
-) -> None:
-    versions, folder = {"old": baseline, "new": current}, RECORDINGS / commit[:8]
-    references: dict[Scenario, Future[Outcome]] = {}
-    comparisons: list[tuple[str, Future[Outcome], Future[Outcome]]] = []
+def job_checks(names: list[str], releases: list[Release], current: Version) -> None:
+    references: dict[tuple[Scenario, Release], Future[Outcome]] = {}
+    # A room without an old machine is the same for all releases, so it is played once.
+    plays: dict[tuple[Scenario, Versions], Future[Outcome]] = {}
+    comparisons: list[tuple[Release, str, Future[Outcome], Future[Outcome]]] = []
     with ThreadPoolExecutor(ROOMS_AT_ONCE) as pool:
-        for name in names:
-            group = GROUPS[name]
-            if lacking := [need for need in group.needs if not has(baseline, need)]:
-                print(f"skip   {name}: the old release has no `{lacking[0]}`")
+        for name, old in itertools.product(names, releases):
+            group, versions = GROUPS[name], {"old": old, "new": current}
+            scenario = group.scenario
+            if lacking := [need for need in group.needs if not has(old, need)]:
+                print(f"skip   {old.name} {name}: the old release has no `{lacking[0]}`")
                 continue
-            if group.scenario not in references:
-                references[group.scenario] = pool.submit(
-                    reference, group, baseline, folder, is_cached
-                )
-            for index, machines in enumerate(group.rooms):
+            if (scenario, old) not in references:
+                references[scenario, old] = pool.submit(reference, group, old)
+            for machines in group.rooms:
                 laptop, a, b = machines.split()
                 mix = Versions(versions[laptop], versions[a], versions[b])
-                room = JobRoom(f"{name}-new{index}", mix, baseline, current)
+                if (scenario, mix) not in plays:
+                    room = group.room_type(f"{name}-{len(plays)}", mix, old, current)
+                    plays[scenario, mix] = pool.submit(play, group, room)
                 title = (
                     f"{name} ({laptop} laptop, {a} and {b} worker)"
                     if len(group.rooms) > 1
                     else name
                 )
-                comparisons.append(
-                    (title, references[group.scenario], pool.submit(play, group, room))
-                )
-        for title, old, new in comparisons:
-            compare(title, old.result(), new.result())
+                comparisons.append((old, title, references[scenario, old], plays[scenario, mix]))
+        for old, title, before, now in comparisons:
+            compare(old, title, before.result(), now.result())

@@ -10,12 +10,13 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from comparison import Answer
+from comparison import Answer, outline
 from machines import ROOT, TEMP, Json, Machine, Process
-from release import Version
+from release import Release, Version
 
 LABELS = ROOT / "tests/fixtures/one_frame.pkg.slp"
 CONFIG = str(ROOT / "tests/fixtures/sleap-nn-0.0.2/centroid-initial_config.yaml")
+PLACES = "paths of results"
 DEMO = ["train", "fly.pkg.slp", "--runner", "demo", "--epochs", "2"]
 # A sleap-nn that trains until it is stopped.
 TRAINER = """#!/bin/bash
@@ -40,10 +41,16 @@ mounts = [{{ label = "lab", path = "{mount}" }}]
 
 
 class Lab:
-    def __init__(self, version: Version, baseline: Version) -> None:
-        self.name, self.version, self.baseline = version.name, version, baseline
+    """If its answers are recorded, a lab runs only the commands that store something."""
+
+    def __init__(self, version: Version, is_recorded: bool = False) -> None:
+        self.name, self.version, self._is_recorded = version.name, version, is_recorded
         self.invite, self.url = "", ":0"
         self.answers: dict[str, Answer] = {}
+        self.names: dict[str, list[str]] = {}
+
+    def outlines(self) -> Json:
+        return {**{title: outline(each) for title, each in self.answers.items()}, **self.names}
 
     def machine(
         self,
@@ -71,7 +78,8 @@ class Lab:
         (machine.home / "sleap-rtc.toml").write_text(
             WORKER_SETTINGS.format(name=name, trainer=TEMP / "bin/sleap-nn", mount=TEMP / "mount")
         )
-        flags = {"--no-direct", "--untried"} & set((version or self.version).terms("worker"))
+        has = (version or self.version).has
+        flags = [flag for flag in ("--no-direct", "--untried") if has("worker", flag)]
         self.worker = machine.serve("worker", "--runner", "demo", "--runner", "sleap-nn", *flags)
 
     def http(self, path: str, body: Json | None = None, bearer: str | None = None) -> Answer:
@@ -96,14 +104,19 @@ class Lab:
         return process.last
 
     def step(self, machine: Machine, *args: str, title: str = "", fails: bool = False) -> Json:
-        """Runs a command, if the old version has it."""
-        if args[0] not in self.baseline.commands:
+        """Runs a command, if this version has it."""
+        if not self.version.has(args[0]):
             return {}
-        process = machine.run(*args, *{"--json"} & set(self.baseline.terms(args[0])))
-        assert self.version is not self.baseline or fails or process.code == 0, (
+        process = machine.run(*args, *["--json"] * self.version.has(args[0], "--json"))
+        assert not isinstance(self.version, Release) or fails or process.code == 0, (
             f"{title or args[0]}: {process.complaint()}"
         )
         return self.note(title or args[0], process)
+
+    def query(self, machine: Machine, *args: str, title: str = "", fails: bool = False) -> None:
+        """Runs a command that stores nothing."""
+        if not self._is_recorded:
+            self.step(machine, *args, title=title, fails=fails)
 
     def route(
         self, path: str, body: Json | None = None, bearer: str | None = None, title: str = ""
@@ -115,7 +128,7 @@ class Lab:
         return answer[1][0]
 
     def tour(self) -> None:
-        step, route = self.step, self.route
+        step, query, route = self.step, self.query, self.route
         self.start_server()
         self.note("signal", self.server)
         create = ["create-room", "--server", self.url, "--name", "Lab", "--ttl", "30d"]
@@ -124,7 +137,7 @@ class Lab:
         self.start_worker()
         self.worker_id = self.note("worker", self.worker)["peer_id"]
         owner, laptop = self.machine("owner"), self.machine("laptop")
-        step(laptop, "version")
+        query(laptop, "version")
         step(owner, "extend-room", "--by", "1d")
         self.ann = step(owner, "invite", "--for", "ann", "--uses", "2").get("invite")
         self.ben = step(owner, "invite", "--for", "ben").get("invite")
@@ -137,8 +150,8 @@ class Lab:
             "--min-gpu-memory",
             "8000",
         )
-        step(laptop, "top", "--once")
-        step(laptop, *DEMO, "--dry-run", title="train --dry-run")
+        query(laptop, "top", "--once")
+        query(laptop, *DEMO, "--dry-run", title="train --dry-run")
         self.job = step(laptop, *DEMO, "--output", "model")["job"]["id"]
         step(
             laptop,
@@ -154,7 +167,7 @@ class Lab:
         step(laptop, "follow", self.job, "--from-start", "--output", "followed")
         step(laptop, "results", self.job, "--output", "copy")
         placed = Path(laptop.ask(*DEMO, "--run-name", "named")["job"]["folder"])
-        self.places = [
+        self.names[PLACES] = [
             re.sub(r"job-\w+|\d{6,}", "*", str(path.relative_to(laptop.home)))
             for path in [*placed.rglob("*"), *(laptop.home / "predicted").rglob("*")]
             if path.is_file()
@@ -166,13 +179,15 @@ class Lab:
         running_id = running.event("started")["job_id"]
         waiting = laptop.start(*DEMO, "--output", "never", "--json")
         waiting_id = waiting.event("waiting")["job_id"]
-        step(laptop, *DEMO, "--no-wait", title="train --no-wait when no worker is free", fails=True)
-        step(laptop, "jobs")
-        step(laptop, "why", waiting_id)
+        query(
+            laptop, *DEMO, "--no-wait", title="train --no-wait when no worker is free", fails=True
+        )
+        query(laptop, "jobs")
+        query(laptop, "why", waiting_id)
         self.note("train when terminated in the queue", waiting.stop())
         step(laptop, "cancel", running_id)
         self.note("train when cancelled", running.wait())
-        if "--detach" in self.baseline.terms("train"):
+        if self.version.has("train", "--detach"):
             detached = step(
                 laptop,
                 "train",
@@ -187,17 +202,19 @@ class Lab:
         step(laptop, "hold", "box", "--for", "1h")
         step(laptop, "hold", "box", "--end", title="hold --end")
         self.limits = step(owner, "limits", "ann", "--high", "7")
-        step(laptop, "usage")
+        query(laptop, "usage")
         self.history = step(laptop, "history")
         self.members = step(owner, "room", "members", title="room members")
         step(self.machine("box"), "drain", "--end")
-        step(laptop, "train", "missing.slp", "--runner", "demo", title="a missing file", fails=True)
-        step(laptop, "discover", "--zzzzzz", title="an unknown flag", fails=True)
-        step(laptop, "results", "job-aaaaaaaaaaaa", title="an unknown job", fails=True)
+        query(
+            laptop, "train", "missing.slp", "--runner", "demo", title="a missing file", fails=True
+        )
+        query(laptop, "discover", "--zzzzzz", title="an unknown flag", fails=True)
+        query(laptop, "results", "job-aaaaaaaaaaaa", title="an unknown job", fails=True)
         with socket.socket() as silent:
             silent.bind(("127.0.0.1", 0))
-            step(
-                self.version.bare,
+            query(
+                self.machine("roomless", invite=""),
                 "create-room",
                 "--server",
                 f"http://127.0.0.1:{silent.getsockname()[1]}",
@@ -210,13 +227,13 @@ class Lab:
             "SLEAP_RTC_ROOM_TOKEN": room["token"],
             "SLEAP_RTC_ROOM_SECRET": room["secret"],
         }
-        step(
+        query(
             self.machine("parts", invite="", env=parts),
             *DEMO,
             "--dry-run",
             title="a room given by id, token and secret",
         )
-        step(
+        query(
             self.machine("parts", invite="", env={**parts, "SLEAP_RTC_ROOM_TOKEN": "a" * 26}),
             "discover",
             title="a wrong token",
@@ -241,7 +258,9 @@ class Lab:
         )
         route("/delete-peers-and-room", {"room_id": spare["room_id"]}, spare["token"])
         paths = self.http("/openapi.json")[1][0]["paths"]
-        self.routes = [f"{method.upper()} {path}" for path in paths for method in paths[path]]
-        self.metrics = re.findall(
+        self.names["HTTP routes in /openapi.json"] = [
+            f"{method.upper()} {path}" for path in paths for method in paths[path]
+        ]
+        self.names["names of metrics"] = re.findall(
             r"^# TYPE (\S+)", self.http("/metrics")[1][0]["text"], re.MULTILINE
         )

@@ -81,13 +81,15 @@ export const ASSETS: readonly string[] = Object.values(BUNDLED);
  * Fills `folder` with the program for `targets`. Its entry point is `main.js`.
  *
  * @param root The folder of `main.ts`.
+ * @param hasSourceMaps Whether to add a `.js.map` to each script. The scripts stay the same.
  */
 export async function stage(
   targets: readonly Target[],
   folder: string,
   root: string,
+  { hasSourceMaps = false } = {},
 ): Promise<void> {
-  await bundle(folder, root);
+  await bundle(folder, root, hasSourceMaps);
   const automerge = fileURLToPath(import.meta.resolve("@automerge/automerge/automerge.wasm"));
   await Deno.copyFile(automerge, join(folder, BUNDLED.automerge));
   const mediaInfo = fileURLToPath(import.meta.resolve("mediainfo.js/MediaInfoModule.wasm"));
@@ -109,7 +111,7 @@ export async function stage(
  * Uses esbuild directly: `deno bundle` (2.7) drops the default export of some packages, including
  * werift's.
  */
-async function bundle(folder: string, root: string): Promise<void> {
+async function bundle(folder: string, root: string, hasSourceMaps: boolean): Promise<void> {
   // esbuild needs a `node_modules` folder, which this repository does not have.
   const packages = await Deno.realPath(await Deno.makeTempDir({ prefix: "sleap-rtc-packages-" }));
   try {
@@ -136,6 +138,8 @@ async function bundle(folder: string, root: string): Promise<void> {
       plugins: [NODE_NAMES, ENGLISH_ONLY, lockedPackages(packages), separateHdf5Module(folder)],
       define: { BUNDLED_COMMIT: JSON.stringify(await sourceCommit()) },
       banner: { js: REQUIRE },
+      sourcemap: hasSourceMaps && "external",
+      sourcesContent: false,
       logLevel: "error",
     });
   } finally {

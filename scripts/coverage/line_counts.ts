@@ -1,8 +1,8 @@
-/** Turns an LCOV report into line counts per area of the source. */
+/** Counts the covered lines in each area of the source. */
 
-import { stripTypeScriptTypes } from "node:module";
+import type { FileCoverage } from "./lcov.ts";
 
-/** Line counts of one file, or of several. */
+/** Line counts of an area. */
 export interface LineCounts {
   readonly covered: number;
   readonly lines: number;
@@ -24,36 +24,11 @@ export const AREAS: readonly Area[] = [
   { name: "whole", prefix: "" },
 ];
 
-/** Reads the counts of each file in an LCOV report, by the path that the report gives. */
-export function parseLcov(report: string): Map<string, LineCounts> {
-  const files = new Map<string, LineCounts>();
-  for (const record of report.split("end_of_record")) {
-    const path = /^SF:(.+)$/m.exec(record)?.[1];
-    if (path === undefined) continue;
-    const hits = [...record.matchAll(/^DA:\d+,(\d+)/gm)].map(([, count]) => Number(count));
-    files.set(path, { covered: hits.filter((count) => count > 0).length, lines: hits.length });
-  }
-  return files;
-}
-
-/** Counts for a TypeScript file that no test loaded. LCOV omits it, which would inflate the result. */
-export function unloadedCounts(source: string): LineCounts {
-  const code = stripTypeScriptTypes(source).replaceAll(/^\s*\/\*[^]*?\*\//gm, "");
-  return {
-    covered: 0,
-    lines: code.split("\n").filter((line) => /^\s*(?!\/\/)\S/.test(line)).length,
-  };
-}
-
 /** Adds up the files of an area. */
-export function areaCounts(files: ReadonlyMap<string, LineCounts>, area: Area): LineCounts {
-  const total = { covered: 0, lines: 0 };
-  for (const [path, { covered, lines }] of files) {
-    if (!path.startsWith(area.prefix)) continue;
-    total.covered += covered;
-    total.lines += lines;
-  }
-  return total;
+export function areaCounts(files: ReadonlyMap<string, FileCoverage>, area: Area): LineCounts {
+  const lines = [...files].filter(([path]) => path.startsWith(area.prefix))
+    .flatMap(([, file]) => [...file.lines.values()]);
+  return { covered: lines.filter((isExecuted) => isExecuted).length, lines: lines.length };
 }
 
 /** One line of the report. The percentage is rounded down, so that it never reaches a goal by rounding. */

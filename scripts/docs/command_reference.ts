@@ -4,7 +4,8 @@ import type { DocEntry } from "@optique/core/doc";
 import { formatMessage, type Message } from "@optique/core/message";
 import { getDocPage } from "@optique/core/parser";
 import { formatUsage, formatUsageTerm, type UsageTerm } from "@optique/core/usage";
-import type { Command } from "../../lib/cli/command/command.ts";
+import type { Command, CommandEntry } from "../../lib/cli/command/command.ts";
+import { listChoices } from "../../lib/cli/command/help_page.ts";
 import { COMMANDS } from "../../lib/cli/command_list.ts";
 import { EXIT, EXIT_MEANINGS } from "../../lib/cli/terminal/exit_code.ts";
 
@@ -17,7 +18,10 @@ interface Item {
 /** Renders every public command, the shared options and the exit codes. */
 export async function commandReference(): Promise<string> {
   const commands = await Promise.all(
-    COMMANDS.filter(({ isHidden }) => !isHidden).map((entry) => entry.load()),
+    COMMANDS.filter(({ isHidden }) => !isHidden).map(async (entry) => ({
+      ...entry,
+      ...await entry.load(),
+    })),
   );
   const shared = sharedLines(commands.flatMap(listItems));
   const meanings = new Map(Object.entries(EXIT_MEANINGS));
@@ -31,7 +35,7 @@ export async function commandReference(): Promise<string> {
   ].join("\n\n");
 }
 
-function renderCommand(command: Command, shared: readonly string[]): string[] {
+function renderCommand(command: CommandEntry & Command, shared: readonly string[]): string[] {
   const items = listItems(command);
   const flags = items.filter(({ line }) => shared.includes(line)).map(({ flag }) => `\`${flag}\``);
   const usage = command.parser.usage.filter((term) => !isOptionalFlag(term));
@@ -68,7 +72,7 @@ function listItems({ parser }: Command): Item[] {
 function renderItem({ term, description = [], choices, default: initial }: DocEntry): Item {
   const words = [
     renderMessage(description),
-    ...(choices ? [`(choices: ${renderMessage(choices)})`] : []),
+    ...(choices ? [`(choices: ${listChoices(choices)})`] : []),
     ...(initial ? [`(default: ${renderMessage(initial)})`] : []),
   ];
   return {

@@ -23,6 +23,7 @@ const EXAMPLES: Readonly<Record<Setting, readonly [description: string, value: u
     [{ url: "turn:turn.example.org:3478", username: "lab", credential: "password" }],
   ],
   maps: ["Replacements for video path prefixes", [{ from: "/home/ann/videos", to: "lab:videos" }]],
+  ignore_flags: ["Quality flags that track does not raise", ["lost_animal"]],
   "worker.name": ["The worker's name, by default the hostname", "gpu-box"],
   "worker.folder": ["The folder for jobs and caches", "/scratch/sleap-rtc"],
   "worker.gpu_memory_mb": ["The GPU memory to report without asking the driver", 24000],

@@ -3,7 +3,7 @@
 import { type Fault, rule } from "./rule.ts";
 import { isRelative, onMention, targetOf } from "./specifier.ts";
 
-const FRONT_ENDS = ["lib/cli/", "lib/web/", "lib/demo/"];
+const FRONT_ENDS = ["lib/cli/", "lib/drop_in/", "lib/web/", "lib/demo/"];
 
 /** The folders that implement jobs. */
 const INTERNALS = [

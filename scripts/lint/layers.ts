@@ -7,6 +7,10 @@ import { isRelative, onMention, targetOf } from "./specifier.ts";
 /** The folders of `lib`, highest first. Each may import those after it. */
 const LIB_LAYERS = [
   "cli",
+  "drop_in",
+  "downloader",
+  "service",
+  "load",
   "web",
   "demo",
   "legacy",

@@ -20,7 +20,8 @@ const PURE_FOLDERS = [
 const DECLARATIONS = ["lib/protocol/", "lib/sleap/python/", "signaling/"];
 
 function isPure(path: string): boolean {
-  return /^lib\/\w+\/core\//.test(path) || PURE_FOLDERS.some((folder) => path.startsWith(folder));
+  return /^lib\/(\w+\/)+core\//.test(path) ||
+    PURE_FOLDERS.some((folder) => path.startsWith(folder));
 }
 
 /** Each forbidden global, and what to use instead. */

@@ -21,9 +21,9 @@ import { CLOSE_CODE, type RoomsInput } from "../rooms/room_event.ts";
 import type { RoomsCounts } from "../rooms/rooms.ts";
 import { performNotice, type RoomDriver, type RoomDriverPorts } from "../socket/room_driver.ts";
 import type { Traffic } from "../socket/socket.ts";
+import { withDeadline } from "../store/deadline.ts";
 import { StoreUnavailable } from "../store/store.ts";
 import { ClusterSession, type ServerEffect } from "./cluster_session.ts";
-import { PendingRequests } from "./pending_requests.ts";
 
 const ID_BYTES = 6;
 /** Delay between attempts to rejoin. */
@@ -32,6 +32,9 @@ const REJOIN_MS = 250;
 const DRAIN_STEP_MS = 50;
 /** The room's owner charges a peer for the traffic that it causes. */
 const NO_TRAFFIC: Traffic = { frames: 0, bytes: 0 };
+
+/** Timeout for all replies. Higher: longer waits for a dead server. Lower: a busy one times out. */
+const REPLY_TIMEOUT_MS = 3 * SECOND_MS;
 
 export interface ClusterMembership {
   readonly url: string;
@@ -215,5 +218,36 @@ export class ClusterRooms implements RoomDriver {
       log.write("warning", "A registration could not be confirmed", { error: String(error) });
     }
     sockets.get(socket)?.end(CLOSE_CODE.tryLater, "The registration could not be confirmed");
+  }
+}
+
+/** Matches the replies of other servers to this server's requests. */
+class PendingRequests {
+  readonly #open = new Map<number, (answer: unknown) => void>();
+  #lastId = 0;
+
+  /**
+   * Calls `send` with a new request ID, and returns the first `count` replies.
+   *
+   * @throws {StoreUnavailable} If they do not arrive in time.
+   */
+  async ask(count: number, send: (id: number) => void): Promise<unknown[]> {
+    const id = ++this.#lastId;
+    const answers: unknown[] = [];
+    const request = () =>
+      new Promise<unknown[]>((resolve) => {
+        this.#open.set(id, (answer) => answers.push(answer) === count && resolve(answers));
+        send(id);
+      });
+    const text = `The cluster did not respond within ${REPLY_TIMEOUT_MS} ms`;
+    const timeoutError = () => new StoreUnavailable(text, { retryAfterMs: REPLY_TIMEOUT_MS });
+    return await withDeadline(request, REPLY_TIMEOUT_MS, timeoutError).finally(() =>
+      this.#open.delete(id)
+    );
+  }
+
+  /** Delivers a reply. A late one is dropped. */
+  answer(id: number, answer: unknown): void {
+    this.#open.get(id)?.(answer);
   }
 }

@@ -43,7 +43,13 @@ export type Admission =
     /** The peer's signed-in user, if it sent an ID token. */
     readonly subject?: string;
   }
-  | { readonly ok: false; readonly code: RefusalCode; readonly reason: string };
+  | {
+    readonly ok: false;
+    readonly code: RefusalCode;
+    readonly reason: string;
+    /** The delay after which the peer should try again, if the server asks for one. */
+    readonly retryAfterMs?: number;
+  };
 
 /** Checks `registration`, which answers the challenge `nonce`. Rejects if the store fails. */
 export async function admit(
@@ -66,7 +72,9 @@ export async function admit(
     return { ok: false, code: "IDENTITY_REFUSED", reason };
   }
   const claim = registrationBytes({ nonce, room_id, peer_id, role, incarnation });
-  if (!isSignedBy(public_key, claim, signature)) {
+  const { sponsor } = registration;
+  const isSponsored = !sponsor || isSignedBy(sponsor.public_key, claim, sponsor.signature);
+  if (!isSignedBy(public_key, claim, signature) || !isSponsored) {
     const reason = "The challenge was not signed with the peer's key";
     return { ok: false, code: "IDENTITY_REFUSED", reason };
   }
@@ -79,7 +87,13 @@ export async function admit(
     store,
     atSeconds,
   );
-  const newcomer = { memberKey: registration.member_key, machineKey: public_key, role, atSeconds };
+  const newcomer = {
+    memberKey: registration.member_key,
+    machineKey: public_key,
+    sponsorKey: sponsor?.public_key,
+    role,
+    atSeconds,
+  };
   const { room_key: pinnedKey } = registration;
   const isSameRoom = found !== undefined && (pinnedKey ?? found.token_key) === found.token_key;
   const entered = isSameRoom && isMember ? await redeemInvite(found, newcomer, store) : undefined;

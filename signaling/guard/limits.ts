@@ -3,11 +3,12 @@
 import { CLIENTS_MAX, ROOMS_PER_OWNER_MAX, WORKERS_MAX } from "../../lib/base/limits.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
 import type { AuthThrottleLimits } from "./auth_throttle.ts";
+import type { OverloadLimits } from "./overload.ts";
 import type { BucketLimits } from "../../lib/base/bucket.ts";
 import type { RelayLimits } from "../relay/link_relay.ts";
 
 /** The server's quotas and timeouts. */
-export interface SignalingLimits extends AuthThrottleLimits, RelayLimits {
+export interface SignalingLimits extends AuthThrottleLimits, OverloadLimits, RelayLimits {
   /**
    * Time to register after a socket opens. Higher: strangers hold sockets. Lower: slow machines
    * fail.
@@ -91,6 +92,8 @@ export interface SignalingLimits extends AuthThrottleLimits, RelayLimits {
   readonly sweepGraceSeconds: number;
   /** The delay after which a stopping server tells peers to reconnect. */
   readonly retryAfterMs: number;
+  /** The delay after which refused workers retry during an overload. Lower: retries add more load. */
+  readonly overloadRetryMs: number;
   /** Time for a peer to answer a close frame. Higher: strangers hold closed sockets for longer. */
   readonly closeMs: number;
   /** Time that shutdown waits for each of sockets, requests and the store. */
@@ -138,6 +141,8 @@ export const SIGNALING_LIMITS: SignalingLimits = {
   sweepMs: HOUR_MS,
   sweepGraceSeconds: DAY_MS / SECOND_MS,
   retryAfterMs: SECOND_MS,
+  overloadRetryMs: 10 * SECOND_MS,
+  overloadWorkersMin: 1_000,
   closeMs: 2 * SECOND_MS,
   stopMs: 2 * SECOND_MS,
   handOverMs: 15 * SECOND_MS,

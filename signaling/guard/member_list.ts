@@ -16,6 +16,8 @@ export interface Newcomer {
   /** The key of the invite. */
   readonly memberKey: PublicKey;
   readonly machineKey: PublicKey;
+  /** Another key of the same computer, which has signed the request too. */
+  readonly sponsorKey?: PublicKey | undefined;
   readonly role: Role;
   readonly atSeconds: number;
 }
@@ -52,7 +54,7 @@ export function writeMembers(list: MemberList): string {
 export function checkInvite(
   list: MemberList,
   roomKey: PublicKey,
-  { memberKey, machineKey, role, atSeconds }: Newcomer,
+  { memberKey, machineKey, sponsorKey, role, atSeconds }: Newcomer,
 ): Entry | undefined {
   const known = list.passes.find(({ pass }) => pass.key === memberKey);
   if (known === undefined && memberKey !== roomKey) return undefined;
@@ -63,6 +65,11 @@ export function checkInvite(
   const { pass, machines } = known;
   if (role === "worker" && roleOf(pass) === "user") return { ok: false, reason: USER_CANNOT_WORK };
   if (machines.some(({ key }) => key === machineKey)) return { ok: true, pass, list };
+  // A client's second key shares its computer's place, unless the invite has places to spare.
+  const isLimited = pass.uses !== undefined || hasExpired(pass, atSeconds);
+  if (sponsorKey !== undefined && role === "client" && isLimited) {
+    return checkInvite(list, roomKey, { memberKey, machineKey: sponsorKey, role, atSeconds });
+  }
   if (hasExpired(pass, atSeconds)) return refused("has expired", pass);
   if (machines.length >= (pass.uses ?? MACHINES_MAX)) {
     return refused(`has reached its limit of computers (${machines.length})`, pass);

@@ -16,8 +16,9 @@ import { identifyCaller } from "../guard/caller.ts";
 import { HttpRefusal, retryAfter, tooMany } from "../guard/http_refusal.ts";
 import type { SignalingLimits } from "../guard/limits.ts";
 import { crossSiteRefusal } from "../guard/cross_site.ts";
+import { AcceptPause } from "./accept_pause.ts";
 import { refuseUpgrade, toHeaders } from "./listener.ts";
-import { repairSocket } from "./socket_repair.ts";
+import { textFrame } from "./text_frame.ts";
 import type { Wire } from "../socket/socket.ts";
 import type { LinkRelay, RelayWire } from "../relay/link_relay.ts";
 import type { SocketHub, SocketRefusal } from "../socket/socket_hub.ts";
@@ -35,6 +36,9 @@ const RELAY_PATH = "/relay";
 /** The size of an encrypted frame on a relayed link. */
 const RELAY_FRAME_BYTES_MAX = 64 * 1024;
 
+/** Deno 2.7 is the runtime of test builds. Releases use a later one. */
+const DROPS_VECTORED_WRITES = /^2\.7\.(\d|1[0-2])$/.test(Deno.version.deno);
+
 /** Accepts WebSockets and tracks the open ones. */
 export class Upgrades {
   readonly #hub: SocketHub;
@@ -45,6 +49,12 @@ export class Upgrades {
   readonly #server: WebSocketServer;
   readonly #relayServer: WebSocketServer;
   readonly #open = new Set<WebSocket>();
+  readonly #acceptPause = new AcceptPause({
+    clock: performance,
+    // Unlike `setImmediate`, a timer makes Deno poll its sockets first.
+    afterTurn: (callback) => void (this.#turnTimer = setTimeout(callback, 1)),
+  });
+  #turnTimer: ReturnType<typeof setTimeout> | undefined;
   #whenEmpty: (() => void) | undefined;
 
   /**
@@ -92,10 +102,12 @@ export class Upgrades {
     const rejection = this.#hub.checkLimits(caller.address);
     if (rejection !== undefined) return refuseUpgrade(connection, this.#refusal(rejection));
     this.#server.handleUpgrade(incoming, connection, head, (transport) => {
-      const socket = this.#hub.open(coalescing(toWire(transport), connection), caller);
-      this.#track(transport, connection, () => socket.closed());
+      const socket = this.#hub.open(toWire(transport, connection), caller);
+      this.#track(transport, connection, () => this.#acceptPause.inOrder(() => socket.closed()));
       transport.on("message", (data, isBinary) => {
-        socket.received(isBinary ? data : toText(data));
+        const bytes = toBuffer(data);
+        const frame = isBinary ? bytes : bytes.toString();
+        this.#acceptPause.frame(bytes.length, () => socket.received(frame));
       });
       transport.on("ping", (data) => socket.chargeControlFrame(data.length));
       transport.on("pong", (data) => socket.chargeControlFrame(data.length));
@@ -154,6 +166,7 @@ export class Upgrades {
       });
     }
     for (const transport of this.#open) transport.terminate();
+    clearTimeout(this.#turnTimer);
   }
 
   #refusal(rejection: SocketRefusal): HttpRefusal {
@@ -174,14 +187,14 @@ export class Upgrades {
   }
 }
 
-function toText(data: Buffer | ArrayBuffer | Buffer[]): string {
-  if (Array.isArray(data)) return Buffer.concat(data).toString();
-  return (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString();
+function toBuffer(data: Buffer | ArrayBuffer | Buffer[]): Buffer {
+  if (Array.isArray(data)) return Buffer.concat(data);
+  return Buffer.isBuffer(data) ? data : Buffer.from(data);
 }
 
 function toRelayWire(transport: WebSocket): RelayWire {
   return {
-    ...toWire(transport),
+    ...toControls(transport),
     sendText: (text) => transport.send(text, () => {}),
     send: (frame, sent) => {
       transport.send(frame, (error) => {
@@ -198,27 +211,26 @@ function toRelayWire(transport: WebSocket): RelayWire {
 /**
  * Writes all frames of one task in one system call. A batch from another server often has several.
  */
-function coalescing(wire: Wire, connection: Duplex): Wire {
+function toWire(transport: WebSocket, connection: Duplex): Wire {
   const flush = () => connection.uncork();
   return {
-    ...wire,
+    ...toControls(transport),
     send: (text) => {
+      if (transport.readyState !== transport.OPEN) return;
       if (connection.writableCorked === 0) {
         connection.cork();
         nextTick(flush);
       }
-      wire.send(text);
+      // Without compression `ws` queues nothing itself, so its control frames stay in order. A
+      // failed write closes the WebSocket, and the close handler deals with it.
+      connection.write(textFrame(text), "latin1");
       if (connection.writableLength >= COALESCED_BYTES_MAX) flush();
     },
   };
 }
 
-function toWire(transport: WebSocket): Wire {
+function toControls(transport: WebSocket): Omit<Wire, "send"> {
   return {
-    send: (text) => {
-      // A failed send closes the WebSocket, and the close handler deals with it.
-      if (transport.readyState === transport.OPEN) transport.send(text, () => {});
-    },
     close: (code, reason) => {
       if (transport.readyState > transport.OPEN) return;
       const bytes = Buffer.byteLength(reason);
@@ -226,4 +238,18 @@ function toWire(transport: WebSocket): Wire {
     },
     bufferedBytes: () => transport.bufferedAmount,
   };
+}
+
+/** Works around faults and costs of Deno's socket, once `ws` has taken it over. */
+function repairSocket(connection: Duplex): void {
+  // Vectored writes, such as a frame's header and body, drop whatever does not fit a full socket,
+  // so a slow receiver gets a frame that it cannot decrypt.
+  if (DROPS_VECTORED_WRITES) Object.assign(connection, { _writev: null });
+  // `ws` ends a connection again when the peer ends it. The stream then builds an error with a
+  // stack trace and discards it, which costs more than verifying a registration.
+  connection.once("finish", ignoreEnd);
+}
+
+function ignoreEnd(this: Duplex): void {
+  Object.assign(this, { end: () => this });
 }

@@ -13,11 +13,14 @@ import { isDeeperThan } from "../socket/frame.ts";
 const DEPTH_MAX = 32;
 const forwardedSchema = z.unknown().refine((value) => !isDeeperThan(DEPTH_MAX, value));
 
-/** Matches a registration of any version of the original. Ours always have `protocol`. */
-export const originalRegistrationSchema = z.object({
+/**
+ * Matches a registration of any version of the original, and ours, which have `protocol` and
+ * `public_key`. Rejecting ours here would build a validation error for every join.
+ */
+export const anyRegistrationSchema = z.object({
   type: z.literal("register"),
-  protocol: z.never().optional(),
-  public_key: z.never().optional(),
+  protocol: z.unknown().optional(),
+  public_key: z.unknown().optional(),
   api_key: z.unknown().optional(),
   jwt: z.unknown().optional(),
 });

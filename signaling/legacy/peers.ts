@@ -6,22 +6,34 @@
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { CLIENTS_MAX } from "../../lib/base/limits.ts";
 import { type Instant, SECOND_MS } from "../../lib/base/time.ts";
+import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
+import { isLegacyRoom } from "../../lib/protocol/signal/legacy_room.ts";
+import type { RefusalCode } from "../../lib/protocol/signal/refusal_code.ts";
 import { matches } from "../../lib/protocol/worker/match.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
 import { type Metadata, metadataSchema } from "../../lib/protocol/worker/worker.ts";
+import type { AdmissionPorts } from "../guard/admission.ts";
+import { tooMany } from "../guard/http_refusal.ts";
+import { isSameSecret } from "../identity/credential.ts";
 import { reportedStatus } from "../rooms/match.ts";
 import { CLOSE_CODE } from "../rooms/room_event.ts";
 import type { Socket } from "../socket/socket.ts";
 import type { LegacyAdapter, SocketHubPorts } from "../socket/socket_hub.ts";
-import { admitLegacyPeer, type LegacyRefusal } from "./admission.ts";
+import type { StoredRoom } from "../store/store.ts";
 import {
+  anyRegistrationSchema,
   type LegacyFrame,
   legacyFrameSchema,
   type LegacyRegistration,
   legacyRegistrationSchema,
-  originalRegistrationSchema,
 } from "./frames.ts";
+
+/** The reason why a peer is refused. */
+interface LegacyRefusal {
+  readonly code: RefusalCode;
+  readonly reason: string;
+}
 
 /** A registered peer. */
 export interface LegacyPeer {
@@ -127,11 +139,13 @@ export class LegacyPeers implements LegacyAdapter {
 
   /** Takes over a socket whose first frame is a registration of the original. */
   #adopt(socket: Socket, text: string): boolean {
-    const original = decodeJson(text, originalRegistrationSchema);
-    if (!original.ok) return false;
+    const first = decodeJson(text, anyRegistrationSchema);
+    if (!first.ok) return false;
+    const { protocol, public_key, api_key, jwt } = first.value;
+    if (protocol !== undefined || public_key !== undefined) return false;
     const registration = decodeJson(text, legacyRegistrationSchema);
     const refuse = (reason: string) => this.#refuse(socket, { code: "INVALID_MESSAGE", reason });
-    if ((original.value.api_key ?? original.value.jwt ?? null) !== null) {
+    if ((api_key ?? jwt ?? null) !== null) {
       refuse(
         "This server does not support releases of the Python sleap-rtc that use GitHub sign-in " +
           "or API keys. See docs/upgrading.md for how to forward their jobs.",
@@ -290,4 +304,33 @@ function sendError(socket: Socket, { code, reason }: LegacyRefusal): void {
 
 function send<Frame extends { readonly type: string }>(socket: Socket, frame: Frame): number {
   return socket.write({ type: frame.type, text: JSON.stringify(frame) });
+}
+
+/** Checks the room, its token and the sign-in. Rejects if the store or the provider is down. */
+async function admitLegacyPeer(
+  { room_id, token, id_token }: LegacyRegistration,
+  address: string,
+  { store, identity, clock, authThrottle }: AdmissionPorts,
+): Promise<LegacyRefusal | { readonly room: StoredRoom; readonly subject?: string }> {
+  if (!isLegacyRoom(room_id)) {
+    const reason = `Room ${room_id} is not a legacy room. Upgrade sleap-rtc, or ask for a room ` +
+      "made with `sleap-rtc create-room --legacy`.";
+    return { code: "ROOM_REFUSED", reason };
+  }
+  // The room is read last, so that one deleted during a slow sign-in admits nobody.
+  const signIn = id_token === undefined ? undefined : await identity.verify(id_token);
+  if (signIn?.ok === false) return { code: "IDENTITY_REFUSED", reason: signIn.reason };
+  const room = await store.findRoom(room_id, Math.floor(clock.wallMs() / SECOND_MS));
+  if (isSameSecret(roomKeyOf(token).publicKey, room?.token_key ?? "") && room !== undefined) {
+    return { room, ...(signIn && { subject: signIn.subject }) };
+  }
+  const waitMs = authThrottle.recordFailure(address, room_id, clock.now());
+  if (waitMs > 0) {
+    return {
+      code: "RATE_LIMITED",
+      reason: tooMany("wrong tokens from this address", waitMs).message,
+    };
+  }
+  const reason = `Room ${room_id} does not exist, has expired, or has a different token`;
+  return { code: "ROOM_REFUSED", reason };
 }

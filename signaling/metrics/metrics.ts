@@ -23,9 +23,10 @@ export interface LiveCounts {
   readonly servers: number;
 }
 
-interface FrameSeries {
-  readonly frames: Counter.Internal;
-  readonly bytes: Counter.Internal;
+/** The counts of one message type since the last scrape. */
+interface Unreported {
+  count: number;
+  bytes: number;
 }
 
 /** From a tenth of a millisecond to ten seconds. */
@@ -56,7 +57,12 @@ export class Metrics implements Meter {
   readonly #live: () => LiveCounts;
   readonly #gauges: ((live: LiveCounts) => void)[] = [];
   readonly #clients = new Set<string>();
-  readonly #series = { in: new Map<string, FrameSeries>(), out: new Map<string, FrameSeries>() };
+  /** Plain numbers for the hottest path, since prom-client hashes the labels at every increment. */
+  readonly #unreported = {
+    in: new Map<string, Unreported>(),
+    out: new Map<string, Unreported>(),
+    relayed: new Map<string, Unreported>(),
+  };
   readonly #sockets = this.#counter("sockets_opened_total", "WebSockets opened");
   readonly #socketsClosed = this.#counter("sockets_closed_total", "WebSockets closed");
   readonly #frames = this.#counter("frames_total", "WebSocket frames", ["direction", "type"]);
@@ -179,6 +185,7 @@ export class Metrics implements Meter {
     // Read once for all gauges, because it iterates over every socket.
     const live = this.#live();
     for (const refresh of this.#gauges) refresh(live);
+    this.#reportMessages();
     return await this.#registry.metrics();
   }
 
@@ -189,13 +196,13 @@ export class Metrics implements Meter {
       case "socket_closed":
         return this.#socketsClosed.inc();
       case "frame_received":
-        return this.#countFrame("in", fact.type, fact.bytes);
+        return add(this.#unreported.in, fact.type, fact.bytes);
       case "frame_sent":
-        return this.#countFrame("out", fact.type, fact.bytes);
+        return add(this.#unreported.out, fact.type, fact.bytes);
       case "link_relayed":
         return this.#linkBytes.inc(fact.bytes);
       case "relayed":
-        return this.#relays.inc({ type: fact.type });
+        return add(this.#unreported.relayed, fact.type, 0);
       case "refused":
         return this.#refusals.inc({ by: fact.by, code: fact.code });
       case "registered":
@@ -233,17 +240,15 @@ export class Metrics implements Meter {
     return fact satisfies never;
   }
 
-  #countFrame(direction: "in" | "out", type: string, bytes: number): void {
-    const series = this.#series[direction];
-    // Cached: a lookup by labels allocates, and this is the hottest path.
-    let found = series.get(type);
-    if (found === undefined) {
-      const labels = { direction, type };
-      found = { frames: this.#frames.labels(labels), bytes: this.#bytes.labels(labels) };
-      series.set(type, found);
+  #reportMessages(): void {
+    for (const direction of ["in", "out"] as const) {
+      for (const [type, { count, bytes }] of this.#unreported[direction]) {
+        this.#frames.inc({ direction, type }, count);
+        this.#bytes.inc({ direction, type }, bytes);
+      }
     }
-    found.frames.inc();
-    found.bytes.inc(bytes);
+    for (const [type, { count }] of this.#unreported.relayed) this.#relays.inc({ type }, count);
+    for (const byType of Object.values(this.#unreported)) byType.clear();
   }
 
   #clientLabel(client: string): string {
@@ -284,4 +289,11 @@ export class Metrics implements Meter {
     const gauge = new Gauge({ name: `sleap_rtc_${name}`, help, registers: [this.#registry] });
     this.#gauges.push((live) => gauge.set(value(live)));
   }
+}
+
+function add(byType: Map<string, Unreported>, type: string, bytes: number): void {
+  const found = byType.get(type);
+  if (found === undefined) return void byType.set(type, { count: 1, bytes });
+  found.count++;
+  found.bytes += bytes;
 }

@@ -26,7 +26,7 @@ export class AdminRole {
   #term = 0;
   /** The holder of the current term, remembered so that it can reclaim it after reconnecting. */
   #holder: Claimant | undefined;
-  /** Whether the holder has neither left nor resigned since its claim. */
+  /** Whether the holder has not left, resigned or been deposed since its claim. */
   #isActive = false;
   #vacantSince: Instant | undefined;
 

@@ -43,7 +43,10 @@ export function handlePeerRequest(message: PeerRequest, seat: Seat, now: Instant
 
   switch (message.type) {
     case "ping":
-      return reply({ type: "pong" });
+      return [
+        ...message.check_admin ? room.checkAdmin(member, now) : [],
+        ...reply({ type: "pong" }),
+      ];
     case "pong":
     case "moving":
       return [];

@@ -9,6 +9,7 @@ import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import type { FromServer, Presence } from "../../lib/protocol/signal/signal_message.ts";
 import { isCapable } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
+import { AdminCheck } from "./admin_check.ts";
 import { AdminRole } from "./admin_role.ts";
 import { Expiry } from "./expiry.ts";
 import { OpenQueries } from "./open_queries.ts";
@@ -56,6 +57,7 @@ export class ServerRoom {
   readonly openQueries: OpenQueries = new OpenQueries();
   readonly #members = new Map<PeerId, Member>();
   readonly #adminRole = new AdminRole();
+  readonly #adminCheck = new AdminCheck();
 
   constructor(id: RoomId, keepsRegistry: boolean) {
     this.id = id;
@@ -207,10 +209,25 @@ export class ServerRoom {
    */
   resign(member: Member, term: number, now: Instant): RoomsEffect[] {
     if (this.admin !== member || term !== this.term) return [];
-    this.#adminRole.vacate(now);
-    const fields = { room_id: this.id, peer_id: member.peer_id, term };
     const message = "The admin worker cannot reach most of its room and is no longer the admin";
-    return [...this.#announceAdmin(), { kind: "log", level: "info", message, fields }];
+    return this.#vacate(member, message, now);
+  }
+
+  /**
+   * Checks the admin for a worker that cannot reach it, and vacates the role if the admin does not
+   * answer the server either. It stays a member, and may claim the role again when it resumes.
+   */
+  checkAdmin(asker: Member, now: Instant): RoomsEffect[] {
+    const { admin } = this;
+    if (admin === undefined || !isCandidate(asker)) return [];
+    const step = this.#adminCheck.next(admin, now);
+    if (step === "wait") return [];
+    if (step === "ping") return [{ kind: "send", socket: admin.socket, message: { type: "ping" } }];
+    return this.#vacate(
+      admin,
+      "The admin worker is not responding and is no longer the admin",
+      now,
+    );
   }
 
   /** Describes `member` for other peers. */
@@ -270,6 +287,12 @@ export class ServerRoom {
       return refusal("REGISTRY_OFF", "A worker that opted out of the registry cannot be the admin");
     }
     return this.#adminRole.checkClaim(member, term);
+  }
+
+  #vacate(admin: Member, message: string, now: Instant): RoomsEffect[] {
+    this.#adminRole.vacate(now);
+    const fields = { room_id: this.id, peer_id: admin.peer_id, term: this.term };
+    return [...this.#announceAdmin(), { kind: "log", level: "info", message, fields }];
   }
 
   #announceAdmin(): RoomsEffect[] {

@@ -241,6 +241,9 @@ export class Socket {
         const { room_id, peer_id } = registration;
         const fields = { room_id, peer_id, code: admission.code, address };
         this.#host.log.write("info", "A registration was refused", fields);
+        const { retryAfterMs: retry_after_ms } = admission;
+        // Peers of every release take their retry delay from this message.
+        if (retry_after_ms !== undefined) this.send({ type: "server_draining", retry_after_ms });
         const about = requestIdField(registration);
         this.#refuse(refusal(admission.code, admission.reason, about));
         return;

@@ -7,13 +7,16 @@ import type { PresentMember } from "../../lib/protocol/member/member_list.ts";
 import type { Removal } from "../../lib/protocol/member/removal.ts";
 import type { LegacyRelay } from "../../lib/protocol/signal/legacy_relay.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
-import { admit } from "../guard/admission.ts";
+import { type Admission, admit } from "../guard/admission.ts";
+import { admitDuringOverload } from "../guard/load_shedding.ts";
+import { Overload } from "../guard/overload.ts";
+import { ServedRooms } from "../guard/served_rooms.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { Buckets } from "../../lib/base/bucket.ts";
 import type { Caller } from "../guard/caller.ts";
 import type { UserPresence } from "../identity/user_presence.ts";
 import type { LiveCounts } from "../metrics/metrics.ts";
-import { CLOSE_CODE, type SocketId } from "../rooms/room_event.ts";
+import { CLOSE_CODE, type Registration, type SocketId } from "../rooms/room_event.ts";
 import { LocalRooms } from "./local_rooms.ts";
 import type { RoomDriver, RoomDriverPorts, RoomQueries } from "./room_driver.ts";
 import { type LegacySockets, Socket, type SocketHost, type Wire } from "./socket.ts";
@@ -37,6 +40,8 @@ export interface SocketHubPorts extends Omit<RoomDriverPorts, "sockets"> {
   /** Notified when a signed-in peer connects or disconnects. */
   readonly userPresence: Pick<UserPresence, "arrived" | "left">;
   readonly legacy?: LegacyAdapter;
+  /** Returns the total CPU time of the server's process. */
+  readonly cpuMs: () => number;
 }
 
 /** The adapter that keeps the Python original's peers apart from the rooms. */
@@ -59,6 +64,10 @@ export class SocketHub implements LiveRooms {
   readonly #socketsByAddress = new Map<string, number>();
   readonly #openings: Buckets;
   readonly #host: SocketHost;
+  readonly #overload: Overload;
+  readonly #served = new ServedRooms();
+  /** The overload state that the log last reported. */
+  #wasOverloaded = false;
   #lastSerialized:
     | { readonly message: FromServer | LegacyRelay; readonly text: string }
     | undefined;
@@ -74,6 +83,7 @@ export class SocketHub implements LiveRooms {
     this.#sockets = sockets;
     this.#ports = ports;
     this.#openings = new Buckets(ports.limits.openings);
+    this.#overload = new Overload(ports.limits);
     this.#rooms = rooms;
     this.#host = {
       clock: ports.clock,
@@ -82,9 +92,10 @@ export class SocketHub implements LiveRooms {
       limits: ports.limits,
       legacy: ports.legacy,
       serialize: (message) => this.#serialize(message),
-      admit: (registration, nonce, address) => admit(registration, nonce, address, ports.gate),
+      admit: (registration, nonce, address) => this.#admit(registration, nonce, address),
       registered: (socket, room, registration) => {
         if (socket.subject !== undefined) ports.userPresence.arrived(socket.subject);
+        if (registration.role === "worker") this.#served.workerJoined(socket.id, room.room_id);
         const connectedAt = Math.floor(ports.clock.wallMs() / SECOND_MS);
         this.#rooms.step({ kind: "admitted", socket: socket.id, connectedAt, room, registration });
         this.setExpiry(room.room_id, room.expires_at);
@@ -122,6 +133,7 @@ export class SocketHub implements LiveRooms {
   /** Checks all timeouts. Call it periodically. */
   tick(): void {
     const now = this.#ports.clock.now();
+    this.#watchLoad(now);
     for (const socket of [...this.#sockets.values()]) socket.tick(now);
     this.#ports.legacy?.tick(now);
     this.#shedSlowReaders();
@@ -177,12 +189,10 @@ export class SocketHub implements LiveRooms {
   }
 
   counts(): LiveCounts {
-    let bufferedBytes = 0;
-    for (const socket of this.#sockets.values()) bufferedBytes += socket.bufferedBytes;
     return {
       ...this.#rooms.counts(),
       sockets: this.#sockets.size,
-      bufferedBytes,
+      bufferedBytes: this.#bufferedBytes(),
       relayedLinks: this.#ports.relay.size,
     };
   }
@@ -196,10 +206,41 @@ export class SocketHub implements LiveRooms {
     for (const socket of sockets) socket.end(CLOSE_CODE.goingAway, "The server is stopping");
   }
 
+  #admit(registration: Registration, nonce: string, address: string): Promise<Admission> {
+    const { gate, limits } = this.#ports;
+    const verify = () => admit(registration, nonce, address, gate);
+    if (!this.#isOverloaded()) return verify();
+    const options = { served: this.#served, retryAfterMs: limits.overloadRetryMs };
+    return admitDuringOverload(registration, verify, options);
+  }
+
+  #isOverloaded(): boolean {
+    const occupancy = { workers: this.#served.workers, sockets: this.#sockets.size };
+    return this.#overload.isOverloaded(occupancy);
+  }
+
+  #watchLoad(now: Instant): void {
+    const { cpuMs, log } = this.#ports;
+    this.#served.tick(now);
+    this.#overload.sample(cpuMs(), now);
+    if (this.#isOverloaded() === this.#wasOverloaded) return;
+    this.#wasOverloaded = !this.#wasOverloaded;
+    const fields = { workers: this.#served.workers, sockets: this.#sockets.size };
+    if (this.#wasOverloaded) {
+      log.write("warning", "The server is overloaded and refuses workers of new rooms", fields);
+    } else log.write("info", "The server accepts workers of new rooms again", fields);
+  }
+
+  #bufferedBytes(): number {
+    let total = 0;
+    for (const socket of this.#sockets.values()) total += socket.bufferedBytes;
+    return total;
+  }
+
   /** Closes the slowest readers until the total of unsent bytes is within its limit. */
   #shedSlowReaders(): void {
     const { bufferedBytesTotalMax } = this.#ports.limits;
-    let { bufferedBytes } = this.counts();
+    let bufferedBytes = this.#bufferedBytes();
     if (bufferedBytes <= bufferedBytesTotalMax) return;
     const slowestFirst = [...this.#sockets.values()]
       .map((socket) => ({ socket, waiting: socket.bufferedBytes }))
@@ -221,6 +262,7 @@ export class SocketHub implements LiveRooms {
 
   #forget(socket: Socket): void {
     this.#sockets.delete(socket.id);
+    this.#served.closed(socket.id, this.#ports.clock.now());
     this.#ports.legacy?.closed(socket);
     const { address } = socket.caller;
     const left = (this.#socketsByAddress.get(address) ?? 1) - 1;

@@ -4,7 +4,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
-import { LoadTally } from "../../lib/cli/load/load_tally.ts";
+import { LoadTally } from "../../lib/load/load_tally.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { fakeIo } from "./fake_io.ts";
 
@@ -64,20 +64,26 @@ Deno.test("a load is measured, and leaves no room behind", async () => {
   }
 });
 
-Deno.test("a load tally reports percentiles, and counts losses beyond the churn as errors", () => {
-  const tally = new LoadTally(0.01);
+Deno.test("a load tally reports percentiles, and counts every lost message as an error", () => {
+  const tally = new LoadTally();
   for (let took = 1; took <= 100; took++) {
     tally.joined(took);
     tally.sent();
     if (took <= 97) tally.received(took);
   }
-  tally.failed();
+  tally.failed("dropped_members");
+  deepEqual(tally.errorCounts(), {
+    failed_joins: 0,
+    dropped_members: 1,
+    refused_messages: 0,
+    lost_messages: 3,
+  });
   deepEqual(tally.report(10), {
     join_p50_ms: 50,
     join_p99_ms: 99,
     relay_p50_ms: 49,
     relay_p99_ms: 97,
     messages_per_s: 10,
-    errors: 3,
+    errors: 4,
   });
 });

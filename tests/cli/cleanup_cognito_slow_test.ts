@@ -12,6 +12,8 @@ import { startCognito } from "../signaling/identity/cognito_stand_in.ts";
 import { type FakeCognitoOptions, type FakeUser, startFakeCognito } from "./fake_cognito.ts";
 import { type FakeIo, fakeIo, type FakeIoOptions } from "./fake_io.ts";
 
+const TITLE = { name: "cleanup-cognito", purpose: "" };
+
 const POOL = "eu-west-1_Fake";
 const generated = (text: string) => `anonymous-${text.padStart(16, "a")}`;
 const OLD: FakeUser[] = Array.from({ length: 130 }, (_, index) => ({
@@ -34,7 +36,7 @@ async function cleanUp(
   const { endpoint, deleted, operations, stop } = startFakeCognito(options);
   const io = fakeIo({ env: { COGNITO_USER_POOL_ID: POOL }, ...ioOptions });
   try {
-    const code = await cleanupCognitoCommand.execute(["--endpoint", endpoint, ...args], io);
+    const code = await cleanupCognitoCommand.execute(["--endpoint", endpoint, ...args], io, TITLE);
     return { code, io, deleted, operations };
   } finally {
     await stop();
@@ -139,10 +141,10 @@ Deno.test("an interrupted cleanup-cognito reports its progress, and the next run
   const first = fakeIo({ env });
   try {
     const args = ["--endpoint", endpoint];
-    equal(await cleanupCognitoCommand.execute(args, first), 143);
+    equal(await cleanupCognitoCommand.execute(args, first, TITLE), 143);
     match(first.outLines.join("\n"), /^Deleted 3 .*\n.*\nStopped early\. Run the command again/m);
     const second = fakeIo({ env });
-    equal(await cleanupCognitoCommand.execute([...args, "--json"], second), 0);
+    equal(await cleanupCognitoCommand.execute([...args, "--json"], second, TITLE), 0);
     equal(JSON.parse(second.outLines[0] ?? "").deleted, 2);
     equal(deleted.length, 5);
   } finally {
@@ -205,7 +207,7 @@ Deno.test("cleanup-cognito deletes real anonymous sign-ins, and keeps connected 
 
     const io = fakeIo({ env: { COGNITO_USER_POOL_ID: pool.userPoolId } });
     const args = ["--endpoint", pool.endpoint, "--older-than", "1h", "--json"];
-    equal(await cleanupCognitoCommand.execute(args, io), 0, io.errLines.join("\n"));
+    equal(await cleanupCognitoCommand.execute(args, io, TITLE), 0, io.errLines.join("\n"));
     const { deleted, in_use } = JSON.parse(io.outLines[0] ?? "");
     deepEqual({ deleted, in_use }, { deleted: 3, in_use: 1 });
     deepEqual(await pool.usernames(), ["anna.rossi", connected.username]);

@@ -23,8 +23,25 @@ Deno.test("options may come before the command", () => {
   }
 });
 
-Deno.test("the overview names every command that is not hidden", async () => {
-  for (const args of [["--help"], ["-h"], ["help"]]) {
+Deno.test("the default overview and a command's -h fit on a screen", async () => {
+  const overview = [/^ {2}track /m, /^ {2}cleanup-cognito /m, /help --all/];
+  const cases = [
+    ...["--help", "-h", "help"].map((word) => [[word], overview] as const),
+    ...Object.entries(COMMON_OPTIONS).map(([name, flags]) =>
+      [[name, "-h"], [...flags, `${name} --help`].map((text) => new RegExp(text))] as const
+    ),
+  ];
+  for (const [args, patterns] of cases) {
+    const io = fakeIo({ columns: 80 });
+    equal(await enter(args, io), 0);
+    const rows = io.outLines.reduce((sum, line) => sum + (Math.ceil(line.length / 80) || 1), 0);
+    ok(rows <= 40, `${args.join(" ")} takes ${rows} rows`);
+    for (const pattern of patterns) match(io.outLines.join("\n"), pattern);
+  }
+});
+
+Deno.test("the complete overview names every command that is not hidden", async () => {
+  for (const args of [["--help", "--all"], ["--all", "-h"], ["help", "--all"]]) {
     const io = fakeIo();
     equal(await enter(args, io), 0);
     const text = io.outLines.join("\n");
@@ -77,9 +94,17 @@ Deno.test("help wraps between words, and states defaults in words", async () => 
 
 Deno.test("an alias runs its command, unless the line has a command", async () => {
   for (const [alias, [name = ""]] of COMMAND_ALIASES) {
-    equal(await helpOf(alias), await helpOf(name));
-    equal(await helpOf("--json", alias), await helpOf(name));
+    const expected = await helpOf(alias === "dashboard" ? alias : name);
+    equal(await helpOf(alias), expected);
+    equal(await helpOf("--json", alias), expected);
   }
+  const dashboard = await helpOf("dashboard");
+  match(dashboard, /^Open a dashboard.*\nUsage: sleap-rtc dashboard [^]*--share/);
+  equal(/--web|--once/.test(dashboard), false);
+  const once = fakeIo();
+  equal(await enter(["dashboard", "--web", "--once"], once), 2);
+  match(once.errLines.join(), /--web and --once cannot be used together/);
+  equal(await helpOf("--name", "dashboard", "jobs"), await helpOf("jobs"));
   equal(await helpOf("--name", "predict", "jobs"), await helpOf("jobs"));
   const io = fakeIo();
   equal(await enter(["dashbord"], io), 2);

@@ -1,7 +1,7 @@
 /** Tests that the docs list exactly the events that `--json` prints. */
 
 import { deepEqual } from "node:assert/strict";
-import type { VideoEvent } from "../../lib/api/view/batch_event.ts";
+import type { VideoEvent } from "../../lib/api/view/job_event.ts";
 import type { SubmissionEvent } from "../../lib/client/job/event.ts";
 
 /** The events of a submission. The type makes the compiler report a missing one. */
@@ -30,7 +30,9 @@ const SUBMISSION: Readonly<Record<SubmissionEvent["type"], true>> = {
   saved: true,
 };
 /** The events of a batch, apart from those of each video's job. */
-const BATCH: Readonly<Record<Exclude<VideoEvent["type"], "job" | "failed">, true>> = {
+const BATCH: Readonly<
+  Record<Exclude<VideoEvent["type"], SubmissionEvent["type"] | "note" | "failed">, true>
+> = {
   predicted: true,
   again: true,
   paused: true,

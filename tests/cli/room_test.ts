@@ -20,7 +20,7 @@ Deno.test("only an offline worker can be forgotten", () => {
   );
   throws(
     () => goneWorker("gpu-3", workers),
-    /Worker `gpu-3` not found\. Workers in this room: gpu-1, gpu-2/,
+    /Worker `gpu-3` not found\. Workers in this room: gpu-1, gpu-2\. A worker that was stopped has left/,
   );
 });
 

@@ -160,3 +160,11 @@ test("a damaged file is named but not quoted, and joining again repairs it", asy
   await ann.json(["join"], { stdin: invite });
   await ann.json(["status"]);
 });
+
+test("join with the lab's shared invite explains the computer's name", async (owner, ann) => {
+  await owner.create("Lab");
+  const { invite } = await owner.json(["invite", "--for", "everyone", "--role", "user"]);
+  const { out, err } = await ann.run(["join"], { stdin: invite });
+  match(out, / as the computer [^@\s]+ \(role: user\)\.$/);
+  match(err, /names no person, so your jobs are listed under @\S+\./);
+});

@@ -185,14 +185,12 @@ export const VIEWS: Readonly<
   "a fault, with its stack": async (text) => {
     const io = fakeIo();
     const command = defineCommand({
-      name: "fails",
-      purpose: "Fail",
       examples: [],
       exits: [],
       parser: object({}),
       run: () => Promise.reject(new Error(text)),
     });
-    await command.execute([], io);
+    await command.execute([], io, { name: "fails", purpose: "Fail" });
     return [...io.errLines, ...io.outLines];
   },
   "the whole room": (text) => {

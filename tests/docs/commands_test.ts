@@ -11,12 +11,12 @@ import { readPredictLine } from "../../lib/api/requests/predict_line.ts";
 import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
-import { GRAMMAR as TRAIN } from "../../lib/cli/sleap_call/train_call.ts";
+import { GRAMMAR as TRAIN } from "../../lib/drop_in/train_call.ts";
 import { type Page, parsePage, shellCommands } from "./markdown.ts";
 import { PAGES } from "./pages.ts";
 
 const PARSERS = new Map(
-  (await Promise.all(COMMANDS.map((entry) => entry.load())))
+  (await Promise.all(COMMANDS.map(async (entry) => ({ ...entry, ...await entry.load() }))))
     .map(({ name, parser }) => [name, parser]),
 );
 

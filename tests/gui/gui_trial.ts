@@ -9,6 +9,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { z } from "zod";
+import { LocalStore } from "../../lib/api/connection/local_store.ts";
 import { reviewJob } from "../../lib/api/review/job_review.ts";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
@@ -198,7 +199,13 @@ Deno.test("review: SLEAP lists its suggestions, and saves corrections", () =>
     const unmeasured = { figures: undefined, unmeasured: undefined, flags: [], severity: 0 };
     const rows = [{ video, predictions, taskId: undefined, videoIndex: 0, ...unmeasured }];
     const options = { output: join(stage.folder, "fixes.slp"), frames: 3 };
-    const { file, frames } = await reviewJob("job-1", options, () => Promise.resolve(rows));
+    const history = new LocalStore(join(stage.folder, "jobs"));
+    const { file, frames } = await reviewJob(
+      "job-1",
+      options,
+      () => Promise.resolve(rows),
+      history,
+    );
     const script = [join(HERE, "correct_review.py"), file, "2", join(SCREENSHOTS, "review.png")];
     const { stdout } = await run(stage, PYTHON, ...script);
     const suggested = frames.map(({ frame }) => [video, frame]);

@@ -10,7 +10,7 @@ import {
   MISSING_FOLDER_MS,
   UnreachableInput,
 } from "../../lib/keeper/input_check.ts";
-import { type CopyFacts, JobCopy } from "../../lib/keeper/job_copy.ts";
+import { type CopyInfo, JobCopy } from "../../lib/keeper/job_copy.ts";
 import { HangGuard, UnresponsiveDisk } from "../../lib/os/hang_guard.ts";
 import { withFolder } from "../support/condition.ts";
 
@@ -27,7 +27,7 @@ async function scene(folder: string, keeper: "worker" | "laptop") {
     inputs: { files: [{ path: "a.mp4", shared, ...await digestFile(video) }] },
     ...(keeper === "laptop" && { local_paths: [video] }),
   };
-  const copy = new JobCopy(join(folder, "copy"), facts as unknown as CopyFacts);
+  const copy = new JobCopy(join(folder, "copy"), facts as unknown as CopyInfo);
   if (keeper === "worker") {
     await Deno.mkdir(copy.placeOf("inputs").folder, { recursive: true });
     await Deno.symlink(video, join(copy.placeOf("inputs").folder, "a.mp4"));

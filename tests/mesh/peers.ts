@@ -8,6 +8,7 @@ import {
   type PeerId,
   type RoomId,
 } from "../../lib/base/id.ts";
+import type { ServerRecord } from "../../lib/mesh/step/server_record.ts";
 import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 
@@ -35,4 +36,14 @@ export function room(): RoomId {
 
 export function metadataOf(gpu_memory_mb: number, tags: string[] = []): Metadata {
   return { tags, properties: { gpu_memory_mb, ...capabilityProperties() } };
+}
+
+/** Builds a record of the server that has not changed since time 0. */
+export function serverRecord(
+  admin: string | undefined,
+  term: number,
+  workers: string,
+): ServerRecord {
+  const adminPeerId = admin === undefined ? undefined : peer(admin);
+  return { adminPeerId, term, changedAt: 0, workers: peers(workers) };
 }

@@ -1,9 +1,13 @@
 /** Tests counting the reasons to stay awake, and the inhibitors, with stand-ins for the system's. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { inhibitorCommands, startInhibitorShell } from "../../lib/os/sleep_inhibitor.ts";
-import { WakeLock } from "../../lib/os/wake_lock.ts";
+import {
+  hasSleepingDesktop,
+  inhibitorCommands,
+  startInhibitorShell,
+} from "../../lib/os/sleep_inhibitor.ts";
+import { refusalNotice, WakeLock } from "../../lib/os/wake_lock.ts";
 import { withFolder } from "../support/condition.ts";
 
 function scene() {
@@ -89,3 +93,15 @@ test("a refusal is reported in the system's words, and the next request is tried
   await shell.close();
   equal(refusals.join("\n"), "Access denied\nAccess denied");
 });
+
+Deno.test("a refusal is a warning only if a desktop may suspend the computer", {
+  ignore: Deno.build.os === "windows",
+}, () =>
+  withFolder(async (units) => {
+    const notice = () => refusalNotice("Access denied", hasSleepingDesktop(units)).join(" ");
+    match(notice(), /^info .*Access denied$/);
+    await Deno.writeTextFile(join(units, "display-manager.service"), "");
+    match(notice(), /^warning .*Access denied\. .*systemctl mask sleep\.target/);
+    await Deno.symlink("/dev/null", join(units, "sleep.target"));
+    match(notice(), /^info /);
+  }));

@@ -46,6 +46,7 @@ class RoomTest(unittest.TestCase):
         self.assertIn(published, self.room.models())
         self.assertIn(job.id, [one.id for one in self.room.models(local=True)])
         self.assertTrue(self.room.track(LABELS, model=published, runner="demo").result(timeout=60).predictions)
+        self.assertTrue(self.room.get_model(published, "recovered").folders[0].is_dir())
         self.assertEqual(self.room.withdraw_model("animal-v1").published.state, "withdrawn")
         [config] = self.room.write_config(LABELS, "configs", type="single")
         self.assertIn("single_instance", config.read_text())

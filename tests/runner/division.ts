@@ -1,7 +1,22 @@
 /** Divides the tests into quick and slow, and into processes. */
 
 import { globSync } from "node:fs";
-import { sep } from "node:path";
+import { join, sep } from "node:path";
+
+/** The root of the repository. */
+export const ROOT = join(import.meta.dirname ?? ".", "..", "..");
+
+/** The folders whose doc comments have examples that run with the quick tests. */
+export const EXAMPLES = [
+  "lib/base",
+  "lib/mesh",
+  "lib/worker/core",
+  "lib/sleap/config",
+  "lib/sleap/runner",
+  "lib/client/core",
+  "lib/files/core",
+  "lib/protocol",
+];
 
 /** Folders so large that each subfolder gets a process. */
 const SPLIT = ["tests/worker/"];
@@ -33,18 +48,28 @@ export function divideTests(root: string): Division {
   return { quick: files.filter((path) => !isSlow(path)), slow: files.filter(isSlow) };
 }
 
+/** Everything that a complete run covers: the test files, and the folders with examples. */
+export function allTestFiles(root: string): string[] {
+  const { quick, slow } = divideTests(root);
+  return [...quick, ...slow, ...EXAMPLES];
+}
+
+/** The files and folders that `run` tests. */
+export function filesOf(run: Run): readonly string[] {
+  return "imports" in run ? run.imports : run.args.filter((arg) => !arg.startsWith("-"));
+}
+
 /** Gives a slow test file a process of its own. */
 export function slowRun(path: string): Run {
   const kind = isIn(path, PROGRAMS) ? "programs" : isIn(path, TIMELESS) ? "timeless" : "timed";
   return { name: path, kind, args: [path] };
 }
 
-/** Groups quick test files into one process per folder, largest first. */
+/** Groups quick test files into one process per folder. */
 export function groupQuickTests(paths: readonly string[]): Run[] {
   const folderOf = (path: string) =>
     path.split("/").slice(0, -1).slice(0, isIn(path, SPLIT) ? 3 : 2).join("/");
   return [...Map.groupBy(paths, folderOf)]
-    .toSorted(([, one], [, other]) => other.length - one.length)
     .map(([name, imports]) => ({
       name,
       kind: isIn(`${name}/`, PROGRAMS) ? "programs" : "timed",

@@ -3,9 +3,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { withFolder } from "../support/condition.ts";
-import { divideTests, groupQuickTests, slowRun } from "./division.ts";
-
-const ROOT = join(import.meta.dirname ?? ".", "../..");
+import { divideTests, groupQuickTests, ROOT, slowRun } from "./division.ts";
 
 Deno.test("divideTests calls a file slow by its name, and ignores files without tests", () =>
   withFolder(async (root) => {

@@ -9,7 +9,7 @@ import type { Run, RunKind } from "./division.ts";
 const LANES: readonly (readonly RunKind[])[] = [
   ["timed", "programs", "timeless"],
   ["timed", "programs", "timeless"],
-  ["timed", "timeless"],
+  ["timed", "programs", "timeless"],
   ["timeless", "timed"],
 ];
 

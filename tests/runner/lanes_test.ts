@@ -12,7 +12,7 @@ const RUNS: readonly Run[] = KINDS.flatMap((kind) =>
   )
 );
 
-Deno.test("runInLanes starts each run once, and at most two end-to-end files at a time", async () => {
+Deno.test("runInLanes starts each run once, and at most three end-to-end files at a time", async () => {
   const started: string[] = [];
   let [programs, programsMax] = [0, 0];
   await runInLanes(RUNS, new AbortController().signal, async ({ name, kind }) => {
@@ -21,9 +21,9 @@ Deno.test("runInLanes starts each run once, and at most two end-to-end files at 
     await Promise.resolve();
     if (kind === "programs") programs--;
   });
-  deepEqual(started.slice(0, 4), ["timed0", "timed1", "timeless0", "timeless1"]);
+  deepEqual(started.slice(0, 4), ["timed0", "timed1", "programs0", "timeless0"]);
   deepEqual(started.toSorted(), RUNS.map(({ name }) => name).toSorted());
-  equal(programsMax, 2);
+  equal(programsMax, 3);
 });
 
 Deno.test("runInLanes starts nothing after an interruption", async () => {

@@ -1,7 +1,7 @@
 /** Tests the test command's last line and exit code. */
 
-import { deepEqual, match } from "node:assert/strict";
-import { join } from "node:path";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { dirname, join } from "node:path";
 import { withFolder } from "../support/condition.ts";
 import { runDenoTest } from "./test_process.ts";
 
@@ -12,6 +12,7 @@ async function runOn(
   source: string,
   args: readonly string[],
   CI = "",
+  TEST_REPORTS = "",
 ): Promise<[string | undefined, number]> {
   const folder = await Deno.makeTempDir();
   try {
@@ -19,7 +20,7 @@ async function runOn(
     await Deno.writeTextFile(file, source);
     const { code, stdout } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", SCRIPT, ...args, file],
-      env: { CI },
+      env: { CI, TEST_REPORTS },
       stderr: "null",
     }).output();
     return [new TextDecoder().decode(stdout).trimEnd().split("\n").at(-1), code];
@@ -42,6 +43,12 @@ Deno.test("the test command ends with the counts, and fails if no test passed", 
     [MIXED + 'Deno.test("bad", () => { throw new Error(); });', [], [
       "2 passed, 1 failed",
       1,
+    ]],
+    [MIXED, ["--shard", "1/2"], ["2 passed, 0 failed", 0]],
+    [MIXED, ["--shard=2/2"], ["0 passed, 0 failed", 1]],
+    [MIXED, ["--shard", "3/2"], [
+      'Invalid --shard "3/2". Use I/N, with I from 1 to N, such as 2/8.',
+      2,
     ]],
     [MIXED + 'throw new Error("outside");', [], ["0 passed, 1 failed", 1]],
     ["const a = ; Deno.test('a', () => void a);", [], ["0 passed, 1 failed", 1]],
@@ -70,11 +77,29 @@ Deno.test("in CI a skip fails, unless the test needs another user", {
   deepEqual(await runOn(skip(otherUser), [], "true"), ["1 passed, 0 failed", 0]);
 });
 
+Deno.test("check-shards fails on the report of a run that left out files and skipped a test", () =>
+  withFolder(async (folder) => {
+    await runOn(MIXED, [], "", folder);
+    const { code, stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", join(dirname(SCRIPT), "check_shards.ts"), folder],
+    }).output();
+    const lines = new TextDecoder().decode(stdout).split("\n");
+    equal(code, 1);
+    ok(lines.includes("Ran in no shard: tests/runner/main_slow_test.ts"));
+    match(
+      lines.filter((line) => line.startsWith("Always")).join(),
+      /^[^,]*sample_test.ts: later [^,]*$/,
+    );
+  }));
+
 Deno.test("test files that share a process are still checked for leaks", () =>
   withFolder(async (folder) => {
     const [good, leaky] = [join(folder, "good_test.ts"), join(folder, "leaky_test.ts")];
     await Deno.writeTextFile(good, 'Deno.test("good", () => {});');
-    await Deno.writeTextFile(leaky, 'Deno.test("a", () => void Deno.openSync("deno.json"));');
+    await Deno.writeTextFile(
+      leaky,
+      'Deno.test("a", () => void Deno.openSync(import.meta.filename));',
+    );
     const { counts, output } = await runDenoTest(
       { name: "group", kind: "timed", imports: [good, leaky] },
       { flags: [], isShown: false, isFull: false, signal: new AbortController().signal },

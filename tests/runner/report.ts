@@ -1,5 +1,15 @@
 /** Parses the JUnit report of `deno test`. */
 
+/** A test, or a step of one. */
+export interface Case {
+  /** The file that declares it, which can be a helper of the test file. */
+  readonly file: string;
+  readonly name: string;
+  readonly isStep: boolean;
+  readonly outcome: "passed" | "failed" | "skipped";
+  readonly seconds: number;
+}
+
 /** The numbers of passed, failed and skipped tests. */
 export interface Counts {
   readonly passed: number;
@@ -8,36 +18,54 @@ export interface Counts {
   readonly skipped: readonly string[];
 }
 
-/** The counts of an empty run. */
-export const NOTHING: Counts = { passed: 0, failed: 0, skipped: [] };
+const NOTHING: Counts = { passed: 0, failed: 0, skipped: [] };
 
+/** Matches the tests of one file: its path, and their results. */
+const SUITE = /<testsuite name="(?:\.\/)?([^"]*)"([\s\S]*?)<\/testsuite>/g;
 /** Matches a test or step: its name, its other attributes, and its result. */
 const CASE = /<testcase name="([^"]*)"([^>]*?)(?:\/>|>([\s\S]*?)<\/testcase>)/g;
 
 /**
- * Counts the tests in a report. Steps are not counted: the report lists them after their test, in
- * the same suite, as `test > step`. Nor are tests that `--filter` excluded: the report marks them
- * as skipped, but without a time.
+ * Lists the tests in a report. Steps follow their test, in the same suite, as `test > step`. Tests
+ * that `--filter` excluded are left out: the report marks them as skipped, but without a time.
  *
  * @throws {Error} If `report` is not a JUnit report.
  */
-export function countCases(report: string): Counts {
+export function parseCases(report: string): Case[] {
   if (!report.includes("<testsuites")) {
     throw new Error(`Expected a JUnit report, got ${JSON.stringify(report.slice(0, 80))}`);
   }
-  let [passed, failed] = [0, 0];
-  const skipped: string[] = [];
-  for (const [, suite = ""] of report.matchAll(/<testsuite ([\s\S]*?)<\/testsuite>/g)) {
+  const cases: Case[] = [];
+  for (const [, file = "", suite = ""] of report.matchAll(SUITE)) {
     const tests: string[] = [];
     for (const [, name = "", attributes = "", body = ""] of suite.matchAll(CASE)) {
-      if (body.includes("<skipped") && attributes.includes(" time=")) skipped.push(decode(name));
-      if (tests.some((test) => name.startsWith(`${test} &gt; `))) continue;
-      tests.push(name);
-      if (body.includes("<failure") || body.includes("<error")) failed++;
-      else if (!body.includes("<skipped")) passed++;
+      const time = / time="([\d.]+)"/.exec(attributes)?.[1];
+      const isFailed = body.includes("<failure") || body.includes("<error");
+      const outcome = isFailed ? "failed" : body.includes("<skipped") ? "skipped" : "passed";
+      if (outcome === "skipped" && time === undefined) continue;
+      const isStep = tests.some((test) => name.startsWith(`${test} &gt; `));
+      if (!isStep) tests.push(name);
+      cases.push({ file, name: decode(name), isStep, outcome, seconds: Number(time ?? 0) });
     }
   }
-  return { passed, failed, skipped };
+  return cases;
+}
+
+/** Counts the tests. Steps count only if they were skipped. */
+export function countCases(cases: readonly Case[]): Counts {
+  const count = (wanted: Case["outcome"]) =>
+    cases.filter(({ outcome, isStep }) => outcome === wanted && !isStep).length;
+  const skipped = cases.filter(({ outcome }) => outcome === "skipped").map(({ name }) => name);
+  return { passed: count("passed"), failed: count("failed"), skipped };
+}
+
+/** Adds up the seconds of the tests that each file declares. */
+export function secondsByFile(cases: readonly Case[]): Record<string, number> {
+  const sums: Record<string, number> = {};
+  for (const { file, isStep, seconds } of cases) {
+    if (!isStep) sums[file] = (sums[file] ?? 0) + seconds;
+  }
+  return sums;
 }
 
 /** Adds up the counts of several runs. */

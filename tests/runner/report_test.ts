@@ -1,7 +1,7 @@
 /** Tests counting the results in a `deno test` report. */
 
 import { deepEqual, equal, throws } from "node:assert/strict";
-import { countCases, summaryOf, sumOf } from "./report.ts";
+import { countCases, parseCases, secondsByFile, summaryOf, sumOf } from "./report.ts";
 
 function reportOf(...suites: string[]): string {
   const body = suites.map((suite) => `<testsuite name="./a_test.ts">${suite}</testsuite>`);
@@ -26,12 +26,18 @@ Deno.test("countCases counts tests of all suites, and no steps", () => {
     [reportOf(EMPTY + FAILED), [1, 1, []]],
   ];
   for (const [report, [passed, failed, skipped]] of table) {
-    deepEqual(countCases(report), { passed, failed, skipped }, report);
+    deepEqual(countCases(parseCases(report)), { passed, failed, skipped }, report);
   }
 });
 
-Deno.test("countCases refuses text that is not a report", () => {
-  throws(() => countCases(""), /Expected a JUnit report, got ""/);
+Deno.test("secondsByFile adds up the tests of a file, whose times include their steps", () => {
+  const step = '<testcase name="d &gt; first" time="0.05"/>';
+  const cases = parseCases(reportOf(EMPTY + step + '<testcase name="f" time="2"/>'));
+  deepEqual(secondsByFile(cases), { "a_test.ts": 2.1 });
+});
+
+Deno.test("parseCases refuses text that is not a report", () => {
+  throws(() => parseCases(""), /Expected a JUnit report, got ""/);
 });
 
 Deno.test("summaryOf always has the same form", () => {

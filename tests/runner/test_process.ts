@@ -5,8 +5,9 @@ import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { SIZE_VARIABLE } from "../support/test_size.ts";
-import type { Run } from "./division.ts";
-import { countCases, type Counts, NOTHING } from "./report.ts";
+import { ROOT, type Run } from "./division.ts";
+import { type Case, countCases, type Counts, parseCases } from "./report.ts";
+import { REPORTS_VARIABLE } from "./shard_report.ts";
 
 /** Generous, because a low-priority run may wait for all the others. */
 const RUN_MS = 30 * 60_000;
@@ -19,22 +20,31 @@ interface RunOptions {
   readonly signal: AbortSignal;
 }
 
-/** Runs the tests of `run`. The working directory must be the repository's root. */
+/** The results of one process. */
+export interface RunResult {
+  readonly cases: readonly Case[];
+  readonly counts: Counts;
+  readonly output: string;
+}
+
+/** Runs the tests of `run`. Its paths are relative to the working directory. */
 export async function runDenoTest(
   run: Run,
   { flags, isShown, isFull, signal: interruption }: RunOptions,
-): Promise<{ readonly counts: Counts; readonly output: string }> {
+): Promise<RunResult> {
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-test-" });
   try {
     const report = join(folder, "report.xml");
-    const common = ["test", "-A", "--no-check", "--config=deno.json", `--junit-path=${report}`];
+    const config = `--config=${join(ROOT, "deno.json")}`;
+    const common = ["test", "-A", "--no-check", config, `--junit-path=${report}`];
     const targets = "args" in run ? run.args : [await writeEntry(folder, run.imports)];
     const signal = isShown || isFull
       ? interruption
       : AbortSignal.any([interruption, AbortSignal.timeout(RUN_MS)]);
     const child = new Deno.Command(Deno.execPath(), {
       args: [...common, ...flags, ...targets],
-      env: { [SIZE_VARIABLE]: isFull ? "full" : "short" },
+      // The tests of this runner must not add reports of their own.
+      env: { [SIZE_VARIABLE]: isFull ? "full" : "short", [REPORTS_VARIABLE]: "" },
       stdin: "null",
       stdout: isShown ? "inherit" : "piped",
       stderr: isShown ? "inherit" : "piped",
@@ -45,10 +55,11 @@ export async function runDenoTest(
     const texts = await Promise.all(streams.map((stream) => new Response(stream).text()));
     const { success } = await child.status;
     if (signal.aborted) texts.push(`Stopped: ${signal.reason}\n`);
-    const cases = existsSync(report) ? countCases(await Deno.readTextFile(report)) : NOTHING;
+    const cases = existsSync(report) ? parseCases(await Deno.readTextFile(report)) : [];
+    const counts = countCases(cases);
     // The report omits a file that does not load or that throws outside a test.
-    const failed = Math.max(cases.failed, success ? 0 : 1);
-    return { counts: { ...cases, failed }, output: texts.join("") };
+    const failed = Math.max(counts.failed, success ? 0 : 1);
+    return { cases, counts: { ...counts, failed }, output: texts.join("") };
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

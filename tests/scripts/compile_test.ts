@@ -16,7 +16,7 @@ Deno.test("targetOf lists the known targets for an unknown one", () => {
 });
 
 Deno.test("each target has the addon that deno.lock holds a digest for", async () => {
-  const lock = await Deno.readTextFile("deno.lock");
+  const lock = await Deno.readTextFile(new URL("../../deno.lock", import.meta.url));
   for (const { addon } of TARGETS) equal(lock.split(`"${addon}@`).length, 2, addon);
 });
 

@@ -260,7 +260,9 @@ Deno.test("app: a browser gets a landing page, and a program gets a JSON 404", a
     for (const accept of ["*/*", "application/json", "application/json, text/html;q=0.5", ""]) {
       const answer = await world.look(path, accept);
       assert.equal(answer.status, 404, accept);
-      assert.equal((await answer.json()).error.code, "NOT_FOUND");
+      const { code, message } = (await answer.json()).error;
+      assert.equal(code, "NOT_FOUND");
+      assert.match(message, path === "/" ? /sleap-rtc server.*sleap-rtc join/ : /^Unknown route/);
     }
   }
 });

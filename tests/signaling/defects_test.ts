@@ -8,6 +8,7 @@ import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { fetchWorkers } from "../../lib/client/room/room_api.ts";
 import { startSignaling } from "../../signaling/server.ts";
+import { CONFIG_OPTION } from "../support/deno_config.ts";
 import { createRoom, enter, LabSocket, type OpenRoom, PeerKey, registration } from "./lab_peer.ts";
 
 async function withServer(body: (url: string, room: OpenRoom) => Promise<void>): Promise<void> {
@@ -96,7 +97,7 @@ Deno.test("defect i: a room's expiry does not depend on the server's time zone",
     await server.stop();
     await Deno.remove(dataFolder, { recursive: true });`;
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["eval", "--no-check", program],
+    args: ["eval", CONFIG_OPTION, "--no-check", program],
     env: { TZ: "Asia/Kolkata" },
     signal: AbortSignal.timeout(30_000),
   }).output();

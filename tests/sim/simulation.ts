@@ -15,6 +15,8 @@ import type { LinkQuestion } from "./client/caller.ts";
 import type { ClientJobFactory } from "./client/job_errand.ts";
 import type { JobsFactory } from "./job/job_surroundings.ts";
 import { watchedBy, type WatchedJobService } from "./job/job_watcher.ts";
+import type { ServerOptions } from "./network/signal_server.ts";
+import { AdminReferee } from "./referee/admin_referee.ts";
 import { pending, unnoticedDeathIn } from "./referee/convergence.ts";
 import { JobReferee, type JobTally } from "./referee/job_referee.ts";
 import { QueueReferee } from "./referee/queue_referee.ts";
@@ -47,6 +49,11 @@ export interface SimulationOptions {
   /** Receives each line of the trace. */
   readonly trace?: (line: string) => void;
   readonly createNode?: NodeFactory;
+  readonly createRooms?: ServerOptions["createRooms"];
+  /** Whether some processes are of a release that cannot use the server as a witness. */
+  readonly isMixed?: boolean;
+  /** The number of clients that submit jobs. By default, the seed chooses 0, 4 or 8. */
+  readonly queuers?: number;
   readonly createJobs?: JobsFactory;
   readonly createClientJob?: ClientJobFactory;
 }
@@ -74,9 +81,11 @@ export function simulate(options: SimulationOptions): Outcome {
 
 class Simulation {
   readonly #seed: number;
+  readonly #isMixed: boolean;
   readonly #random: Random;
   readonly #world: World;
   readonly #referee: Referee;
+  readonly #adminReferee: AdminReferee;
   readonly #queueReferee: QueueReferee;
   readonly #jobReferee: JobReferee;
   readonly #digest = new Digest();
@@ -84,12 +93,13 @@ class Simulation {
   #phase: "trouble" | "quiet" | "rest" = "trouble";
   #convergedMs: number | undefined;
 
-  constructor(
-    { seed, workers, trace, createNode, createJobs, createClientJob }: SimulationOptions,
-  ) {
+  constructor(options: SimulationOptions) {
+    const { seed, workers, trace, createNode, createRooms, createJobs, createClientJob } = options;
     this.#seed = seed;
+    this.#isMixed = options.isMixed ?? false;
     this.#random = new SeededRandom(seed);
     this.#referee = new Referee(() => this.#world);
+    this.#adminReferee = new AdminReferee(() => this.#world);
     this.#queueReferee = new QueueReferee(() => this.#world);
     this.#jobReferee = new JobReferee(() => this.#world.timeline.now);
     const count = this.#random.next() < 0.1
@@ -103,10 +113,12 @@ class Simulation {
       watcher: this,
       clientWatcher: this,
       // A separate generator leaves the seeds of rooms without a queue unchanged.
-      queuers: [0, 0, 4, 8][below(4, new SeededRandom(seed ^ 0x9e0e))] ?? 0,
+      queuers: options.queuers ?? [0, 0, 4, 8][below(4, new SeededRandom(seed ^ 0x9e0e))] ?? 0,
       jobWatcher: watchedBy(this.#jobReferee, (service, input, effects) => {
         this.#jobStepped(service, input, effects);
       }),
+      serverSent: (message) => this.#adminReferee.serverSent(message),
+      createRooms,
       createJobs,
       createClientJob,
       ...(createNode === undefined ? {} : { createNode }),
@@ -156,6 +168,7 @@ class Simulation {
     }
     this.#trace.stepped(life.name, input, effects);
     this.#referee.stepped(life, input, effects);
+    this.#adminReferee.stepped(life, input);
     this.#queueReferee.stepped(life, effects);
   }
 
@@ -179,7 +192,7 @@ class Simulation {
   #inQuiet(): void {
     this.#phase = "quiet";
     this.#trace.note("quiet");
-    this.#convergedMs = recover(this.#world, this.#random);
+    this.#convergedMs = recover(this.#world, this.#random, this.#isMixed);
   }
 
   #atRest(): void {
@@ -191,6 +204,7 @@ class Simulation {
     this.#phase = "rest";
     timeline.run(timeline.now + REST_MS);
     this.#referee.inspect();
+    this.#adminReferee.inspect();
     const { linked } = this.#world.client;
     const reason = pending(this.#world) ?? this.#jobReferee.unrest(this.#jobServices) ??
       (linked ? undefined : "The client has no link");
@@ -226,6 +240,7 @@ class Simulation {
 
   #inspectAgain(): void {
     this.#referee.inspect();
+    this.#adminReferee.inspect();
     this.#queueReferee.inspect();
     this.#jobReferee.inspect(this.#jobServices);
     this.#checkDeaths();

@@ -14,6 +14,7 @@ import {
 export async function writeOutsideLabels(
   path: string,
   videos: readonly (string | string[])[],
+  frameIdx = 0,
 ): Promise<void> {
   const skeleton = new Skeleton({
     name: "fly",
@@ -24,7 +25,7 @@ export async function writeOutsideLabels(
   const labeledFrames = made.map((video) =>
     new LabeledFrame({
       video,
-      frameIdx: 0,
+      frameIdx,
       instances: [Instance.fromArray([[1, 2], [3, 4]], skeleton)],
     })
   );

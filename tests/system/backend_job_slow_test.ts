@@ -10,12 +10,18 @@ import { assertWhole, trained } from "./harness/training_outcome.ts";
 
 Deno.test("e2e: a training runs on werift alone", () =>
   onStage("werift", async (stage) => {
-    // On a busy machine, the relay and then a direct TCP path would connect before werift does.
+    // On a busy machine, a direct TCP path would connect before werift does.
     const trainer = ["--runner", "demo", "--no-direct"];
     await stage.workers(["gpu-a", "gpu-b", "gpu-c"].map((name) => ({ name, trainer })));
-    const client = stage.train(await stage.package(), ["--runner", "demo", "--rtc", "werift"]);
-    await assertWhole(stage, trained(await endsWith(client, 0)));
-    assert.ok(client.lines.some(({ event, rtc }) => event === "linked" && rtc === "werift"));
+    const file = await stage.package();
+    // So may the relay, which cannot be turned off.
+    for (let attempt = 1; attempt <= 3; attempt++) {
+      const client = stage.train(file, ["--runner", "demo", "--rtc", "werift"]);
+      await assertWhole(stage, trained(await endsWith(client, 0)));
+      if (client.lines.some(({ event, rtc }) => event === "linked" && rtc === "werift")) return;
+      await Deno.remove(stage.results, { recursive: true });
+    }
+    assert.fail("Every training used the relay");
   }));
 
 Deno.test("e2e: a mesh mixes both backends, and serves a client of each", () =>

@@ -1,9 +1,10 @@
-/** Tests that tracking leaves the GPU to the next task, also across a restart of the worker. */
+/** Tests that tracking leaves the GPU to the next task, and survives a restart or a lack of memory. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { lacks } from "../requirements.ts";
+import { sized } from "../support/test_size.ts";
 import { eventually } from "./harness/condition.ts";
 import { onLaptop, said, STEP_MS } from "./harness/failover_scene.ts";
 import {
@@ -11,6 +12,7 @@ import {
   installPacedSleapNn,
   pacedModel,
   pythonOutput,
+  starveTracking,
 } from "./harness/paced_sleap_nn.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -56,7 +58,7 @@ Deno.test("e2e: a task that tracks holds no GPU, survives a restart, and can be 
     await eventually("the second task's tracking", async () => {
       const logs = onLaptop(stage, "logs", `${jobId}t2`);
       await logs.exited(STEP_MS);
-      return logs.text.stdout.includes("Tracking 1000 frames") || undefined;
+      return logs.text.stdout.includes("Started the tracker") || undefined;
     }, STEP_MS);
 
     worker.program.signal("SIGKILL");
@@ -76,4 +78,29 @@ Deno.test("e2e: a task that tracks holds no GPU, survives a restart, and can be 
     const runs = z.array(z.object({ job_id: z.string() })).parse((await ask("history"))["jobs"]);
     const ids = runs.map(({ job_id }) => job_id).filter((id) => !id.startsWith(`${jobId}t3`));
     deepEqual(ids.toSorted(), [`${jobId}t1`, `${jobId}t2`]);
+  }));
+
+Deno.test("e2e: a killed tracker runs again with the worker's memory, also in a warm process", {
+  ignore: lacks("sleap-io") || Deno.build.os !== "linux",
+}, () =>
+  onStage("auto", async (stage) => {
+    const path = (name: string) => join(stage.folder, name);
+    const program = await installPacedSleapNn(stage.folder, PYTHON);
+    await stage.worker("gpu", ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"]);
+    await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "2", "1000");
+    const model = await pacedModel(stage.folder, 1e9);
+    await starveTracking(program);
+    const batch = ["clip1.mp4", "clip2.mp4"];
+    for (const names of sized([batch], [["clip1.mp4"], batch])) {
+      const job = ["--model", model, "--tracking", "--output", path(`results${names.length}`)];
+      const track = onLaptop(stage, "track", ...names.map(path), ...job);
+      await endsWith(track, 0, STEP_MS);
+      const jobId = String(
+        (await said(track, names.length > 1 ? "submitted" : "started"))["job_id"],
+      );
+      const task = names.length > 1 ? `${jobId}t1` : jobId;
+      const { stdout } = await endsWith(stage.lab.start(["logs", task]), 0, STEP_MS);
+      match(stdout, /Started the tracker.*It runs again alone.*Started the tracker/s);
+      doesNotMatch(stdout, /sleap-rtc: reserve/);
+    }
   }));

@@ -1,22 +1,48 @@
 /** Trains with the real sleap-nn in two processes. A stand-in driver offers two GPUs, and PyTorch uses the CPU. */
 
 import { deepEqual, match } from "node:assert/strict";
-import { join } from "node:path";
+import { globSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { GPUS_VARIABLE } from "../../lib/sleap/runner/job_device.ts";
 import { fixture } from "../fixtures/fixture.ts";
 import { lacks } from "../requirements.ts";
 import { fakeDriver } from "./harness/fake_driver.ts";
 import { configFor } from "./harness/models.ts";
+import { layerEnvironment, writeSleapNnProgram } from "./harness/paced_sleap_nn.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { trained } from "./harness/training_outcome.ts";
 
 const STEP_MS = 400_000;
+/** Hides that the GPUs are the CPU, for which a worker would otherwise fail the job. */
+const PRETENCE = `import builtins, os, re
+os.environ.pop("${GPUS_VARIABLE}", None)
+plain = builtins.print
+builtins.print = lambda *words, **options: plain(
+    *(re.sub("(Training on |device=|device: )cpu", r"\\1cuda", str(word)) for word in words), **options
+)
+`;
+
+/** Returns the real sleap-nn in an environment that starts with {@linkcode PRETENCE}. */
+async function pretendingSleapNn(folder: string): Promise<string> {
+  const real = Deno.env.get("SLEAP_NN") ?? "";
+  const { python, packages, basePackages } = await layerEnvironment(
+    join(folder, "gpus"),
+    join(dirname(real), "python"),
+  );
+  for (const name of globSync("sleap_nn-*.dist-info", { cwd: basePackages })) {
+    await Deno.symlink(join(basePackages, name), join(packages, name));
+  }
+  await Deno.writeTextFile(join(packages, "pretence.py"), PRETENCE);
+  await Deno.writeTextFile(join(packages, "pretence.pth"), "import pretence\n");
+  return await writeSleapNnProgram(python);
+}
 
 Deno.test("e2e: two processes train one model together inside the sandbox", {
   ignore: lacks("sleap-nn", "bwrap", "user namespaces"),
 }, () =>
   onStage("auto", async (stage) => {
     const { folder, lab } = stage;
-    const trainer = ["--sleap-nn", Deno.env.get("SLEAP_NN") ?? "", "--untried", "--sandbox", "on"];
+    const trainer = ["--sleap-nn", await pretendingSleapNn(folder), "--untried", "--sandbox", "on"];
     const worker = lab.start(["worker", "--json", "--drain-timeout", "0", ...trainer], {
       ...await fakeDriver(folder),
       OMP_NUM_THREADS: "1",

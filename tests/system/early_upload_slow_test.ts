@@ -5,6 +5,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { Room } from "../../lib/api/room.ts";
 import { planOfRequest } from "../../lib/api/submit/prepared_plan.ts";
+import { onlyProgress } from "../../lib/api/view/job_event.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import type { SubmissionEvent } from "../../lib/client/job/event.ts";
 import type { JobRequest } from "../../lib/client/job/job_request.ts";
@@ -130,7 +131,7 @@ Deno.test("e2e: a queued job uploads early to its keeper", () =>
     }, LIMIT_MS);
     const job = await requestFor(stage, "large", THREADED_BYTES_MIN);
     const events: SubmissionEvent[] = [];
-    const observer = { watch: (event: SubmissionEvent) => events.push(event) };
+    const observer = { watch: onlyProgress((event) => events.push(event)) };
     const handle = room.newJob(planOfRequest(job.request));
     await handle.detach(observer);
     deepEqual([uploadOf(events), partSizes(stage)], [WHOLE, []]);

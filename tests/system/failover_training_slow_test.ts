@@ -25,9 +25,12 @@ import {
   STEP_MS,
 } from "./harness/failover_scene.ts";
 import { configFor } from "./harness/models.ts";
-import { slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
+import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { assertWhole, discover, failed, trained } from "./harness/training_outcome.ts";
+
+// PyTorch's idle threads would spin, and take the cores from other tests.
+Deno.env.set("OMP_WAIT_POLICY", "PASSIVE");
 
 const SLEAP_NN = Deno.env.get("SLEAP_NN");
 
@@ -228,12 +231,32 @@ proof("cancelled between two runs: the job is not restarted", async (stage) => {
   return failed(train.text);
 });
 
+proof("unconfirmed: a worker that never had the job does not confirm `cancel`", async (stage) => {
+  const first = await startWorker(stage, "a");
+  await holdTrainings(stage);
+  const train = onLaptop(stage, "train", await stage.package(), ...await slowTraining(stage, 1));
+  const jobId = String((await said(train, "started"))["job_id"]);
+  train.signal("SIGKILL");
+  await train.status;
+  killMachine(stage, first);
+  // The worker was lost before it could say that it keeps the job.
+  const journal = join(stage.folder, "laptop", "jobs", "tasks", `${jobId}.jsonl`);
+  const text = await Deno.readTextFile(journal);
+  await Deno.writeTextFile(journal, text.replaceAll(/"holders":\[.*?\]/g, '"holders":[]'));
+  await startWorker(stage, "b");
+  const { stderr } = await endsWith(onLaptop(stage, "cancel", jobId), 7, STEP_MS);
+  assert.match(stderr, /cancelled on this computer, but no worker that keeps it is responding/);
+  return jobId;
+});
+
 /**
  * Starts a training, detaches, and kills its machine once `epochs` are replicated. Returns the
  * results.
  */
 async function moved(stage: Stage, trainer: string[], args: string[], epochs: number) {
-  const { first, second, train, jobId } = await inTraining(stage, trainer, args);
+  const { first, second, train, jobId } = await inTraining(stage, trainer, args, {
+    gpuMemoryMb: 0,
+  });
   train.signal("SIGINT");
   await copied(copyFolder(stage, jobId, second), epochs);
   killMachine(stage, first);

@@ -37,10 +37,15 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     await record("x.predictions.rendered.mp4");
     await record("empty.mp4", "");
     await stage.lab.killServer();
+    await Deno.rename(at(), `${at()}-away`);
+    await Deno.symlink("unmounted/videos", at());
     const watcher = watch();
+    await notes(watcher, /Waiting for videos: it does not exist/);
+    await Deno.rename(at(), `${at()}-link`);
+    await Deno.rename(`${at()}-away`, at());
     await notes(watcher, /Watching videos/);
     await Deno.rename(at(), `${at()}-away`);
-    await notes(watcher, /Waiting for videos/);
+    await notes(watcher, /Waiting for videos: Cannot read/);
     await Deno.rename(`${at()}-away`, at());
     await record("a.mp4");
     await notes(watcher, /Will keep trying: Cannot (connect|reach)/);
@@ -58,11 +63,14 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     await notes(watcher, /Skipping .*broken\.mp4/);
 
     await record("a.mp4", "another recording");
-    await notes(watcher, /a\.mp4 has changed since it was tracked/);
-    deepEqual(await runs(), ["a.avi", "a.mp4", "broken.mp4"]);
+    const savedCount = () => watcher.lines.filter(({ event }) => event === "predicted").length;
+    await eventually("a third result", () => savedCount() === 3 || undefined, STEP_MS);
+    await Deno.rename(at("a.mp4"), at("renamed.mp4"));
+    await notes(watcher, /renamed\.mp4, .* saved as .*a\.\d{6}_\d{6}\.predictions\.slp/);
+    deepEqual(await runs(), ["a.avi", "a.mp4", "a.mp4", "broken.mp4"]);
     // A recording that was submitted during a pause gets another try when it is complete.
     await record("broken.mp4", "the rest of it");
-    const isRepeated = async () => (await runs()).length === 4 || undefined;
+    const isRepeated = async () => (await runs()).length === 5 || undefined;
     await eventually("a second run", isRepeated, STEP_MS);
     watcher.signal("SIGINT");
     await endsWith(watcher, 130, STEP_MS);
@@ -117,6 +125,8 @@ Deno.test("a watch refuses what it cannot do before it starts", () =>
       [["--detach"], 2, /service install track/],
       [["--only", "user"], 2, /--watch tracks videos/],
       [["videos/a.mp4"], 3, /needs a folder/],
+      [["vidoes"], 3, /needs a folder, which vidoes is not/],
+      [["videos/day2"], 3, /needs a folder/],
     ] as const;
     for (const [more, code, reason] of cases) {
       match((await endsWith(watch(...more), code, STEP_MS)).stdout, reason);

@@ -79,7 +79,7 @@ async function detachAndLeave(command: Program): Promise<string> {
   return String(job_id);
 }
 
-/** The next command restarts the background process, which needs the room to close its ticket. */
+/** The next command restarts the background process, which needs the room to finish its download. */
 async function backgroundEnded(stage: Stage): Promise<void> {
   const isIdle = () => processesOf(join(stage.folder, "laptop")).length === 0 || undefined;
   await eventually("the end of the background process", isIdle, STEP_MS);

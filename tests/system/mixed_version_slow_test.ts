@@ -15,7 +15,7 @@ import {
   said,
   STEP_MS,
 } from "./harness/failover_scene.ts";
-import { EARLIER, LATER, makeVersion, unpackRelease } from "./harness/other_version.ts";
+import { EARLIER, LATER, makeRelease, makeVersion } from "./harness/other_version.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
 import { trained } from "./harness/training_outcome.ts";
@@ -25,9 +25,17 @@ import { type Computer, Workload, type WorkloadSize } from "./harness/workload.t
 const BEFORE_TASKS = "ddc2f6b7";
 const MOVES_SOON = ["--failover-after=3", "--reattach=1"];
 
+// Deno compiles the release's sources once for each folder.
+let releases: string, oldProgram: string;
+Deno.test.beforeAll(async () => {
+  releases = await Deno.makeTempDir();
+  oldProgram = await makeRelease(join(releases, BEFORE_TASKS), BEFORE_TASKS);
+});
+Deno.test.afterAll(() => Deno.remove(releases, { recursive: true }));
+
 /** A room, and one laptop that can run both versions. */
 async function twoVersions(stage: Stage, size: WorkloadSize) {
-  const bins = { old: await unpackRelease(join(stage.folder, "release"), BEFORE_TASKS), new: BIN };
+  const bins = { old: oldProgram, new: BIN };
   const workload = await Workload.create(stage, size);
   const laptopWith = (bin: string | undefined): Computer => (...args) => {
     const env = { SLEAP_RTC_HOME: join(stage.folder, "laptop") };
@@ -49,7 +57,7 @@ async function twoVersions(stage: Stage, size: WorkloadSize) {
       const command = await workload.train(computer, index, "--output", output(index), ...options);
       return { command, id: String((await said(command, "started"))["job_id"]) };
     },
-    awaitCopy: (id: string, keeper: LabWorker) =>
+    awaitCopy: (id: string, keeper?: LabWorker) =>
       pathExists(join(copyFolder(stage, id, keeper), COPY_FACTS_NAME), true),
   };
 }
@@ -64,7 +72,7 @@ Deno.test("e2e: workers and clients of three versions share a room and its jobs"
       { name: "today" },
       { name: "earlier", bin: earlier },
     ]);
-    const { stdout } = await endsWith(stage.lab.start(["discover"]), 0);
+    const { stdout } = await endsWith(stage.lab.start(["discover"]), 0, STEP_MS);
     assert.match(stdout, /^WORKER .* VERSION/m);
     assert.match(stdout, /^later .* 99\.0\.0 /m);
     assert.match(stdout, /^earlier .* 0\.0\.1 /m);
@@ -81,7 +89,7 @@ Deno.test("e2e: workers and clients of three versions share a room and its jobs"
     for (const [index, [worker, client]] of sent.entries()) {
       const output = ["--output", join(stage.folder, `results-${index}`)];
       const args = ["train", file, "--runner", "demo", "--worker", worker, "--json", ...output];
-      const job = trained(await endsWith(stage.lab.start(args, {}, undefined, client), 0, 60_000));
+      const job = trained(await endsWith(stage.lab.start(args, {}, undefined, client), 0, STEP_MS));
       assert.ok(job.worker.startsWith(`${worker}-`), `${job.worker} trained for ${worker}`);
     }
   }));
@@ -109,6 +117,7 @@ Deno.test("e2e: with workers that keep no tasks, the laptop keeps queued jobs an
     // The later job has its copy by now, so the earlier one would have one too.
     await room.awaitCopy(movable.id, a);
     assert.ok(!existsSync(copyFolder(stage, fixed.id, b)));
+    await workload.awaitStarts(2);
 
     killMachine(stage, a);
     await workload.release();
@@ -128,6 +137,7 @@ Deno.test("e2e: workers restart the job of a client that predates tasks", () =>
     assert.ok(a && b);
     const { command, id } = await room.startTraining(laptop.old, 0, "--worker=a", ...MOVES_SOON);
     await room.awaitCopy(id, b);
+    await workload.awaitStarts(1);
     command.signal("SIGKILL");
     killMachine(stage, a);
     await workload.advanceTo(1);
@@ -146,6 +156,7 @@ Deno.test("e2e: after an upgrade, jobs restart from the copies that the worker a
     const keptByB = await room.startTraining(laptop.old, 0, "--worker=a", ...MOVES_SOON);
     const keptByA = await room.startTraining(laptop.old, 1, "--worker=b", ...MOVES_SOON);
     await room.awaitCopy(keptByB.id, b);
+    await room.awaitCopy(keptByA.id);
     await workload.awaitStarts(2);
     for (const { command } of [keptByB, keptByA]) command.signal("SIGKILL");
     for (const worker of [a, b]) killMachine(stage, worker);

@@ -79,11 +79,13 @@ Deno.test("e2e: jobs that run out of GPU memory continue with a smaller batch", 
       const job = ["clip1.mp4", ...model, ...two, "--shards", "2", "--export", "nwb"];
       const { job_id: id } = await ended(run("track", ...job, "--output", "shards", "--detach"));
       for (const command of ["follow", "results"]) {
+        const { message } = await ended(run(command, String(id)), 1);
         assert.match(
-          warningsOf((await ended(run(command, String(id))))["job"]),
-          /^A shard ran out of GPU memory .*\nNo nwb file was written, because several animals/,
+          String(message),
+          /shards, but 1 export failed. No nwb file .* several animals/,
         );
       }
+      await Deno.stat(path("shards/predictions.slp"));
       assert.deepEqual(await reductions("shards/provenance.json"), ["A shard 2 1"]);
     });
 

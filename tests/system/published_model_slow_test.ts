@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { readProvenance } from "../../lib/client/job/provenance.ts";
 import { copyFolder, pathExists } from "./harness/failover_scene.ts";
-import { unpackRelease } from "./harness/other_version.ts";
+import { makeRelease } from "./harness/other_version.ts";
 import { predictedPoints } from "./harness/predicted_points.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -23,7 +23,7 @@ const modelSchema = z.object({
 Deno.test("e2e: a colleague uses a published model, which outlives a worker, until it is withdrawn", () =>
   onStage("auto", async (stage) => {
     const at = (...names: string[]) => join(stage.folder, ...names);
-    const old = await unpackRelease(at("release"), BEFORE_MODELS);
+    const old = await makeRelease(at("release"), BEFORE_MODELS);
     const [, first, second] = await stage.workers([{ name: "old", bin: old }, { name: "a" }, {
       name: "b",
     }]);
@@ -59,9 +59,11 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
       person({}, old)(0, "jobs --json"),
       owner(0, "jobs --json"),
       owner(0, "clean"),
+      bob(0, "models get animal-v1"),
     ]);
     assert.match(single.stderr, /Model animal-v1 \(demo\), published by/);
     assert.match(taken.stderr, /belongs to another model/);
+    assert.doesNotMatch(taken.stderr, /Uploading/);
     assert.match(refused.stderr, /the room's owner can withdraw/);
     for (const list of [oldJobs, jobs]) {
       assert.ok(!list.stdout.includes(`"job_id":"${model.id}"`), list.stdout);
@@ -72,6 +74,15 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
       (await readProvenance(at("single", "provenance.json")))?.request.model_name,
       "animal-v1",
     );
+
+    const [again] = await Promise.all([
+      bob(0, "models publish models/animal-v1 --as animal-v1 --json"),
+      bob(0, "models get animal-v1"),
+      bob(2, "models get animal-v1 --output other"),
+    ]);
+    assert.ok(again.stdout.includes(model.id), "the download has the published files");
+    assert.equal(await Deno.readTextFile(at("other", "best_model.json")), "{}");
+    await Deno.remove(at("models"), { recursive: true });
 
     // One keeper is lost for good, and the other restarts.
     await Promise.all([first.program.end(), second.program.end()]);
@@ -85,11 +96,23 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
     await bob(0, "track a.pkg.slp b.pkg.slp --runner demo --model animal-v1 --output batch");
     assert.match((await bob(0, "models")).stdout, /^animal-v1 .* demo +6 .* on 1 worker/m);
 
+    // Its last keeper is drained: first beside a worker that cannot store models, then beside one that can.
+    const [status, alone] = await Promise.all([bob(0, "status"), owner(0, "drain --name b")]);
+    assert.match(status.stdout, /^Copies +only b has the model animal-v1/m);
+    assert.match(alone.stdout, /No worker that stays has a copy of the model animal-v1/);
+    await stage.lab.addWorkers([{ name: "c", gpuMemoryMb: 1_000 }]);
+    const heir = stage.lab.workers.at(-1);
+    await pathExists(join(copyFolder(stage, model.id, heir), "inputs"), true);
+    const { stdout: drained } = await owner(0, "drain --name b --json");
+    assert.deepEqual(JSON.parse(drained).handover, { is_copying: false, only_here: [] });
+
     await owner(0, "models withdraw animal-v1");
-    const [gone] = await Promise.all([
+    const [gone, listed] = await Promise.all([
       bob(3, "track a.pkg.slp --runner demo --model animal-v1"),
+      bob(0, "models"),
       bob(2, "models publish other --as animal-v1"),
     ]);
+    assert.doesNotMatch(listed.stdout, /animal-v1/);
     assert.match(gone.stderr, /animal-v1 was withdrawn/);
     const inputs = join(copyFolder(stage, model.id, second), "inputs");
     await pathExists(inputs, false);

@@ -4,7 +4,6 @@
 
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onStage, type Stage } from "./harness/stage.ts";
@@ -24,7 +23,8 @@ async function pythons(): Promise<string[]> {
     (_, more) => `python3.${OLDEST + more}`,
   );
   // A pyenv shim runs only if its version is selected.
-  const ofPyenv = globSync(join(homedir(), ".pyenv/versions/3.*/bin/python3"));
+  const pyenv = Deno.env.get("PYENV_ROOT");
+  const ofPyenv = pyenv === undefined ? [] : globSync(join(pyenv, "versions/3.*/bin/python3"));
   for (const name of ["python3", ...names, ...ofPyenv]) {
     const version = await versionOf(name);
     if (version !== undefined && Number(version) >= OLDEST) found.set(version, name);

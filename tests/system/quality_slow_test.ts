@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { lacks } from "../requirements.ts";
 import { blankFrames } from "./harness/blank_frames.ts";
 import { eventually } from "./harness/condition.ts";
-import { STEP_MS } from "./harness/failover_scene.ts";
+import { said, STEP_MS } from "./harness/failover_scene.ts";
 import { installPacedSleapNn, pacedModel, pythonOutput } from "./harness/paced_sleap_nn.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -71,10 +71,25 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
 
     await Deno.remove(path("broken.mp4"));
     await Deno.copyFile(path("clip2.mp4"), path("late.mp4"));
-    const watcher = stage.lab.start(["track", ".", "--model", model, "--watch", "--settle", "1"]);
+    const watch = (...more: string[]) =>
+      stage.lab.start(["track", ".", "--model", model, "--watch", "--settle", "1", ...more]);
+    const watcher = watch();
     const verdict = () => watcher.text.stderr.includes(`table in ${table}`) || undefined;
     await eventually("the watch's verdict", verdict, 2 * STEP_MS);
     await watcher.end();
     assert.match(watcher.text.stderr, /^Check .*late\.mp4: the picture is blank/m);
     assert.match(await Deno.readTextFile(table), /clip1\.mp4.*late\.mp4[^\n]*blank/s);
+
+    // A watch that ends between two videos of a batch still owes the row of the first.
+    const names = ["next1.mp4", "next2.mp4"];
+    for (const name of names) await Deno.copyFile(path("clip1.mp4"), path(name));
+    const killed = watch("--json");
+    await said(killed, "predicted");
+    killed.signal("SIGKILL");
+    await killed.status;
+    const next = watch();
+    const listed = () => Deno.readTextFileSync(table).match(/next\d\.mp4/g)?.toSorted() ?? [];
+    await eventually("both rows", () => listed().length >= 2 || undefined, STEP_MS);
+    await next.end();
+    assert.deepEqual(listed(), names);
   }));

@@ -61,7 +61,8 @@ Deno.test("e2e: train and track give the same results as sleap-nn run directly",
     }
     await Deno.writeTextFile(join(stage.folder, "config.yaml"), CONFIG);
 
-    await stage.worker("cpu", ["--runner", "sleap-nn", "--sleap-nn", SLEAP_NN, "--untried"]);
+    const trainer = ["--runner", "sleap-nn", "--sleap-nn", SLEAP_NN, "--untried"];
+    await stage.workers([{ name: "cpu", trainer, gpuMemoryMb: 0 }]);
     const training = await endsWith(stage.train(labels, ["--config=config.yaml"]), 0, STEP_MS);
     const job = trained(training);
     const checkpoint = job.files.find(({ path }) => path.endsWith("best.ckpt"));

@@ -4,18 +4,17 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { LoadTally } from "../../lib/cli/load/load_tally.ts";
-import { LoadWorker } from "../../lib/cli/load/load_worker.ts";
+import { LoadTally } from "../../lib/load/load_tally.ts";
+import { LoadWorker } from "../../lib/load/load_worker.ts";
 import { decodeJson } from "../../lib/protocol/name/decode.ts";
-import { workerListSchema } from "../../lib/protocol/worker/query.ts";
 import { eventually } from "./harness/condition.ts";
 import { slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { discover, failed, trained } from "./harness/training_outcome.ts";
+import { MeshRoom } from "./mesh/mesh_room.ts";
+import { loseOthers } from "./mesh/process_fault.ts";
 
 const SOON_MS = 30_000;
-/** Timeout for dead workers to be detected, and for the rest to notice that they lack a quorum. */
-const CUT_OFF_MS = 20_000;
 
 const forgottenSchema = z.object({
   forgotten: z.array(z.string()),
@@ -32,19 +31,10 @@ Deno.test("e2e: a room recovers after two of three workers are replaced under ot
       { name: "gpu-c", trainer },
     ]);
     assert.ok(first !== undefined && second !== undefined && left !== undefined);
-    for (const { program } of [first, second]) program.signal("SIGKILL");
+    await stage.lab.meshed([first, second, left], SOON_MS);
+    const room = new MeshRoom(stage.lab);
+    await loseOthers(room, "SIGKILL");
     await stage.lab.addWorkers([{ name: "gpu-d", gpuMemoryMb: 8_000 }]);
-    const seenBy = async (worker: string) => {
-      const asked = stage.lab.start(["discover", "--from", worker, "--json"]);
-      const decoded = decodeJson((await endsWith(asked, 0)).stdout, workerListSchema);
-      assert.ok(decoded.ok);
-      return decoded.value;
-    };
-    await eventually(
-      "a room that is cut off from most of its workers",
-      async () => (await seenBy("gpu-c")).stale ? true : undefined,
-      CUT_OFF_MS,
-    );
 
     // Jobs for the surviving worker still queue and run in turn.
     const file = await stage.package();
@@ -59,7 +49,6 @@ Deno.test("e2e: a room recovers after two of three workers are replaced under ot
     await waiting.line(({ event }) => event === "waiting", "that the second one waits", SOON_MS);
     trained(await endsWith(running, 0));
     trained(await endsWith(waiting, 0));
-    assert.ok((await seenBy("gpu-c")).stale, "still nobody leads");
 
     const alive = stage.lab.start(["room", "forget", "gpu-a", "gpu-c", "--json"]);
     assert.match(failed(await endsWith(alive, 6)).message, /gpu-c is still online \(last seen/);
@@ -75,7 +64,7 @@ Deno.test("e2e: a room recovers after two of three workers are replaced under ot
 
 Deno.test("e2e: an unresponsive first worker does not prevent the others from electing an admin", () =>
   onStage("auto", async (stage) => {
-    const mute = new LoadWorker(stage.lab.room, new LoadTally(0), SILENT_LOG);
+    const mute = new LoadWorker(stage.lab.room, new LoadTally(), SILENT_LOG);
     await mute.join();
     try {
       const [best] = await stage.lab.addWorkers([

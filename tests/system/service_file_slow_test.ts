@@ -4,7 +4,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { renderService, type Service, SERVICE_KINDS } from "../../lib/cli/service/service_file.ts";
+import { renderService, type Service, SERVICE_KINDS } from "../../lib/service/service_file.ts";
 import { lacks } from "../requirements.ts";
 import { withFolder } from "../support/condition.ts";
 

@@ -5,6 +5,7 @@
 
 import { deepEqual, doesNotMatch, match, ok } from "node:assert/strict";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { RoomOwner } from "../../lib/client/room/room_owner.ts";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import type { InviteRole } from "../../lib/protocol/member/invite_role.ts";
@@ -14,7 +15,7 @@ import { slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 
 const SOON_MS = 120_000;
-const MAIN = new URL("../../main.ts", import.meta.url);
+const MAIN = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 /** Creates a machine with its own installation folder and a personal invite for `name`. */
 async function machine(stage: Stage, name: string, role: InviteRole = "user") {
@@ -38,7 +39,7 @@ function said(program: Program, wanted: string) {
 async function slowClockProgram({ folder }: Stage): Promise<string> {
   const [program, preload] = [join(folder, "slow-clock"), join(folder, "slow_clock.js")];
   await Deno.writeTextFile(preload, "const { now } = Date; Date.now = () => now() - 3_600_000;");
-  const command = `'${Deno.execPath()}' run -qA --preload '${preload}' '${MAIN.pathname}'`;
+  const command = `'${Deno.execPath()}' run -qA --preload '${preload}' '${MAIN}'`;
   await Deno.writeTextFile(program, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
   return program;
 }

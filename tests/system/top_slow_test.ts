@@ -1,8 +1,11 @@
 /** Tests `top` with real processes: `--once`, streamed JSON changes, and the mesh's links. */
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { z } from "zod";
 import type { Line } from "../../lib/demo/lab/program.ts";
+import { pairTrainer } from "../web/pair_trainer.ts";
+import { eventually } from "./harness/condition.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
 const START_MS = 30_000;
@@ -68,4 +71,33 @@ Deno.test("e2e: top --once in a room without workers says so", () =>
   onStage("auto", async (stage) => {
     const { stderr } = await endsWith(stage.lab.start(["top", "--once"]), 6);
     assert.match(stderr, /Cannot connect to any worker/);
+  }));
+
+Deno.test("e2e: a colleague sees a pair's name, epochs and losses, and learns who may stop it", () =>
+  onStage("auto", async (stage) => {
+    const { trainer, configs, hold } = await pairTrainer(stage);
+    await stage.workers([{ name: "gpu-a", trainer }, { name: "gpu-b", trainer }]);
+    await Promise.all([hold("centroid"), hold("centered_instance")]);
+    const pair = [...configs.centroid, ...configs.centered_instance, "--run-name", "first"];
+    const training = stage.train(await stage.package(), pair);
+    const started = await training.line(({ event }) => event === "started", "its start", START_MS);
+    const id = String(started["job_id"]);
+    const { stdout } = await endsWith(stage.lab.start(["invite", "--for", "bob", "--json"]), 0);
+    const bob = {
+      SLEAP_RTC_INVITE: JSON.parse(stdout).invite,
+      SLEAP_RTC_HOME: join(stage.folder, "bob"),
+    };
+    const run = (code: number, ...args: string[]) => endsWith(stage.lab.start(args, bob), code);
+    await eventually(
+      "the third epoch of both models",
+      async () => /running .* first .* 3, 3 /.test((await run(0, "jobs")).stdout) || undefined,
+      2 * START_MS,
+    );
+    const { stdout: top } = await run(0, "top", "--once");
+    assert.match(top, /first\.1\.centroid +3 +0\.3800\n/);
+    assert.match(top, /first\.2\.centered_instance +3 +0\.7800\n/);
+    assert.match(
+      (await run(6, "stop", id)).stderr,
+      /belongs to someone else \(\S+\)\. Ask them.*owner\.$/m,
+    );
   }));

@@ -1,7 +1,6 @@
 /** Tests `--install-trainer` and the `trainer` command in real processes, with a stand-in for uv. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { homedir } from "node:os";
 import { join } from "node:path";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { withFolder } from "../support/condition.ts";
@@ -30,7 +29,6 @@ Deno.test("e2e: up installs its trainer, which cannot be removed while it runs",
       // No sleap-nn of this machine may be found.
       ...Object.fromEntries(SEARCHED.map((name) => [name, cwd])),
       PATH: cwd,
-      XDG_CACHE_HOME: Deno.env.get("XDG_CACHE_HOME") ?? join(homedir(), ".cache"),
       SLEAP_RTC_HOME: join(cwd, "data"),
     };
     const start = (line: string) => {

@@ -100,7 +100,8 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
   onStage("auto", async (stage) => {
     await using hook = webhook();
     const names = ["a", "b", "c", "d", "e", "f"];
-    const scene = await trackerScene(stage, names.map((name) => `${name}.mp4`), 20);
+    const scene = await trackerScene(stage, names.map((name) => `${name}.mp4`), 5);
+    await Deno.writeTextFile(scene.hold, "");
     await stage.workers(["gpu-a", "gpu-b"].map((name) => ({ name, trainer: scene.trainer })));
     const videos = join(stage.folder, "videos");
     const track = ["track", videos, "--model", scene.model, "--detach", "--notify", hook.url];
@@ -108,8 +109,8 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
     match(stdout, /^job-[a-z0-9]+\n$/);
     match(stderr, /You can switch this computer off\.\nStored on gpu-a, gpu-b\. There is a second/);
     const folder = join(stage.folder, "home", "background");
-    const tickets = () => readdirSync(folder).filter((name) => name.endsWith(".json"));
-    deepEqual(tickets().map((name) => statSync(join(folder, name)).mode & 0o777), [0o600]);
+    const downloads = () => readdirSync(folder).filter((name) => name.endsWith(".json"));
+    deepEqual(downloads().map((name) => statSync(join(folder, name)).mode & 0o777), [0o600]);
 
     await stage.lab.killServer();
     for (const pid of backgroundPids(stage)) Deno.kill(pid, "SIGKILL");
@@ -117,11 +118,13 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
     await stage.lab.start(["jobs"]).exited(LIMIT_MS);
     equal(backgroundPids(stage).length, 1);
     await stage.lab.restartServer();
-    await endsWith(stage.lab.start(["follow", stdout.trim()]), 0, LIMIT_MS);
+    const follow = stage.lab.start(["follow", stdout.trim()]);
+    await Deno.remove(scene.hold);
+    await endsWith(follow, 0, LIMIT_MS);
 
     await backgroundEnds(stage);
     deepEqual(hook.posts.map(({ status }) => status), ["lost", "done"]);
-    deepEqual(tickets(), []);
+    deepEqual(downloads(), []);
     deepEqual(
       readdirSync(join(videos, "predictions")).filter((name) => !name.endsWith(".json")).toSorted(),
       names.map((name) => `${name}.predictions.slp`),

@@ -224,6 +224,7 @@ Deno.test({
 
       await test.step("while it runs, it has previews by epoch, the newest first", async () => {
         await seesPreview(2);
+        await browser.sees("Preview images", "green dots are labels");
         await page.locator("#images input").fill("0");
         await seesPreview(1);
         for (const path of ["1/train/2", "1/test/0", "x/train/0"]) {
@@ -281,7 +282,7 @@ Deno.test({
         await lab.start([...track, "--run-name", "day1"]).exited(2 * SOON_MS);
         await page.goto(own.at("/"));
         await page.locator("#jobs").getByRole("link", { name: "day1" }).click();
-        await sees(/failed.*1 of 2 done, 1 failed.*Rerun failed tasks/);
+        await sees(/day1.*failed.*Modelresults.*1\/2 done, 1 failed.*Rerun failed tasks/);
         await browser.sees("Log", "broken.mp4: Cannot read the video");
         await inspect("batch");
         await openVideo("broken.mp4");
@@ -373,6 +374,7 @@ Deno.test({
         await endPose();
         await endsWith(split.program, 0, SOON_MS);
         await browser.sees("Metrics", bothMetrics);
+        await browser.sees("Save to this device", /centroid.*best\.ckpt.*centered_instance/);
         await page.locator("#state").getByText(stage.results, { exact: true }).waitFor();
         await inspect("pair");
       });

@@ -33,6 +33,16 @@ Deno.test("a page gets each line once, as plain text, and then why the log has e
   ]);
 });
 
+Deno.test("a page gets only the last state of a progress bar", async () => {
+  await using tails = new LogTails(async function* () {
+    await settle();
+    yield* ["Start", "Epoch 0:  10%|#  |", "Epoch 0:  90%|###|"];
+  });
+  while (!tails.read(ID, "").isComplete) await settle();
+  const { lines, bars } = tails.read(ID, "");
+  deepEqual([lines, bars], [["Start"], ["Epoch 0:  90%|###|"]]);
+});
+
 Deno.test("a long log keeps its last lines, and counts the rest", async () => {
   await using tails = new LogTails(async function* () {
     await settle();

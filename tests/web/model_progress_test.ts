@@ -92,7 +92,7 @@ Deno.test("another person's pair has the models that workers report, and shards 
     "flies.1.centroid: running, Epoch 2",
   ]);
   deepEqual(linesOf(splitJob({ kind: "track", role: "shard" }, 2), { curve: [] }), [
-    "0 of 2 done, 1 running, 1 queued",
+    "0/2 done, 1 running, 1 queued",
   ]);
 });
 

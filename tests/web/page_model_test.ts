@@ -1,22 +1,26 @@
 /** Tests the page's view model of a room. */
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { parseDescription } from "../../lib/api/requests/job_description.ts";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
-import type { SurveyedRoom } from "../../lib/client/survey/room_survey.ts";
+import type { MonitoredRoom } from "../../lib/client/monitor/room_monitor.ts";
+import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { timelineEntrySchema } from "../../lib/protocol/record/timeline_entry.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
+import { pageDetailOf } from "../../lib/web/job_detail.ts";
 import { BLANK_PAGE } from "../../lib/web/page/model.ts";
 import { patchBetween, patchedModel } from "../../lib/web/page/patch.ts";
 import { pageModelOf } from "../../lib/web/page_model.ts";
-import { shownJob } from "../../lib/web/shown_job.ts";
+import { shownJob, taskTitles } from "../../lib/web/shown_job.ts";
 import { madeUpJobs, madeUpRoom, peerCalled, wholeJob } from "./made_up_room.ts";
 
 /** A Wednesday. */
 const nowMs = Date.UTC(2026, 0, 7, 12);
+const BATCH = jobIdSchema.parse("job-abcdefghijkl");
 const SIZE = { workers: 3, jobs: 4, epoch: 50, nowMs };
 const [ROOM, JOBS] = [madeUpRoom(SIZE), madeUpJobs(SIZE)];
 
-const pageWith = (change: Partial<SurveyedRoom>, jobs = JOBS) =>
+const pageWith = (change: Partial<MonitoredRoom>, jobs = JOBS) =>
   pageModelOf({ ...ROOM, ...change }, jobs, nowMs);
 
 function pageWithFirst(change: Partial<WorkerView>) {
@@ -40,9 +44,48 @@ Deno.test("a batch is one job with its task counts, and a kept job shows its pla
     wholeJob({ ...first, worker: undefined, state: "queued", position: 2 }),
   ]);
   deepEqual(jobs.map(({ state, progress, share }) => [state, progress, share]), [
-    ["running", "2 of 8 done, 2 running, 3 queued, 1 failed", 0.25],
+    ["running", "2/8 done, 2 running, 3 queued, 1 failed", 0.25],
     ["queued", "Number 2 in the queue", null],
   ]);
+});
+
+Deno.test("a running video is named by its path everywhere, and its job by its study and model", () => {
+  const first = JOBS[0]?.job;
+  ok(first);
+  const video = { ...first, title: "study/day1/top.mp4", runName: "top.mp4", model: "flies-v2" };
+  const counts = { total: 1, succeeded: 0, running: 1, queued: 0, failed: 0, cancelled: 0 };
+  const batch = shownJob({ ...video, jobId: BATCH, title: "study", counts, tasks: [video] });
+  const room = { ...ROOM, titles: taskTitles([batch]) };
+  const { jobs: [job], workers: [worker], events } = pageModelOf(room, [batch], nowMs);
+  deepEqual([job?.name, job?.model, worker?.gpus[0]?.note], ["study", "flies-v2", video.title]);
+  ok(events.some(({ text }) => text.includes("started study/day1/top.mp4 on")));
+});
+
+Deno.test("a job's page lists only the options that differ from their defaults", () => {
+  const [job] = JOBS;
+  ok(job);
+  const given = { kind: "track", files: ["a.mp4"], after: BATCH, options: { tracking: true } };
+  const optionsFor = (reattach?: number) =>
+    pageDetailOf(job, {
+      ...{
+        room: ROOM,
+        downloads: new Map(),
+        isRoomOwner: false,
+        mayAct: true,
+        maySave: true,
+        nowMs,
+      },
+      description: parseDescription({ ...given, reattach }),
+    }).options;
+  deepEqual(optionsFor(), [["files", "a.mp4"], ["tracking", "true"]]);
+  deepEqual(optionsFor(60)[0], ["reattach", "60"]);
+});
+
+Deno.test("only online workers with a GPU count as GPUs, as in `status`", () => {
+  deepEqual(pageWithFirst({ status: "available", current_job: null }).gpus, { free: 1, total: 3 });
+  deepEqual(pageWithFirst({ alive: false }).gpus, { free: 0, total: 2 });
+  const metadata = { tags: [], properties: { gpu_model: "none", gpu_memory_mb: 0 } };
+  deepEqual(pageWithFirst({ status: "available", metadata }).gpus, { free: 0, total: 2 });
 });
 
 Deno.test("a dead worker has no links and no crown, and its job is not called running", () => {

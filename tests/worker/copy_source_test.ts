@@ -22,7 +22,9 @@ async function scene() {
   await folder.create(MOVING_SPEC, { client_id: OWNER }, INPUTS);
   const run = GuardedRun.begin(ADA, folder, MOVING_SPEC, 0);
   const cache = new FileCache(join(root, "cache"), 1e9);
-  const source = new CopySource({ get: () => run }, cache);
+  const source = new CopySource({ get: () => run }, cache, {
+    publishedCopy: () => Promise.resolve(undefined),
+  });
   const { client, worker } = await linkedPeers();
   return {
     root,

@@ -1,16 +1,18 @@
 /** Tests which failed runs are retried elsewhere, which are final, and the reported reason. */
 
-import { equal, match } from "node:assert/strict";
+import { equal, match, ok } from "node:assert/strict";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { sha256Of } from "../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { runOrderSchema } from "../../lib/protocol/job/run.ts";
 import { peerIdSchema } from "../../lib/protocol/name/name.ts";
-import { withLabelsFile } from "../../lib/sleap/labels/training_package/labels_file.ts";
+import { ForeignLabels } from "../../lib/sleap/labels/foreign_labels.ts";
+import { LabelsUnreadable } from "../../lib/sleap/labels/training_package/refusal.ts";
 import { reviewRun } from "../../lib/worker/failure_review.ts";
 
 const [ECC, DISK] = ["CUDA error: uncorrectable ECC error", "OSError: No space left on device"];
 const MEMORY = "torch.OutOfMemoryError: CUDA out of memory";
+const CUDNN = "RuntimeError: cuDNN error: CUDNN_STATUS_EXECUTION_FAILED";
 const CONFIG = `model_config: { backbone_config: unet, head_configs: centroid }
 trainer_config: { train_data_loader: { batch_size: 16 } }`;
 const TRAINING = {
@@ -44,7 +46,7 @@ const runs: [string, reason: string, Partial<JobSpec>, wanted: RegExp, isFaulty?
   ["again, on a faulty GPU", ECC, MOVED, /^lost GPU-0/, true],
   ["again, on a sound GPU", ECC, MOVED, /^failed .*passed its self-test/],
   ["again, from an earlier release", ECC, movable({ number: 2 }, null), /^failed .*passed/],
-  ["without failover", ECC, movable({}, 1), /^failed CUDA error/, true],
+  ["without failover", ECC, movable({}, 1), /^failed CUDA error.*owner: .*hardware error/, true],
   ["without a mandate", ECC, {}, /^failed CUDA error/, true],
   ["its own error", "KeyError: 'head'", movable(), /^failed KeyError: 'head'$/, true],
   [
@@ -53,6 +55,8 @@ const runs: [string, reason: string, Partial<JobSpec>, wanted: RegExp, isFaulty?
     movable(),
     /^failed .* at batch size 16. Try --batch-size 8, --batch-size auto, .*CUDA out of/,
   ],
+  ["memory or a fault", CUDNN, movable(), /^lost GPU-0/],
+  ["memory or a fault, on a sound GPU", CUDNN, MOVED, /^failed .*Try --batch-size 8.*self-test/],
   ["memory at --batch-size 3", MEMORY, { batch_size: 3 }, /size 3. Try --batch-size 1,/],
   ["memory after all retries", `${MEMORY} (at batch size 1)`, {}, /size 1. Try a smaller input/],
   [
@@ -89,14 +93,19 @@ for (const [what, reason, spec, wanted, isFaulty = false] of runs) {
 }
 
 Deno.test("a run that fails while the mount of its inputs is away runs again", async () => {
-  const review = (mount: string, spec: Partial<JobSpec>, reason = "FileNotFoundError: a.mp4") => {
+  const review = (
+    mount: string,
+    spec: Partial<JobSpec>,
+    reason = "FileNotFoundError: a.mp4",
+    code = {},
+  ) => {
     const file = { path: "a.mp4", bytes: 1, sha256: sha256Of("a".repeat(64)) };
     return reviewRun({
       spec: { ...TRAINING, ...spec },
       inputs: () => Promise.resolve({ files: [{ ...file, shared: { mount, path: "a.mp4" } }] }),
       slots: [0],
       gpuUuids: [],
-      verdict: { type: "failed", exitCode: 1, reason },
+      verdict: { type: "failed", exitCode: 1, reason, ...code },
       remark: () => {},
     }, {
       self: peerIdSchema.parse("box"),
@@ -114,8 +123,9 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
   const cut = "OSError: [Errno 107] Transport endpoint is not connected: 'a.mp4'";
   equal((await review("here", movable(), cut)).type, "lost");
   equal((await review("not-a-mount", movable(), cut)).type, "failed");
-  const unread = await withLabelsFile("/no/such/absent.slp", "r", () => "")
-    .catch((error) => error.message);
-  match(unread, /absent\.slp cannot be read from its disk: No such file or directory$/);
-  equal((await review("here", movable(), unread)).type, "lost");
+  await using labels = new ForeignLabels();
+  const unread = await labels.requireSelfContained(["/no/such/absent.slp"]).catch((error) => error);
+  ok(unread instanceof LabelsUnreadable);
+  match(unread.message, /absent\.slp cannot be read from its disk: No such file or directory$/);
+  equal((await review("here", movable(), "Reworded", { isUnreadable: true })).type, "lost");
 });

@@ -7,6 +7,8 @@ import { MaintenanceNote } from "../../lib/worker/maintenance_note.ts";
 import { fakeIo } from "../cli/fake_io.ts";
 import { until, withFolder } from "../support/condition.ts";
 
+const TITLE = { name: "drain", purpose: "" };
+
 Deno.test("maintenance note: the command writes and removes it, and its worker hears of both", () =>
   withFolder(async (folder) => {
     const note = new MaintenanceNote(folder);
@@ -15,9 +17,9 @@ Deno.test("maintenance note: the command writes and removes it, and its worker h
     const watching = note.watch(ended.signal, (reason) => heard.push(reason));
     const at = ["--folder", folder];
     const io = fakeIo({ env: { HOME: folder } });
-    equal(await drainCommand.execute([...at, "--reason", "A new driver"], io), 0);
+    equal(await drainCommand.execute([...at, "--reason", "A new driver"], io, TITLE), 0);
     await until("the note", () => heard.length === 1);
-    equal(await drainCommand.execute([...at, "--end"], io), 0);
+    equal(await drainCommand.execute([...at, "--end"], io, TITLE), 0);
     await until("its end", () => heard.length === 2);
     await Deno.writeTextFile(join(folder, "maintenance.json"), "");
     await until("a spoilt one", () => heard.length === 3);

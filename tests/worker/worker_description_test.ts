@@ -5,11 +5,11 @@ import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { compareCandidates } from "../../lib/mesh/election/candidate.ts";
 import { OwnEntry } from "../../lib/mesh/replica/own_entry.ts";
 import { newRoomSecret } from "../../lib/settings/credentials.ts";
-import { describeWorker, type WorkerFacts } from "../../lib/worker/worker_description.ts";
+import { describeWorker, type WorkerInfo } from "../../lib/worker/worker_description.ts";
 import { peer, room } from "../mesh/peers.ts";
 
 function candidate(name: string, cardsMb: readonly number[]) {
-  const facts: WorkerFacts = {
+  const facts: WorkerInfo = {
     room: { server: "http://127.0.0.1", roomId: room(), token: "token", secret: newRoomSecret() },
     name,
     slots: cardsMb.map((memoryMb) => ({ memoryMb, model: undefined })),

@@ -8,6 +8,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RecordedStatus } from "../../client/core/job_state.ts";
+import { type ProgressWatcher } from "../../client/job/event.ts";
 import { isUnfetched, type JobRecord } from "../../client/job/job_records.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
 import { withdrawJob } from "../../client/job/withdrawal.ts";
@@ -26,7 +27,7 @@ import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import type { JobContext, Observer } from "../connection/job_context.ts";
+import type { JobContext } from "../connection/job_context.ts";
 import { keepDaysOf } from "../view/job_view.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
@@ -75,7 +76,7 @@ export async function importOldCopy(
 export async function adoptOldJob(
   id: JobId,
   context: JobContext,
-  watch?: Observer["watch"],
+  watch?: ProgressWatcher,
 ): Promise<void> {
   const { keeper, store, options: { room } } = context;
   const known = await store.runs.find(id);
@@ -198,7 +199,7 @@ export function placesToAsk(workers: readonly WorkerView[], runId: JobId): PeerI
 async function findHolder(
   runId: JobId,
   { keeper, options }: JobContext,
-  watch: Observer["watch"] | undefined,
+  watch: ProgressWatcher | undefined,
 ): Promise<PeerId> {
   const objections: Failure[] = [];
   for (const worker of placesToAsk(keeper.list.workers, runId)) {

@@ -1,10 +1,9 @@
 /** Holds the connection that all operations on a room's jobs share. */
 
-import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { pruneClientFolder } from "../../keeper/retention_pass.ts";
-import type { BatchEvent } from "../view/batch_event.ts";
+import type { ObservedEvent } from "../view/job_event.ts";
 import { LocalStore } from "./local_store.ts";
 
 /** The options for joining a room, and the location of the local job records. */
@@ -20,13 +19,9 @@ export interface JobContext {
   readonly store: LocalStore;
 }
 
-/**
- * An operation's progress callbacks, and a signal that aborts it in addition to the connection's.
- */
+/** An operation's progress callback, and a signal that aborts it in addition to the connection's. */
 export interface Observer {
-  /** Receives the events of a job that is not a batch. */
-  watch(event: SubmissionEvent): void;
-  watchBatch?(event: BatchEvent): void;
+  watch(event: ObservedEvent): void;
   readonly signal?: AbortSignal | undefined;
 }
 

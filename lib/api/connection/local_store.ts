@@ -4,8 +4,8 @@
  */
 
 import { existsSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
-import type { z } from "zod";
+import { basename, dirname, join, resolve } from "node:path";
+import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
@@ -14,6 +14,7 @@ import type { JobResult } from "../../client/job/following.ts";
 import { downloadPlace, JobRecords } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -127,8 +128,47 @@ export class LocalStore {
     const last = downloadPlace(known);
     const { outputFolder, layout } = target ??
       { outputFolder: last.folder, layout: last.layout };
-    const found = await new ResultFolder(outputFolder, jobId, layout).find(home);
+    const folder = new ResultFolder(outputFolder, jobId, layout);
+    const found = folder.isUnfinished ? undefined : await folder.find(home);
     return found && { jobId, worker, ...found, ...outcomeOf(heard) };
+  }
+
+  /** Records the folders that a model was published from. The room does not get their labels. */
+  async addPublication(id: JobId, folders: readonly string[]): Promise<void> {
+    const path = this.#publicationPathOf(id);
+    await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await Deno.writeTextFile(path, JSON.stringify(folders.map((folder) => resolve(folder))));
+  }
+
+  /** Returns the folders of a model that was published from here, or else none. */
+  async publishedFolders(id: JobId): Promise<string[]> {
+    const path = this.#publicationPathOf(id);
+    if (!existsSync(path)) return [];
+    const folders = decodeJson(await Deno.readTextFile(path), z.array(z.string()));
+    return folders.ok ? folders.value : [];
+  }
+
+  /** Records that a watch has yet to add a task to its quality table. */
+  markUnassessed(id: JobId): void {
+    const path = this.#unassessedPathOf(id);
+    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    Deno.writeTextFileSync(path, "");
+  }
+
+  markAssessed(id: JobId): Promise<void> {
+    return removeIfPresent(this.#unassessedPathOf(id));
+  }
+
+  isUnassessed(id: JobId): boolean {
+    return existsSync(this.#unassessedPathOf(id));
+  }
+
+  #unassessedPathOf(id: JobId): string {
+    return join(dirname(this.#folder), "unassessed", id);
+  }
+
+  #publicationPathOf(id: JobId): string {
+    return join(dirname(this.#folder), "published", `${id}.json`);
   }
 
   #pathOf(jobId: JobId): string {

@@ -5,7 +5,6 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isClosedTask, isFinished, taskState } from "../../keeper/core/task_record.ts";
@@ -18,14 +17,16 @@ import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
 import { VideoPlace } from "../requests/video_place.ts";
+import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
-import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/batch_event.ts";
+import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
-import type { TaskFollower } from "./task_follower.ts";
+import type { TaskDriver } from "./task_driver.ts";
+import { hasUnfinishedDownload } from "./unfinished_download.ts";
 
 /** Interval between reports that the room has no worker for the batch. */
 const PAUSE_MS = 30 * SECOND_MS;
@@ -56,7 +57,6 @@ export interface BatchSelection {
   readonly isFetchOnly?: boolean | undefined;
   /** Whether to leave out videos that another computer has downloaded. */
   readonly skipsDownloaded?: boolean | undefined;
-  readonly onNote?: ((note: string) => void) | undefined;
 }
 
 /** Who follows a batch. */
@@ -72,10 +72,14 @@ export class BatchDelivery implements Delivery {
   readonly #observer: BatchObserver;
   readonly #videos: BatchVideoView[] = [];
   readonly #places: VideoPlace[] = [];
+  /** The tasks that a watch takes up again if it ends before they are in its quality table. */
+  readonly #unassessed: JobId[] = [];
   /** Keeps the reader's thread alive between two downloads. */
   readonly #reader = borrowResultReader();
   /** Set while another command on this computer still submits the batch. */
   #growing: { selection: BatchSelection; listed: number; readAt: Instant } | undefined;
+  /** Set while the batch is submitted. A resumed one may have no submission of its own. */
+  #description: unknown;
   #hasTasks = false;
   #pausedAt: Instant = -Infinity;
 
@@ -92,7 +96,8 @@ export class BatchDelivery implements Delivery {
   }
 
   /** Lists the videos of a batch that is about to be submitted. */
-  plan(videos: readonly BatchVideo[]): void {
+  plan(videos: readonly BatchVideo[], description: unknown): void {
+    this.#description = description;
     this.#places.push(...videos.map(({ place }) => place));
     this.#list(0, videos.map(plannedView));
   }
@@ -100,7 +105,7 @@ export class BatchDelivery implements Delivery {
   /** Lists the videos of an earlier batch, and follows those whose predictions are not here. */
   async load(selection: BatchSelection): Promise<void> {
     const { keeper } = this.#context;
-    const { output, taskIds, isFetchOnly, skipsDownloaded, onNote } = selection;
+    const { output, taskIds, isFetchOnly, skipsDownloaded } = selection;
     const from = this.#growing?.listed ?? 0;
     const tasks = keeper.tasksOf(this.#id);
     const all = taskIds === undefined
@@ -116,10 +121,11 @@ export class BatchDelivery implements Delivery {
     for (const video of listed) {
       const { id, name, place, entry } = video;
       const task = keeper.scheduler.get(id);
-      const maker = await place.maker();
+      const isUnfinished = task !== undefined && hasUnfinishedDownload(task, place, keeper.store);
+      const maker = isUnfinished ? undefined : await place.maker();
       const found = maker === id ? await earlier.count(place.predictions) : undefined;
       const isElsewhere = task && taskState(task) === "succeeded" && isClosedTask(task) &&
-        !await place.isFilled() && !existsSync(place.folder);
+        !isUnfinished && !await place.isFilled() && !existsSync(place.folder);
       if (skipsDownloaded && isElsewhere) continue;
       const error = maker !== undefined
         ? `${place.predictions} ${FOREIGN_PREDICTIONS}`
@@ -130,7 +136,8 @@ export class BatchDelivery implements Delivery {
     }
     const skipped = listed.length - videos.length;
     if (skipped > 0 && videos.length > 0) {
-      onNote?.(`Skipping ${count(skipped, "video")} downloaded elsewhere.`);
+      const note = `Skipping ${count(skipped, "video")} downloaded elsewhere.`;
+      this.#observer.watch({ event: { type: "note", note } });
     }
     // Add placeholders for unknown videos, so that a partial batch does not look complete.
     const size = taskIds === undefined ? tasks[0]?.info.count ?? 0 : 0;
@@ -147,6 +154,7 @@ export class BatchDelivery implements Delivery {
     this.#list(start, [...videos.map(({ view }) => view), ...absent]);
     for (const [at, { video: { id, entry }, view, error }] of videos.entries()) {
       const task = keeper.scheduler.get(id);
+      this.#markUnassessed(id);
       if (view.state === "succeeded") continue;
       if (error !== undefined) this.reject(start + at, new Failure("job_failed", error));
       else if (!isFetchOnly || task && isFinished(taskState(task))) {
@@ -161,25 +169,26 @@ export class BatchDelivery implements Delivery {
     }
   }
 
-  watch(video: number, event: SubmissionEvent): void {
-    this.#report({ type: "job", video, event });
+  watch(index: number, event: VideoEvent): void {
+    const before = this.#videos[index];
+    if (before === undefined) return;
+    const video = this.#videos[index] = advanceVideo(before, event);
+    this.#observer.watch({ task: { ...video, index }, event });
   }
 
-  note(video: number, note: string): void {
-    this.#observer.watchBatch?.({ type: "note", video, note });
-  }
-
-  add(video: number, [entry]: readonly SubmittedTask[]): TaskFollower | undefined {
+  add(video: number, [entry]: readonly SubmittedTask[]): TaskDriver | undefined {
     if (entry === undefined) return undefined;
     if (!this.#hasTasks && parentJobId(entry.id) === this.#id) {
       this.#hasTasks = true;
-      this.#observer.watchBatch?.({ type: "submitted", jobId: this.#id });
+      const videos = this.#videos.flatMap(({ name, state }) => state === "failed" ? [] : name);
+      this.#observer.watch({ event: { type: "submitted", jobId: this.#id, videos } });
     }
+    this.#markUnassessed(entry.id);
     return this.#follow(video, entry.id, entry);
   }
 
   reject(video: number, error: unknown): void {
-    this.#report({ type: "failed", video, error });
+    this.watch(video, { type: "failed", error });
   }
 
   async step(): Promise<boolean> {
@@ -195,7 +204,7 @@ export class BatchDelivery implements Delivery {
       this.#pausedAt = now;
       const video = this.#videos.findIndex(({ state }) => !isFinished(state));
       const reason = "No suitable worker is available";
-      this.#report({ type: "paused", video, reason, forMs: PAUSE_MS });
+      this.watch(video, { type: "paused", reason, forMs: PAUSE_MS });
     }
     return this.#growing === undefined;
   }
@@ -207,8 +216,11 @@ export class BatchDelivery implements Delivery {
       const warnings = video.state === "succeeded" && await this.#places[index]?.warnings() || [];
       videos.push(warnings.length === 0 ? video : { ...video, warnings });
     }
-    const table = { log: this.#context.options.log, isAppended: this.#observer.appendsQuality };
+    const { options: { log }, store } = this.#context;
+    const study = studyOf(this.#description ?? (await store.submission(this.#id))?.description);
+    const table = { log, study, isAppended: this.#observer.appendsQuality };
     const quality = await saveBatchQuality(this.#id, videos, this.#places, table);
+    for (const id of this.#unassessed) await store.markAssessed(id);
     return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos, quality };
   }
 
@@ -216,22 +228,31 @@ export class BatchDelivery implements Delivery {
     await this.#reader[Symbol.asyncDispose]();
   }
 
-  #follow(video: number, id: JobId, entry: SubmittedTask | undefined): TaskFollower | undefined {
+  #markUnassessed(id: JobId): void {
+    if (!this.#observer.appendsQuality) return;
+    this.#context.store.markUnassessed(id);
+    this.#unassessed.push(id);
+  }
+
+  #follow(video: number, id: JobId, entry: SubmittedTask | undefined): TaskDriver | undefined {
     const place = this.#places[video];
     return place && this.#follower.add({
       id,
       entry,
       target: place,
       watch: (event) => this.watch(video, event),
-      lost: (reason) => this.#report({ type: "again", video, reason }),
+      lost: (reason) => this.watch(video, { type: "again", reason }),
       ended: async ({ result, error }) => {
         if (result === undefined) return this.reject(video, error);
         try {
           place.requirePredictions(result);
           const found = await this.#reader.labels.countPredictions(place.predictions);
-          const warnings = await readWarnings(result);
-          const warned = warnings.length > 0 && { warnings };
-          this.#report({ type: "predicted", video, result, found, ...warned });
+          this.watch(video, {
+            type: "predicted",
+            result,
+            found,
+            warnings: await readWarnings(result),
+          });
         } catch (error) {
           this.reject(video, error);
         }
@@ -257,13 +278,7 @@ export class BatchDelivery implements Delivery {
 
   #list(from: number, videos: readonly BatchVideoView[]): void {
     this.#videos.splice(from, Infinity, ...videos);
-    this.#observer.watchBatch?.({ type: "videos", from, videos });
-  }
-
-  #report(event: VideoEvent): void {
-    const video = this.#videos[event.video];
-    if (video !== undefined) this.#videos[event.video] = advanceVideo(video, event);
-    this.#observer.watchBatch?.(event);
+    this.#observer.watch({ event: { type: "videos", from, videos } });
   }
 }
 

@@ -1,4 +1,4 @@
-/** Saves the quality table of a batch beside its predictions. */
+/** Saves the quality table of a batch beside its predictions, and at the top of a nested study. */
 
 import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
@@ -6,29 +6,40 @@ import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { csvCell } from "../../base/text/csv.ts";
 import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
-import { makeWhole } from "../../os/disk/whole_file.ts";
+import { removeStagingFiles, replaceText } from "../../client/job/staging_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
-import { isAnyMeasured, QUALITY_TABLE, qualityCsv } from "../../sleap/quality/quality_table.ts";
+import {
+  isAnyMeasured,
+  QUALITY_TABLE,
+  type QualityColumns,
+  qualityCsv,
+} from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
+import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+import { type Study, trackAdvice } from "../requests/study.ts";
 import type { VideoPlace } from "../requests/video_place.ts";
-import type { BatchVideoView } from "../view/batch_event.ts";
+import type { BatchVideoView } from "../view/job_event.ts";
 import type { BatchQuality } from "../view/job_end.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;
 
-/**
- * Assesses the videos that have a place. A table that cannot be written is only logged.
- *
- * @param isAppended Whether to add them to the table of earlier jobs, as a watch does.
- */
+/** How the table of a batch is made. */
+interface TableOptions {
+  readonly log: Log;
+  readonly study: Study;
+  /** Whether to add the videos to the table of earlier jobs, as a watch does. */
+  readonly isAppended?: boolean | undefined;
+}
+
+/** Assesses the videos that have a place. A table that cannot be written is only logged. */
 export async function saveBatchQuality(
   id: JobId,
-  videos: readonly BatchVideoView[],
+  videos: readonly Pick<BatchVideoView, "name" | "state" | "found">[],
   places: readonly VideoPlace[],
-  { log, isAppended }: { readonly log: Log; readonly isAppended?: boolean | undefined },
+  { log, study, isAppended }: TableOptions,
 ): Promise<BatchQuality> {
   const inputs: QualityInput[] = [];
   for (const [index, { name, state }] of videos.entries()) {
@@ -39,16 +50,26 @@ export async function saveBatchQuality(
       : withoutResults(state);
     inputs.push({ video: name, taskId: undefined, ...found });
   }
-  const rows = assessQuality(inputs);
-  if (!isAnyMeasured(rows)) return { rows, file: undefined };
-  const wanted = join(tableFolder(places), QUALITY_TABLE);
-  try {
-    const save = isAppended ? appendQualityTable : saveQualityTable;
-    return { rows, file: await save(wanted, id, inputs) };
-  } catch (error) {
-    log.write("warning", `Cannot write ${wanted}: ${errorMessage(error)}`);
-    return { rows, file: undefined };
-  }
+  const rows = assessQuality(inputs, study.ignoredFlags);
+  const advice = trackAdvice(study, videos.flatMap(({ found }) => found ?? []));
+  if (!isAnyMeasured(rows)) return { rows, advice, file: undefined };
+  const saveIn = async (folder: string) => {
+    const wanted = join(folder, QUALITY_TABLE);
+    try {
+      const save = isAppended ? appendQualityTable : saveQualityTable;
+      return await save(wanted, id, inputs, study.ignoredFlags);
+    } catch (error) {
+      log.write("warning", `Cannot write ${wanted}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  };
+  const [folders, { top }] = [places.map(({ stem }) => dirname(stem)), study];
+  const usual = tableFolder(folders);
+  // A watch may find subfolders later. `follow --output` may have sent the results elsewhere.
+  const isNested = top !== undefined && top !== usual && commonFolder([top, ...folders]) === top &&
+    (isAppended || folders.some((folder) => folder !== join(top, "predictions")));
+  const file = await saveIn(usual);
+  return { rows, advice, file, studyFile: isNested ? await saveIn(top) : undefined };
 }
 
 /**
@@ -59,32 +80,47 @@ export async function saveQualityTable(
   path: string,
   tag: string,
   inputs: readonly QualityInput[],
+  ignored: readonly QualityFlagKind[] = [],
 ): Promise<string> {
-  const text = qualityCsv(assessQuality(inputs));
+  const text = qualityCsv(assessQuality(inputs, ignored));
   const old = await readTable(path) ?? text;
   if (old === text || old !== earlierTable(old, inputs)) {
     return await saveWithoutOverwriting(path, tag, text);
   }
-  await makeWhole(path, (aside) => Deno.writeTextFile(aside, text));
+  await replaceText(path, text);
   return path;
 }
 
 /**
  * Adds the videos that have predictions to the table at `path`; a failed one may be tried again.
- * A table with other columns is left alone, as in {@linkcode saveQualityTable}.
+ * A table with other columns than a release writes is left alone, as in {@linkcode saveQualityTable}.
  */
 export async function appendQualityTable(
   path: string,
   tag: string,
   inputs: readonly QualityInput[],
+  ignored: readonly QualityFlagKind[] = [],
 ): Promise<string> {
-  const rows = assessQuality(inputs).filter(({ predictions }) => predictions !== undefined);
-  const [head, text, old] = [qualityCsv([]), qualityCsv(rows), await readTable(path)];
-  if (!old?.startsWith(head) || !old.endsWith("\n")) {
-    return await saveWithoutOverwriting(path, tag, text);
+  const rows = assessQuality(inputs, ignored).filter(({ predictions }) =>
+    predictions !== undefined
+  );
+  const old = await readTable(path) ?? "";
+  const columns = columnsOf(old);
+  const head = qualityCsv([], columns);
+  if (!old.startsWith(head) || !old.endsWith("\n")) {
+    return await saveWithoutOverwriting(path, tag, qualityCsv(rows));
   }
-  await Deno.writeTextFile(path, text.slice(head.length), { append: true });
+  // A watch that was killed may have added some of them already.
+  const lines = rows.map((row) => qualityCsv([row], columns).slice(head.length))
+    .filter((line) => !old.includes(`\n${line}`));
+  await Deno.writeTextFile(path, lines.join(""), { append: true });
+  await removeStagingFiles(path);
   return path;
+}
+
+/** Tables of earlier releases lack the last column. */
+function columnsOf(table: string): QualityColumns {
+  return { hasFlagNames: table.startsWith(qualityCsv([])) };
 }
 
 async function readTable(path: string): Promise<string | undefined> {
@@ -94,22 +130,28 @@ async function readTable(path: string): Promise<string | undefined> {
 
 /** Returns the table that we would have written for the videos in `old`, in the states it shows. */
 function earlierTable(old: string, inputs: readonly QualityInput[]): string {
-  const lines = old.split("\r\n").slice(1);
+  const [lines, columns] = [old.split("\r\n").slice(1), columnsOf(old)];
+  // Turning off a rule that flags no video changes nothing, so every absent one may have been off.
+  const names = new Set(
+    lines.flatMap((line) => /,"([a-z_ ]+)"$/.exec(line)?.[1]?.split(" ") ?? []),
+  );
+  const ignored = QUALITY_FLAG_KINDS.filter((kind) => columns.hasFlagNames && !names.has(kind));
+  const tableOf = (some: readonly QualityInput[]) =>
+    qualityCsv(assessQuality(some, ignored), columns);
   const [listed, byVideo] = [new Set(lines), new Map<string, QualityInput>()];
   for (const input of inputs) {
     const earlier = (["queued", "failed"] as const)
       .map((state) => ({ ...input, ...withoutResults(state) }))
-      .find((one) => listed.has(qualityCsv(assessQuality([one])).split("\r\n")[1] ?? "")) ?? input;
+      .find((one) => listed.has(tableOf([one]).split("\r\n")[1] ?? "")) ?? input;
     const [first] = assessQuality([earlier]);
     if (first !== undefined) byVideo.set(csvCell(first.video), earlier);
   }
   const named = lines.flatMap((line) => byVideo.get(/^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "") ?? []);
-  return qualityCsv(assessQuality(named));
+  return tableOf(named);
 }
 
 /** Without `--output`, videos have their own `predictions` folders, whose parent is not ours. */
-function tableFolder(places: readonly VideoPlace[]): string {
-  const folders = places.map(({ stem }) => dirname(stem));
+function tableFolder(folders: readonly string[]): string {
   const [first = "."] = folders;
   if (folders.every((folder) => basename(folder) === "predictions")) return first;
   return commonFolder(folders) ?? first;

@@ -5,20 +5,19 @@
 
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { JobEnd } from "../view/job_end.ts";
+import { type Note } from "../view/job_event.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
-import type { TaskFollower } from "./task_follower.ts";
+import type { TaskDriver } from "./task_driver.ts";
 
 /** Delivers the results of one job. `input` is an index into the job's plan. */
 export interface Delivery extends AsyncDisposable {
   /** Reports an event of an input's submission. */
-  watch(input: number, event: SubmissionEvent): void;
-  /** Reports a note about an input. */
-  note(input: number, note: string): void;
+  watch(input: number, event: SubmissionEvent | Note): void;
   /**
    * Follows the tasks that were created for an input. Returns the first one's follower, if it has
    * one.
    */
-  add(input: number, entries: readonly SubmittedTask[]): TaskFollower | undefined;
+  add(input: number, entries: readonly SubmittedTask[]): TaskDriver | undefined;
   /**
    * Handles an input that could not be submitted.
    *

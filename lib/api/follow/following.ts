@@ -1,34 +1,32 @@
 /** Sets up the follower and the delivery of a job, and runs them until the job has ended. */
 
-import { Failure } from "../../base/failure.ts";
+import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { failureReason, isClosedTask, taskState } from "../../keeper/core/task_record.ts";
+import {
+  failureReason,
+  isClosedTask,
+  type Task,
+  taskState,
+} from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { ResultTarget } from "../connection/local_store.ts";
-import {
-  awaitFailureReports,
-  findTasks,
-  isBatch,
-  isShard,
-  stillQueued,
-} from "../tasks/job_tasks.ts";
+import { awaitFailureReports, findTasks, isBatch, isShard } from "../tasks/job_tasks.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
 import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
-import type { FollowSettings } from "./task_follower.ts";
+import { partTarget } from "./part_results.ts";
+import type { FollowSettings } from "./task_driver.ts";
+import { hasUnfinishedDownload } from "./unfinished_download.ts";
 
 export interface FollowOptions extends BatchObserver, BatchSelection {
   /** Whether to repeat what an earlier command has shown. */
   readonly isFromStart?: boolean | undefined;
   /** How long to keep reconnecting to a lost worker. */
   readonly reattachMs?: number | undefined;
-  /**
-   * Until this time, in ms since 1970, outages and lost workers are retried and reported to
-   * `onNote`.
-   */
+  /** Until this time, in ms since 1970, outages and lost workers are retried, each with a note. */
   readonly persistsUntilMs?: number | undefined;
 }
 
@@ -56,7 +54,8 @@ export class Following implements AsyncDisposable {
       reattachMs: isFetchOnly && !isBatch ? 0 : reattachMs,
       waitsForWorkers: isBatch,
       persistsUntilMs,
-      onOutage: (reason) => options.onNote?.(`Will keep trying: ${reason}`),
+      onOutage: (reason) =>
+        options.watch({ event: { type: "note", note: `Will keep trying: ${reason}` } }),
       signal: operationSignal(context, options),
     };
     this.#follower = new JobFollower(context, settings);
@@ -64,7 +63,11 @@ export class Following implements AsyncDisposable {
       awaitFailureReports(parentJobId(id), context.keeper, settings.signal);
     this.delivery = isBatch
       ? new BatchDelivery(id, context, this.#follower, options)
-      : new JoinedDelivery(id, context, this.#follower, { ...options, target, settings });
+      : new JoinedDelivery(id, context, this.#follower, {
+        watch: (event) => options.watch({ event }),
+        target,
+        settings,
+      });
   }
 
   /**
@@ -95,7 +98,7 @@ export async function followJob(
   context: JobContext,
   options: FollowOptions,
 ): Promise<JobEnd> {
-  const tasks = await findTasks(id, context, options.watch);
+  const tasks = await findTasks(id, context, (event) => options.watch({ event }));
   if (tasks.length === 0) throw stillQueued(id);
   const { taskIds: chosen, output, skipsDownloaded } = options;
   for (const old of chosen?.filter((one) => one === parentJobId(one)) ?? []) {
@@ -105,8 +108,14 @@ export async function followJob(
     ? undefined
     : await context.store.target(id, output);
   const fetched = tasks.filter((task) => !isShard(task) && taskState(task) !== "cancelled");
-  const isDownloaded = fetched.length > 0 && fetched.every(isClosedTask);
-  if (target !== undefined && skipsDownloaded && isDownloaded) {
+  const isSaved = (task: Task) =>
+    target !== undefined && isClosedTask(task) &&
+    !hasUnfinishedDownload(
+      task,
+      partTarget(task.info, target, fetched.length),
+      context.keeper.store,
+    );
+  if (skipsDownloaded && fetched.length > 0 && fetched.every(isSaved)) {
     const failed = fetched.find((task) => taskState(task) === "failed");
     if (failed) throw new Failure("job_failed", `The job failed: ${failureReason(failed)}`);
     return { type: "downloaded", folder: (await context.store.results(id, target))?.folder };

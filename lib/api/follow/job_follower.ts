@@ -4,13 +4,12 @@ import type { JobId } from "../../base/id.ts";
 import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { RunSource } from "../tasks/job_tasks.ts";
 import {
   type FollowedTask,
   type FollowSettings,
-  TaskFollower,
+  TaskDriver,
   type TaskOutcome,
-} from "./task_follower.ts";
+} from "./task_driver.ts";
 
 /**
  * Maximum number of concurrent downloads and followed predictions. Each takes a session and a link.
@@ -25,7 +24,7 @@ export interface WatchedTask extends FollowedTask {
 
 interface Entry {
   readonly task: WatchedTask;
-  readonly follower: TaskFollower;
+  readonly follower: TaskDriver;
   readonly watching: Disposable;
 }
 
@@ -57,8 +56,8 @@ export class JobFollower implements AsyncDisposable {
   }
 
   /** Adds a task that the keeper knows, or is about to. */
-  add(task: WatchedTask): TaskFollower {
-    const follower = new TaskFollower(task, this.#context, this.#settings);
+  add(task: WatchedTask): TaskDriver {
+    const follower = new TaskDriver(task, this.#context, this.#settings);
     const watching = this.#context.keeper.watch(task.id, follower.watch);
     this.#open.set(task.id, { task, follower, watching });
     this.#review(task.id);
@@ -115,19 +114,15 @@ export class JobFollower implements AsyncDisposable {
   #advance(entry: Entry): void {
     const { task: { id }, follower } = entry;
     const task = this.#context.keeper.scheduler.get(id);
-    if (task === undefined || follower.isBusy || this.#working.has(entry)) return;
+    if (task === undefined || this.#working.has(entry)) return;
     // Running trainings are exempt from the limit: each has a progress row, and a job has few.
     const isExempt = task.info.kind === "train" && taskState(task) === "running";
     if (this.#working.size >= FOLLOWED_MAX && !isExempt) return;
     // A download decides which result of a task is authoritative, so dependencies come first.
     if (task.info.after.some((one) => this.#open.has(one))) return;
-    const { source } = follower;
-    if (follower.outcome === undefined && source === undefined) follower.checkWaiting();
-    if (follower.outcome === undefined && source === undefined) {
-      follower.announceMove().catch((error: unknown) => this.#ended.abort(error));
-      return follower.reportQueue();
-    }
-    const working = this.#work(entry, source).catch((error: unknown) => this.#ended.abort(error))
+    const attempt = follower.advance();
+    if (attempt === undefined && follower.outcome === undefined) return follower.reportQueue();
+    const working = this.#work(entry, attempt).catch((error: unknown) => this.#ended.abort(error))
       .finally(() => {
         this.#working.delete(entry);
         this.#context.keeper.wake();
@@ -135,8 +130,8 @@ export class JobFollower implements AsyncDisposable {
     this.#working.set(entry, working);
   }
 
-  async #work({ task, follower }: Entry, source: RunSource | undefined): Promise<void> {
-    if (follower.outcome === undefined && source !== undefined) await follower.attempt(source);
+  async #work({ task, follower }: Entry, attempt: Promise<void> | undefined): Promise<void> {
+    await attempt;
     if (follower.outcome === undefined) return;
     await task.ended(follower.outcome);
     this.remove(task.id);

@@ -6,9 +6,9 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, TrainerFailure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
 import type { JobResult } from "../../client/job/following.ts";
-import type { RequestFacts } from "../../client/job/provenance.ts";
+import type { RequestInfo } from "../../client/job/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
@@ -20,13 +20,14 @@ import {
 } from "../../keeper/core/task_record.ts";
 import { parentJobId, type TaskInfo, type TaskState } from "../../protocol/job/task.ts";
 import { PREDICTION_TITLE, trainingTitle } from "../../sleap/runner/stage_title.ts";
-import type { JobContext, Observer } from "../connection/job_context.ts";
+import type { JobContext } from "../connection/job_context.ts";
 import type { ResultTarget } from "../connection/local_store.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../tasks/job_tasks.ts";
 import { findMissingModels } from "../tasks/missing_models.ts";
 import { notedFacts } from "../tasks/run_record.ts";
 import type { JobEnd } from "../view/job_end.ts";
+import { type Note } from "../view/job_event.ts";
 import { type JobModel, jobModels, type MissingModels, missingText } from "../view/job_models.ts";
 import { ModelTracker } from "../view/model_tracker.ts";
 import { PartEvents } from "../view/part_events.ts";
@@ -37,20 +38,20 @@ import { joinResults, partTarget, saveSweep } from "./part_results.ts";
 import {
   type FollowSettings,
   queueEventOf,
-  type TaskFollower,
+  type TaskDriver,
   type TaskOutcome,
-} from "./task_follower.ts";
+} from "./task_driver.ts";
 
 export class JoinedDelivery implements Delivery {
   readonly #id: JobId;
   readonly #context: JobContext;
   readonly #follower: JobFollower;
-  readonly #observer: Observer;
+  readonly #emit: ProgressWatcher;
   readonly #target: ResultTarget;
   readonly #settings: FollowSettings;
   /** In task order. Shards are omitted, because they have no results to deliver. */
   readonly #outcomes = new Map<JobId, TaskOutcome | undefined>();
-  #facts: RequestFacts | undefined;
+  #facts: RequestInfo | undefined;
   #models: JobModel[] = [];
   #tracker: ModelTracker | undefined;
   #parts: PartEvents;
@@ -62,12 +63,16 @@ export class JoinedDelivery implements Delivery {
     id: JobId,
     context: JobContext,
     follower: JobFollower,
-    given: Observer & { readonly target: ResultTarget; readonly settings: FollowSettings },
+    given: {
+      readonly watch: ProgressWatcher;
+      readonly target: ResultTarget;
+      readonly settings: FollowSettings;
+    },
   ) {
     this.#id = id;
     this.#context = context;
     this.#follower = follower;
-    this.#observer = given;
+    this.#emit = given.watch;
     this.#target = given.target;
     this.#settings = given.settings;
     this.#parts = new PartEvents(id, [], given.watch);
@@ -105,16 +110,14 @@ export class JoinedDelivery implements Delivery {
     }
   }
 
-  watch(_input: number, event: SubmissionEvent): void {
-    if (this.#isSplit) this.#parts.report(event);
-    else this.#observer.watch(event);
-  }
-
-  note(): void {
+  watch(_input: number, event: SubmissionEvent | Note): void {
     // The notes of a single input are reported when its plan is prepared.
+    if (event.type === "note") return;
+    if (this.#isSplit) this.#parts.report(event);
+    else this.#emit(event);
   }
 
-  add(_input: number, entries: readonly SubmittedTask[]): TaskFollower | undefined {
+  add(_input: number, entries: readonly SubmittedTask[]): TaskDriver | undefined {
     this.#begin(entries.map(({ id }) => id), entries[0]?.request_facts);
     return entries.map((entry) =>
       this.#outcomes.has(entry.id) ? this.#follow(entry.id, entry) : undefined
@@ -220,9 +223,8 @@ export class JoinedDelivery implements Delivery {
     );
   }
 
-  #begin(ids: readonly JobId[], facts: RequestFacts | undefined): void {
+  #begin(ids: readonly JobId[], facts: RequestInfo | undefined): void {
     const parts = this.#isSplit ? this.#tasks.filter((task) => !isShard(task)) : [];
-    const { watch } = this.#observer;
     this.#facts = facts;
     this.#models = jobModels(this.#id, this.#tasks, facts);
     for (const id of this.#isSplit ? taskIds(parts) : ids) this.#outcomes.set(id, undefined);
@@ -232,15 +234,15 @@ export class JoinedDelivery implements Delivery {
       return this.#models.length > 0 ? PREDICTION_TITLE : undefined;
     };
     const titled = parts.map(({ info }) => ({ id: info.id, title: titleOf(info) }));
-    this.#parts = new PartEvents(this.#id, titled, watch);
+    this.#parts = new PartEvents(this.#id, titled, this.#emit);
     if (this.#models.length < 2 || this.#settings.isFetchOnly) return;
     this.#tracker = new ModelTracker(
       this.#models,
-      (model) => watch({ type: "model", model, isReplayed: this.#isReplayed }),
+      (model) => this.#emit({ type: "model", model, isReplayed: this.#isReplayed }),
     );
   }
 
-  #follow(id: JobId, entry: SubmittedTask | undefined): TaskFollower {
+  #follow(id: JobId, entry: SubmittedTask | undefined): TaskDriver {
     const isSplit = this.#isSplit;
     return this.#follower.add({
       id,
@@ -249,7 +251,7 @@ export class JoinedDelivery implements Delivery {
       wantsReplay: this.#tracker !== undefined,
       watch: (event, { worker, isReplayed }) => {
         if (!isReplayed && isSplit) this.#parts.watch(id, event);
-        else if (!isReplayed) this.#observer.watch(event);
+        else if (!isReplayed) this.#emit(event);
         this.#isReplayed = isReplayed;
         this.#tracker?.watch(id, event, worker);
         this.#isReplayed = false;
@@ -324,7 +326,7 @@ export class JoinedDelivery implements Delivery {
       this.#target,
       this.#context.options.log,
     );
-    this.#observer.watch({ type: "ranked", rows });
+    this.#emit({ type: "ranked", rows });
     // The job reports the losses of its last model, so put the best one last.
     const isBest = ({ folder }: JobResult) => Number(folder === rows[0]?.folder);
     const results = runs.flatMap(({ results }) => results ?? []);

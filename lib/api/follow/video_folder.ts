@@ -7,7 +7,6 @@ import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { PROVENANCE_NAME } from "../../client/job/provenance.ts";
 import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
 import { hasFilesAt, moveIfAbsent } from "../../client/job/safe_move.ts";
-import { removeTemporary } from "../../os/file_removal.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
@@ -44,7 +43,7 @@ export class VideoFolder extends ResultFolder {
     return moved;
   }
 
-  override async complete(results: Manifest, log: Log = SILENT_LOG): Promise<SavedResults> {
+  override async complete(results: Manifest): Promise<SavedResults> {
     const placed = await this.#placeFiles(results, this.files);
     if (placed === undefined) {
       throw new Failure(
@@ -52,7 +51,6 @@ export class VideoFolder extends ResultFolder {
         `The results were downloaded to ${this.files}, but their names next to ${this.#place.predictions} are taken`,
       );
     }
-    await removeTemporary(dirname(this.files), log);
     return placed;
   }
 

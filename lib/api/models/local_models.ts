@@ -1,52 +1,22 @@
-/** Finds the trained models on this computer, and joins the two steps of a pair. */
+/** Finds the projects, trained models and unfinished trainings on this computer. */
 
 import { existsSync } from "node:fs";
+import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import { isJobId, type JobId } from "../../base/id.ts";
-import { downloadPlace } from "../../client/job/job_records.ts";
-import { type Provenance, PROVENANCE_NAME, readProvenance } from "../../client/job/provenance.ts";
+import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
+import { modelTypes, PROVENANCE_NAME } from "../../client/job/provenance.ts";
 import { modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
-import { isWithin } from "../../os/platform/paths.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
+import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
-import { areSameStage, isSecondStep } from "../../sleap/config/model_pipeline.ts";
-import {
-  findModels,
-  modelFacts,
-  type TrainedModelFolder,
-} from "../../sleap/labels/model_folder.ts";
-import { readModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import { findModels } from "../../sleap/labels/model_folder.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
+import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../connection/local_store.ts";
-
-/** One trained model in its folder. */
-export interface ModelStep extends TrainedModelFolder {
-  readonly runner: string;
-  readonly type: string;
-  readonly trainerVersion: string | undefined;
-  /** Its folder's name without the type and frame count, or else its run name. */
-  readonly name: string;
-  readonly runName: string | undefined;
-  readonly jobId: JobId | undefined;
-  readonly trainedAtMs: number;
-  readonly labelledFrames: number | undefined;
-  readonly errorMedianPx: number | undefined;
-}
-
-/** A model or a pair. A pair has the facts of its second step, which predicts the body parts. */
-export interface LocalModel extends Omit<ModelStep, keyof TrainedModelFolder | "type"> {
-  readonly steps: readonly ModelStep[];
-}
-
-/** A training that was submitted from this computer. */
-export interface SubmittedTraining {
-  readonly jobId: JobId;
-  readonly runName: string;
-  readonly submittedAtMs: number;
-  /** Where its results go. */
-  readonly folder: string;
-}
+import { groupSteps, type LocalModel, type ModelStep, OUTCOME_FAULTS } from "./core/local_model.ts";
+import type { OpenTraining } from "./core/name_meaning.ts";
+import { describeStep } from "./model_step.ts";
 
 /** The models of one installation. */
 export class LocalModels {
@@ -89,7 +59,7 @@ export class LocalModels {
         const known = this.#known.get(model.folder);
         const step = known?.changedMs === changedMs
           ? known.step
-          : await describeStep(model, name, this.#warn);
+          : await describeStep(model, name, { runs: this.#store.runs, warn: this.#warn });
         this.#known.set(model.folder, { changedMs, step });
         steps.push(step);
       }
@@ -98,27 +68,80 @@ export class LocalModels {
     return steps;
   }
 
-  /** Returns the trainings that are not known to have failed, newest first. */
-  async trainings(): Promise<SubmittedTraining[]> {
-    const found: SubmittedTraining[] = [];
-    for (
-      const { job_id, run_name, submitted_at_ms, tasks } of await this.#store.submissions(
-        this.#warn,
-      )
-    ) {
+  /** Returns the trainings whose models have not all arrived, for one project or else for all. */
+  async trainings(project: string | undefined): Promise<OpenTraining[]> {
+    const runs = new Map(
+      (await this.#store.runs.list(this.#warn)).map((run) => [jobOfRunId(run.job_id), run]),
+    );
+    const submissions = await this.#store.submissions(this.#warn);
+    return submissions.flatMap(({ job_id: jobId, run_name, submitted_at_ms, tasks }) => {
       const [task] = tasks;
-      if (task?.request_facts?.options["kind"] !== "train") continue;
-      const { standing = "" } = await this.#store.runs.find(task.id) ?? {};
-      if (["failed", "cancelled", "lost"].includes(standing)) continue;
-      const runName = decodeNames(run_name);
-      found.push({
-        jobId: job_id,
-        runName,
+      const { kind, runner, predict } = task?.request_facts?.options ?? {};
+      if (task === undefined || kind !== "train" || !savesTo(project, task)) return [];
+      const types = modelTypes(task.request_facts);
+      // The prediction of a split training is its last task.
+      const parts = predict === true && tasks.length > 1 ? tasks.slice(0, -1) : tasks;
+      const isSweep = parts.length > Math.max(1, types.length);
+      const records = parts.map(({ id }) => runs.get(id));
+      const faults = records.map((run) =>
+        run?.standing === "failed" || run?.standing === "cancelled"
+          ? OUTCOME_FAULTS[run.standing]
+          : undefined
+      );
+      if (records.every((run) => run?.home !== undefined)) return [];
+      const isRunning = isSweep && records.some((run, at) => !run?.home && !faults[at]);
+      return {
+        jobId,
+        runName: decodeNames(run_name),
+        runner: String(runner),
+        types,
+        isSweep,
         submittedAtMs: submitted_at_ms,
-        folder: task.output_folder,
-      });
+        fault: isRunning ? undefined : faults.find((fault) => fault !== undefined),
+      };
+    });
+  }
+
+  /** Returns `folder` if it has models or awaits some, or else the project that it lies in. */
+  async projectOf(folder: string): Promise<string> {
+    const own = outsideModels(folder);
+    const hasModels = (await this.list(own)).length + (await this.trainings(own)).length > 0;
+    return hasModels ? own : await this.projectAround(own) ?? own;
+  }
+
+  /**
+   * Returns the nearest project at or above `folder`. The search ends below the home folder, whose
+   * models would otherwise pass for those of everything in it.
+   */
+  async projectAround(folder: string, home = homedir()): Promise<string | undefined> {
+    const submissions = await this.#store.submissions(this.#warn);
+    const destinations = submissions.flatMap(({ tasks: [task] }) =>
+      task?.layout && task.request_facts?.options["kind"] === "train" ? task.output_folder : []
+    );
+    for (const [depth, candidate] of ancestorsOf(folder).entries()) {
+      if (depth > 0 && pathKey(candidate) === pathKey(home)) break;
+      if (destinations.includes(candidate) || await this.#isProject(candidate)) return candidate;
     }
-    return found;
+    return undefined;
+  }
+
+  /** A `models` folder alone makes no project: it needs labels beside it, or a model from a job. */
+  async #isProject(folder: string): Promise<boolean> {
+    // SLEAP exports packages into `models`.
+    if (basename(folder) === "models") return false;
+    const names = await namesIn(folder).catch((error: unknown): string[] => {
+      if (error instanceof Deno.errors.PermissionDenied) return [];
+      throw error;
+    });
+    // A model's folder has copies of the labels.
+    if (names.some((name) => /^training_config\./.test(name))) return false;
+    const labels = names.filter((name) => /\.slp$/i.test(name) && !isPredictionsFile(name));
+    if (labels.some((name) => !/\.pkg\.slp$/i.test(name))) return true;
+    if (labels.length === 0 && !names.includes("models")) return false;
+    const steps = (await this.list(folder)).flatMap(({ steps }) => steps);
+    return steps.some((step) =>
+      labels.length > 0 || step.jobId !== undefined && isWithin(join(folder, "models"), step.folder)
+    );
   }
 
   /** Returns the entries of `models` folders, and the folders that `--output` has named. */
@@ -146,78 +169,17 @@ export class LocalModels {
   }
 }
 
-/**
- * Returns each step as a model, or as part of a pair, newest first. A job's steps are a pair unless it
- * is a sweep. SLEAP trains the steps separately, so a second step also joins a lone centroid model that
- * was trained just before it on equally many frames.
- */
-export function groupSteps(steps: readonly ModelStep[]): LocalModel[] {
-  const byAge = steps.toSorted((one, other) =>
-    one.trainedAtMs - other.trainedAtMs || compareSteps(one, other) ||
-    one.folder.localeCompare(other.folder, "en", { numeric: true })
-  );
-  const pipelines: ModelStep[][] = [];
-  let single: ModelStep | undefined;
-  for (const job of Map.groupBy(byAge, (step) => step.jobId ?? step.folder).values()) {
-    const [first, second, ...more] = job;
-    const isContinued = first !== undefined && second === undefined &&
-      single?.type === "centroid" &&
-      isSecondStep(first.type) && first.labelledFrames !== undefined &&
-      first.labelledFrames === single.labelledFrames;
-    const isPair = first && second && more.length === 0 && !areSameStage(first.type, second.type);
-    if (isContinued) pipelines.at(-1)?.push(first);
-    else pipelines.push(...isPair ? [job] : job.map((step) => [step]));
-    single = second === undefined && !isContinued ? first : undefined;
-  }
-  return pipelines.flatMap((pipeline) => modelOf(pipeline) ?? []).toReversed();
+/** Returns the absolute path of `folder`, or of its parent if it is a project's `models` folder. */
+export function outsideModels(folder: string): string {
+  const path = resolve(folder);
+  return basename(path) === "models" ? dirname(path) : path;
 }
 
-/** Returns the model that consists of these steps, or `undefined` if there are none. */
-export function modelOf(given: readonly ModelStep[]): LocalModel | undefined {
-  const steps = given.toSorted(compareSteps);
-  const last = steps.at(-1);
-  if (last === undefined) return undefined;
-  const { folder: _folder, names: _names, type: _type, ...facts } = last;
-  return { ...facts, steps };
-}
-
-function compareSteps(one: ModelStep, other: ModelStep): number {
-  return Number(isSecondStep(one.type)) - Number(isSecondStep(other.type));
-}
-
-async function describeStep(
-  model: TrainedModelFolder,
-  runner: string,
-  warn: (note: string) => void,
-): Promise<ModelStep> {
-  const { folder, names } = model;
-  const { type = runner, trainerVersion } = await modelFacts(model);
-  const files = (await namesIn(folder)).map((path) => ({ path }));
-  const [metrics] = await readModelMetrics({ folder, files }, warn);
-  const { job_id: runId = "", request } = await provenanceOf(folder) ?? {};
-  const given = request?.options["run_name"];
-  const runName = typeof given === "string" ? decodeNames(given) : undefined;
-  const [, stem, frames] = /^(.+?)(?:\.[a-z_]+)?\.n=(\d+)/.exec(basename(folder)) ?? [];
-  const submittedAtMs = Date.parse(request?.submitted_at ?? "");
-  const written = await Promise.all(names.map((name) => modifiedMs(join(folder, name))));
-  return {
-    ...model,
-    runner,
-    type,
-    trainerVersion,
-    name: stem ?? runName ?? basename(folder),
-    runName,
-    jobId: isJobId(runId) ? parentJobId(runId) : undefined,
-    trainedAtMs: submittedAtMs || Math.max(0, ...written.map((atMs) => atMs ?? 0)),
-    labelledFrames: request?.labelled_frames ?? (frames === undefined ? undefined : Number(frames)),
-    errorMedianPx: metrics?.error_median_px ?? undefined,
-  };
-}
-
-/** With `--output`, one record above the models' folders describes them all. */
-async function provenanceOf(folder: string): Promise<Provenance | undefined> {
-  const own = await readProvenance(join(folder, PROVENANCE_NAME));
-  const shared = own ? undefined : await readProvenance(join(dirname(folder), PROVENANCE_NAME));
-  const isListed = shared?.results.some(({ path }) => path.startsWith(`${basename(folder)}/`));
-  return isListed ? shared : own;
+/** Returns whether a training's results go to the project, or to an `--output` folder within it. */
+function savesTo(
+  project: string | undefined,
+  { output_folder, layout }: Pick<JobRecord, "output_folder" | "layout">,
+): boolean {
+  if (project === undefined) return true;
+  return layout ? pathKey(project) === pathKey(output_folder) : isWithin(project, output_folder);
 }

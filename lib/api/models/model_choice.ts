@@ -1,12 +1,12 @@
 /** Resolves `--model` values that are not paths: `latest`, a run name, a job or a published name. */
 
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname } from "node:path";
+import { findSimilar } from "@optique/core/suggestion";
 import { Failure } from "../../base/failure.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
-import { isWithin } from "../../os/platform/paths.ts";
+import { pathKind } from "../../os/folder_content.ts";
 import {
   isPublicationId,
   LATEST_MODEL,
@@ -14,44 +14,63 @@ import {
   PUBLISHED_STEPS_MAX,
 } from "../../protocol/job/publication.ts";
 import { ConfigError } from "../../settings/setting.ts";
-import { pipelineName } from "../../sleap/config/model_pipeline.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
+import { demo } from "../../sleap/runner/demo.ts";
 import { asUsageError } from "../requests/input_option.ts";
 import { isModelName } from "../requests/named_files.ts";
-import { projectFolderOf } from "../requests/result_place.ts";
+import { hasProject } from "../requests/result_place.ts";
 import { type ChosenModels, modelFilesOf, type ModelNames } from "../requests/training_models.ts";
-import { type LocalModel, type LocalModels, modelOf, type ModelStep } from "./local_models.ts";
+import {
+  halfFault,
+  type LocalModel,
+  modelFault,
+  modelOf,
+  type ModelStep,
+} from "./core/local_model.ts";
+import { foldersOf, type Meaning, meaningOf, type NameInfo } from "./core/name_meaning.ts";
+import { type LocalModels, outsideModels } from "./local_models.ts";
 import { findPublished, type PublishedModel } from "./published_models.ts";
 import { publishedFiles } from "./publishing.ts";
 
-/** Candidates that an error lists. */
-const LISTED_MAX = 8;
-
-/** Where names are looked up. */
-export interface ModelLookup {
+/** Where names are looked up. The room is asked only if this computer's records leave a doubt. */
+export interface ModelSources {
   readonly local: LocalModels;
+  /** Returns the room's publications. */
+  publishedModels(): Promise<readonly PublishedModel[]>;
+  /** Returns why a training will deliver no more models, or `undefined` if it still may. */
+  trainingFault(id: JobId): Promise<string | undefined>;
+  tell(note: string): void;
+}
+
+interface Lookup extends ModelSources {
   /** The project folders. The first that has models counts. */
   readonly projects: readonly string[];
-  tell(note: string): void;
+  /** The runner that will use the model. Publishing has none. */
+  readonly runner?: string;
+  readonly allowsHalf: boolean;
 }
 
 /**
  * Resolves the values of `--model`, and tells the user each choice. The project is the current
- * folder, or else that of the first input.
+ * folder, or else the one around the first input, or else the one around the current folder.
  *
- * @param published Returns the room's publications. Called only if a value could name one.
- * @throws {UsageError} If a value names no model, or several.
+ * @throws {UsageError} If a value names no usable model, or several.
  */
 export async function chooseModels(
-  { models: texts, files: [file = ""], runner }: ModelNames,
-  sources: Omit<ModelLookup, "projects">,
-  published: () => Promise<readonly PublishedModel[]>,
+  { models: texts, files: [file = ""], runner, options }: ModelNames,
+  sources: ModelSources,
 ): Promise<ChosenModels> {
-  const projects = [resolve("."), ...existsSync(file) ? [await projectFolderOf(file)] : []];
-  const lookup = { ...sources, projects };
+  const kind = await pathKind(file);
+  const projects = [outsideModels(".")];
+  for (const folder of [...kind ? [kind === "folder" ? file : dirname(file)] : [], "."]) {
+    const project = await sources.local.projectAround(folder);
+    if (project !== undefined && !projects.includes(project)) projects.push(project);
+  }
+  const allowsHalf = texts.length > 1 || options["centroid_only"] === true;
+  const lookup = { ...sources, projects, runner, allowsHalf };
   const models: string[] = [];
   for (const text of texts) {
-    const chosen = isModelName(text) ? await chooseModel(text, lookup, published) : undefined;
+    const chosen = isModelName(text) ? await chooseModel(text, lookup) : undefined;
     if (typeof chosen === "string") {
       if (texts.length === 1) return { models: [], after: chosen };
       throw new UsageError(
@@ -61,7 +80,10 @@ export async function chooseModels(
     }
     if (chosen !== undefined && chosen.runner !== runner) {
       throw new UsageError(
-        `${text} is for the ${chosen.runner} runner. Add --runner ${chosen.runner}.`,
+        chosen.runner === demo.name
+          ? `${text} is a demo model, which cannot track real animals. Train a model with ` +
+            "`sleap-rtc train`, or add --runner demo to try it on the demo's package."
+          : `${text} is for the ${chosen.runner} runner. Add --runner ${chosen.runner}.`,
       );
     }
     models.push(...chosen?.steps.map(({ folder }) => folder) ?? [text]);
@@ -70,18 +92,22 @@ export async function chooseModels(
 }
 
 /**
- * Returns the model or pair on this computer that paths or names stand for.
+ * Returns the whole, usable model or pair on this computer that paths or names stand for.
  *
+ * @param folder A folder in the project.
  * @throws {UsageError} If there is none, or they are not one pipeline.
  */
 export async function requireLocalModel(
   texts: readonly string[],
-  lookup: ModelLookup,
+  folder: string,
+  sources: ModelSources,
 ): Promise<LocalModel> {
+  const projects = [await sources.local.projectOf(folder)];
+  const lookup = { ...sources, projects, allowsHalf: texts.length > 1 };
   const steps = new Map<string, ModelStep>();
   for (const text of texts) {
     const found = isModelName(text)
-      ? (await findLocal(text, lookup))?.steps ?? await notDownloaded(text, lookup)
+      ? await downloadedSteps(text, lookup)
       : await asUsageError(text, () => lookup.local.stepsIn(text));
     if (found.length === 0) {
       throw badInput(`${text} is not a folder with a trained model. Check the path.`);
@@ -91,32 +117,64 @@ export async function requireLocalModel(
   const model = modelOf([...steps.values()]);
   if (model === undefined) throw new UsageError("Name a model, such as `latest` or its folder.");
   await asUsageError(model.name, () => selectModels([...steps.keys()], modelFilesOf(model.runner)));
-  if (steps.size <= PUBLISHED_STEPS_MAX) return model;
-  throw badInput(`These are ${steps.size} models. Name one model, or a pair.`);
+  if (steps.size > PUBLISHED_STEPS_MAX) {
+    throw badInput(`These are ${steps.size} models. Name one model, or a pair.`);
+  }
+  const fault = modelFault(model);
+  if (fault === undefined) return model;
+  throw badInput(
+    `${foldersOf(model)} cannot be published, because ${fault}. ` +
+      "Name a finished model, or both folders of a pair.",
+  );
 }
 
-async function chooseModel(
-  text: string,
-  lookup: ModelLookup,
-  published: () => Promise<readonly PublishedModel[]>,
-): Promise<LocalModel | JobId> {
+async function downloadedSteps(text: string, lookup: Lookup): Promise<readonly ModelStep[]> {
+  const meaning = await lookUp(text, lookup);
+  if (meaning.type === "model") return meaning.model.steps;
+  const id = meaning.type === "wait" ? meaning.training.jobId : unknownJob(text, meaning);
+  if (id === undefined) throw await notFound(text, meaning, [], lookup);
+  throw badInput(
+    `The training ${id} has not finished, or its model is not on this computer. ` +
+      `Run \`sleap-rtc follow ${id}\` first.`,
+  );
+}
+
+async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | JobId> {
   if (isJobId(text) && isPublicationId(text)) return text;
-  const own = await findLocal(text, lookup) ?? await findTraining(text, lookup);
-  const all = !modelNameSchema.safeParse(text).success
-    ? []
-    : await published().catch((cause: unknown) => {
-      if (!(cause instanceof Failure || cause instanceof ConfigError)) throw cause;
-      // A model of one's own also runs on older workers, and can wait for one.
-      if (own !== undefined && cause instanceof Failure && cause.kind === "no_worker") return [];
-      if (own !== undefined) throw cause;
-      throw new UsageError(
-        `The model folder ${text} does not exist, and published models cannot be listed: ${cause.message}`,
-        { cause, kind: "bad_input" },
-      );
-    });
+  const meaning = await lookUp(text, lookup);
+  // The room says why the job has failed, as it does for `--after`.
+  if (meaning.type === "unusable" && meaning.endedJob === text) return meaning.endedJob;
+  const own = meaning.type === "model"
+    ? meaning.model
+    : meaning.type === "wait"
+    ? meaning.training.jobId
+    : unknownJob(text, meaning);
+  // A name in the wrong case gets a suggestion.
+  const mayBePublished = modelNameSchema.safeParse(own ? text : text.toLowerCase()).success;
+  const all = !mayBePublished ? [] : await lookup.publishedModels().catch((cause: unknown) => {
+    if (!(cause instanceof Failure || cause instanceof ConfigError)) throw cause;
+    if (meaning.type === "unusable") return [];
+    // A model of one's own also runs on older workers, and can wait for one.
+    if (own !== undefined && cause instanceof Failure && cause.kind === "no_worker") return [];
+    if (own !== undefined) throw cause;
+    throw new UsageError(
+      `The model folder ${text} does not exist, and published models cannot be listed: ${cause.message}`,
+      { cause, kind: "bad_input" },
+    );
+  });
   const shared = findPublished(text, all);
-  if (own === undefined) return shared?.id ?? notFound(text);
-  if (shared === undefined || shared.state === "withdrawn") return own;
+  if (own === undefined) {
+    if (shared === undefined) throw await notFound(text, meaning, all, lookup);
+    // Earlier releases have published halves.
+    const fault = lookup.allowsHalf ? undefined : halfFault(shared.model.types);
+    if (fault !== undefined) lookup.tell(`Warning: ${text} is incomplete, because ${fault}.`);
+    return shared.id;
+  }
+  if (shared === undefined) return own;
+  // A download of a withdrawn model is refused like the model itself. Its path still works.
+  if (shared.state === "withdrawn") {
+    return typeof own !== "string" && own.jobId === shared.id ? shared.id : own;
+  }
   const digest = typeof own === "string"
     ? undefined
     : resultsDigest((await publishedFiles(own)).inputs);
@@ -124,95 +182,89 @@ async function chooseModel(
   throw new UsageError(
     `${text} names both your run and a different model that ${shared.by} has published. Use ` +
       `--model ${shared.id} for the published one, or ${
-        typeof own === "string" ? own : handleOf(own)
+        typeof own === "string" ? own : foldersOf(own)
       } for yours.`,
   );
 }
 
-async function findLocal(text: string, lookup: ModelLookup): Promise<LocalModel | undefined> {
-  const { local, projects, tell } = lookup;
-  const { project = resolve("."), models = [] } = await firstProject(lookup) ?? {};
-  const isMatch = ({ name, runName, jobId }: LocalModel) =>
-    [name, runName].includes(text) || isIdPrefix(text, jobId);
-  const [newest] = models;
-  if (text === LATEST_MODEL && newest === undefined) {
-    throw badInput(
-      `There is no trained model in ${
-        [...new Set(projects)].join(" or ")
-      }. Change to the project's ` +
-        "folder, or use --after JOB for a training that has not finished.",
+/**
+ * Returns the meaning in the first project that knows the name, and tells the user. Any name but
+ * `latest` may also be another project's.
+ *
+ * @throws {UsageError} If it is ambiguous.
+ */
+async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
+  const { local, projects, runner, allowsHalf, tell } = lookup;
+  const isLatest = text === LATEST_MODEL;
+  const skipsDemos = isLatest && runner !== demo.name && await hasRealProject(lookup);
+  let meaning: Meaning = { type: "unknown", notes: [] };
+  for (const project of isLatest ? projects : [...projects, undefined]) {
+    meaning = await confirmedMeaning(text, lookup, {
+      models: await local.list(project),
+      trainings: await local.trainings(project),
+      allowsHalf,
+      skippedRunner: skipsDemos ? demo.name : undefined,
+    });
+    meaning.notes.forEach((note) => tell(note));
+    if (meaning.type === "ambiguous") throw new UsageError(meaning.message);
+    if (meaning.type !== "unknown") break;
+  }
+  return meaning;
+}
+
+/** A training may have ended while nothing followed it here, so the room confirms each wait. */
+async function confirmedMeaning(text: string, lookup: Lookup, facts: NameInfo): Promise<Meaning> {
+  const meaning = meaningOf(text, facts);
+  if (meaning.type !== "wait") return meaning;
+  const { training } = meaning;
+  const fault = await lookup.trainingFault(training.jobId);
+  if (fault === undefined) return meaning;
+  const trainings = facts.trainings.map((one) => one === training ? { ...one, fault } : one);
+  return await confirmedMeaning(text, lookup, { ...facts, trainings });
+}
+
+/** Whether a project has a real model or SLEAP labels. A folder for trying the demo has neither. */
+async function hasRealProject({ local, projects }: Lookup): Promise<boolean> {
+  for (const project of projects) {
+    const all = [...await local.list(project), ...await local.trainings(project)];
+    if (all.some(({ runner }) => runner !== demo.name)) return true;
+    if (all.length > 0 && await hasProject(project)) return true;
+  }
+  return false;
+}
+
+/** Workers know the jobs of other computers. */
+function unknownJob(text: string, { type }: Meaning): JobId | undefined {
+  return type === "unknown" && isJobId(text) ? text : undefined;
+}
+
+async function notFound(
+  text: string,
+  meaning: Meaning,
+  published: readonly PublishedModel[],
+  { local, projects }: Lookup,
+): Promise<UsageError> {
+  if (meaning.type === "unusable") {
+    return badInput(
+      `${text} is not a usable model, because ${meaning.fault}. Train it again, or run ` +
+        "`sleap-rtc models` to choose another.",
     );
   }
-  let found = text === LATEST_MODEL
-    ? models.filter((one) => one === newest || (one.jobId && one.jobId === newest?.jobId))
-    : models.filter(isMatch);
-  if (found.length === 0) found = (await local.list(undefined)).filter(isMatch);
-  const [model, ...others] = found;
-  if (model === undefined) return undefined;
-  if (others.length > 0) {
-    const listed = found.slice(0, LISTED_MAX).map((one) =>
-      found.some((other) => other !== one && other.name === one.name) ? handleOf(one) : one.name
-    );
-    throw new UsageError(
-      `${text} stands for ${found.length} models. Name one of them: ${listed.join(", ")}. ` +
-        "`sleap-rtc models` compares them.",
+  if (text === LATEST_MODEL) {
+    return badInput(
+      `There is no trained model in ${projects.join(" or ")}. Change to the project's folder, ` +
+        "or name a model.",
     );
   }
-  const type = pipelineName(model.steps.map(({ type }) => type));
-  tell(`${text} is the ${type} model ${model.name}${model.jobId ? `, from ${model.jobId}` : ""}`);
-  const newer = (await local.trainings()).find(({ jobId, runName, submittedAtMs, folder }) =>
-    jobId !== model.jobId && submittedAtMs > model.trainedAtMs &&
-    (text === LATEST_MODEL ? isWithin(project, folder) : runName === text)
-  );
-  if (newer !== undefined) {
-    tell(`Warning: The newer training ${newer.jobId} has no model here yet.`);
-  }
-  return model;
-}
-
-async function firstProject(
-  { local, projects }: ModelLookup,
-): Promise<{ project: string; models: LocalModel[] } | undefined> {
-  for (const project of new Set(projects)) {
-    const models = await local.list(project);
-    if (models.length > 0) return { project, models };
-  }
-  return undefined;
-}
-
-/** Returns a training whose models are not on this computer. Workers know those of other computers. */
-async function findTraining(text: string, { local }: ModelLookup): Promise<JobId | undefined> {
-  const ids = (await local.trainings())
-    .filter(({ jobId, runName }) => runName === text || isIdPrefix(text, jobId)).map(({ jobId }) =>
-      jobId
-    );
-  if (ids.length <= 1) return ids[0] ?? (isJobId(text) ? text : undefined);
-  throw new UsageError(
-    `${text} stands for ${ids.length} trainings. Name one of them: ${
-      ids.slice(0, LISTED_MAX).join(", ")
-    }.`,
-  );
-}
-
-async function notDownloaded(text: string, lookup: ModelLookup): Promise<never> {
-  const id = await findTraining(text, lookup) ?? notFound(text);
-  throw badInput(
-    `The model of ${id} is not on this computer. Run \`sleap-rtc follow ${id}\` first.`,
-  );
-}
-
-function isIdPrefix(text: string, id: JobId | undefined): boolean {
-  return /^job-./.test(text) && id?.startsWith(text) === true;
-}
-
-/** Returns words that name exactly this model. */
-function handleOf({ steps }: LocalModel): string {
-  return steps.map(({ folder }) => folder).join(" with ");
-}
-
-function notFound(text: string): never {
-  throw badInput(
-    `The model folder ${text} does not exist, and no model has that name. Run \`sleap-rtc models\` to list them.`,
+  const names = [
+    LATEST_MODEL,
+    ...published.flatMap(({ model, state }) => state === "withdrawn" ? [] : model.name),
+    ...(await local.list(projects.at(-1))).flatMap(({ name, runName }) => [name, runName ?? name]),
+  ];
+  const [similar] = findSimilar(text.slice(0, 80), names, { maxDistance: 2 });
+  return badInput(
+    `The model folder ${text} does not exist, and no model has that name. ` +
+      (similar ? `Did you mean \`${similar}\`?` : "Run `sleap-rtc models` to list them."),
   );
 }
 

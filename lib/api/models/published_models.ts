@@ -83,6 +83,30 @@ export function findPublished(
 }
 
 /**
+ * Returns the publication with that ID or name, whose files can be had now.
+ *
+ * @throws {UsageError} If there is none, or it was withdrawn.
+ * @throws {Failure} If no worker that has it is online.
+ */
+export function requireAvailable(text: string, all: readonly PublishedModel[]): PublishedModel {
+  const found = findPublished(text, all) ?? unknownModel(text);
+  const { model, state } = found;
+  if (state === "withdrawn") {
+    const message =
+      `The model ${model.name} was withdrawn. Run \`sleap-rtc models\` to choose another.`;
+    throw new UsageError(message, { kind: "bad_input" });
+  }
+  if (state === "offline") {
+    throw new Failure(
+      "no_worker",
+      `No worker that has the model ${model.name} is online. Start one, or publish it again: ` +
+        `any member who has its files can run \`sleap-rtc models publish FOLDER --as ${model.name}\`.`,
+    );
+  }
+  return found;
+}
+
+/**
  * Returns a published model as the models of a prediction.
  *
  * @throws {UsageError} If there is none with that ID, it was withdrawn, or it is for another runner.
@@ -93,18 +117,7 @@ export function publishedInputs(
   all: readonly PublishedModel[],
   runner: string,
 ): TrainingModels {
-  const { model, by, state } = findPublished(id, all) ?? unknownModel(id);
-  if (state === "withdrawn") {
-    const message =
-      `The model ${model.name} was withdrawn. Run \`sleap-rtc models\` to choose another.`;
-    throw new UsageError(message, { kind: "bad_input" });
-  }
-  if (state === "offline") {
-    throw new Failure(
-      "no_worker",
-      `No worker that has the model ${model.name} is online. Start one, or ask ${by} to publish it again.`,
-    );
-  }
+  const { model, by } = requireAvailable(id, all);
   if (model.runner !== runner) {
     throw new UsageError(
       `${model.name} is for the ${model.runner} runner. Add --runner ${model.runner}.`,

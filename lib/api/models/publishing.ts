@@ -27,9 +27,8 @@ import {
 } from "../../protocol/job/publication.ts";
 import { RUNS_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { isSecondStep } from "../../sleap/config/model_pipeline.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { LocalModel } from "./local_models.ts";
+import type { LocalModel } from "./core/local_model.ts";
 import {
   findPublished,
   listPublished,
@@ -86,12 +85,7 @@ export async function publishModel(
   if (same?.state === "available" && same.model.digest === resultsDigest(copy.facts.inputs)) {
     return same;
   }
-  const [type = "", second] = local.steps.map((step) => step.type);
-  if (second === undefined && (type === "centroid" || isSecondStep(type))) {
-    tell(
-      `Warning: This ${type} model is only one half of a pair. To publish a pair, name both folders.`,
-    );
-  }
+  requireFreeName(copy, context);
   tell(
     `Uploading ${formatBytes(copy.facts.inputs.files.reduce((sum, { bytes }) => sum + bytes, 0))}`,
   );
@@ -102,6 +96,7 @@ export async function publishModel(
   while (lacksCopy(id, keeper) && systemClock.now() < deadline) await keeper.next(signal);
   // Somebody else may have got the same name from another worker meanwhile.
   const published = findPublished(name, await listPublished(keeper)) ?? unknownModel(name);
+  await context.store.addPublication(published.id, local.steps.map(({ folder }) => folder));
   if (published.keepers.length < KEEPERS_WANTED) {
     tell(`Only one worker has ${name} so far. It copies the model as soon as another can take it.`);
   }
@@ -160,7 +155,7 @@ async function signPublication(
     trainer_version: trainerVersionSchema.safeParse(local.trainerVersion).data,
     labelled_frames: local.labelledFrames,
     error_median_px: local.errorMedianPx,
-    trained_at_ms: local.trainedAtMs,
+    trained_at_ms: local.trainedAtMs ?? 0,
     published_at_ms: systemClock.wallMs(),
   };
   const { peerId: client_id, membership } = keeper.session;
@@ -194,15 +189,22 @@ async function signPublication(
   });
 }
 
+/** @throws {UsageError} If the known publications leave no room for this one. */
+function requireFreeName(copy: JobCopy, { keeper, options }: JobContext): void {
+  const { info } = headerOf(copy.facts.spec, options.room.roomId, systemClock.wallMs());
+  const known = [...keeper.scheduler.tasks].filter((task) => task.info.model !== undefined);
+  const refusal = publicationRefusal(info, known);
+  if (refusal !== undefined) throw new UsageError(refusal);
+}
+
 /** Offers the publication to one worker after another, until one holds it. */
-async function handOver(copy: JobCopy, { keeper, options }: JobContext): Promise<void> {
+async function handOver(copy: JobCopy, context: JobContext): Promise<void> {
+  const { keeper, options } = context;
   const { info } = headerOf(copy.facts.spec, options.room.roomId, systemClock.wallMs());
   const refusals = new Map<PeerId, string>();
   const isExcluded = (worker: PeerId) => refusals.has(worker);
   for (;;) {
-    const known = [...keeper.scheduler.tasks].filter((task) => task.info.model !== undefined);
-    const refusal = publicationRefusal(info, known);
-    if (refusal !== undefined) throw new UsageError(refusal);
+    requireFreeName(copy, context);
     const { workers } = keeper.scheduler.presence;
     const worker = chooseKeeper(workers, { info, self: undefined, keepers: [], isExcluded });
     if (worker === undefined) throw noKeeper(refusals);

@@ -1,6 +1,6 @@
 /** The types of the public API. Later releases may add fields and event types, and remove none. */
 
-import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import type { QualityFlagKind, VideoQuality } from "../../sleap/quality/video_quality.ts";
 
 export type {
   QualityFigures,
@@ -51,10 +51,17 @@ export interface PublicRoom extends AsyncDisposable {
   /**
    * Shares a model with the room: `latest`, a run name, a job, or the folders of a model or pair.
    *
-   * @throws {UsageError} If the model is not on this computer, or the name belongs to other files.
+   * @throws {UsageError} If the model is incomplete or not on this computer, or the name is taken.
    * @throws {Failure} If no worker takes it.
    */
   publishModel(model: string | readonly string[], options: PublishOptions): Promise<PublicModel>;
+  /**
+   * Downloads a published model, by its name or ID, and verifies it. Nothing is overwritten.
+   *
+   * @throws {UsageError} If there is no such model, or it was withdrawn.
+   * @throws {Failure} If the folder holds other files, or no worker sends the model.
+   */
+  getModel(name: string, options?: GetModelOptions): Promise<PublicModel>;
   /**
    * Deletes a published model from the workers, by its name or ID.
    *
@@ -140,6 +147,14 @@ export interface PublicModelFilter {
   readonly project?: string | undefined;
 }
 
+/** Where a published model is saved. */
+export interface GetModelOptions {
+  /** A new or empty folder. The default is `models/NAME` in the project. */
+  readonly output?: string | undefined;
+  /** A folder in the project. The default is the current one. */
+  readonly project?: string | undefined;
+}
+
 /** How a model is published. */
 export interface PublishOptions {
   /** The name, which always means these files from then on. */
@@ -161,7 +176,7 @@ export interface PublicModel {
   readonly runName: string | undefined;
   /** Its pipeline, such as `topdown`. */
   readonly type: string;
-  /** When its training was submitted, in ms since 1970. */
+  /** When its training was submitted, in ms since 1970, or 0 if the model records no date. */
   readonly trainedAtMs: number;
   /** The number of frames that it was trained on. */
   readonly labelledFrames: number | undefined;
@@ -169,6 +184,8 @@ export interface PublicModel {
   readonly errorMedianPx: number | undefined;
   /** Its folders on this computer. A published model has none. */
   readonly folders: readonly string[];
+  /** Why no name means it, such as a failed training or a missing half of a pair. */
+  readonly problem: string | undefined;
   /** Who has published it and when, and how many online workers have it. */
   readonly published:
     | {
@@ -204,7 +221,9 @@ export interface TrackOptions extends PublicJobOptions {
   readonly shards?: number | "off";
   /** Further formats for the predictions. */
   readonly exports?: readonly ("csv" | "h5" | "nwb" | "mp4")[];
-  /** Tracking options by their sleap-nn names, such as `{ tracking: true, max_instances: 2 }`. */
+  /** The quality rules to turn off, in place of the setting `ignore_flags`. */
+  readonly ignoreFlags?: readonly QualityFlagKind[];
+  /** Tracking options by their sleap-nn names, such as `{ tracking: true, tracker: "bytetrack" }`. */
   readonly options?: Readonly<Record<string, string | number | boolean>>;
 }
 
@@ -233,6 +252,7 @@ export interface PublicJob {
    * Waits for the job to finish and downloads its results, unless they are already there.
    *
    * @throws {Failure} If the job fails or is cancelled. A batch first downloads its other videos.
+   *   A failed export also throws, after the predictions are saved.
    */
   download(options?: DownloadOptions): Promise<Results>;
   /**
@@ -419,7 +439,7 @@ export interface Results {
   readonly missingModels: readonly string[];
   /** A summary of each predictions file. */
   readonly predictions: readonly PublicPredictionSummary[];
-  /** Missing exports and reduced batch sizes. In a batch, each begins with its video's name. */
+  /** Empty or inexact exports, and reduced batch sizes. In a batch, each begins with its video's name. */
   readonly warnings: readonly string[];
 }
 

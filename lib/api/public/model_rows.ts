@@ -1,7 +1,7 @@
 /** Translates local and published models into the rows of the public API. */
 
 import { pipelineName } from "../../sleap/config/model_pipeline.ts";
-import type { LocalModel } from "../models/local_models.ts";
+import { type LocalModel, modelFault } from "../models/core/local_model.ts";
 import { contentsOf, type PublishedModel } from "../models/published_models.ts";
 import type { PublicModel } from "./contract.ts";
 
@@ -13,10 +13,11 @@ export function localRow(model: LocalModel): PublicModel {
     id,
     runName,
     type: pipelineName(steps.map(({ type }) => type)),
-    trainedAtMs,
+    trainedAtMs: trainedAtMs ?? 0,
     labelledFrames,
     errorMedianPx,
     folders: steps.map(({ folder }) => folder),
+    problem: modelFault(model),
     published: undefined,
   };
 }
@@ -35,6 +36,7 @@ export function publishedRow(
     labelledFrames: model.labelled_frames,
     errorMedianPx: model.error_median_px,
     folders: [],
+    problem: undefined,
     published: {
       by,
       atMs: model.published_at_ms,

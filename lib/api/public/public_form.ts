@@ -14,7 +14,8 @@ import { foundWarnings, type PredictionCount } from "../../sleap/labels/predicti
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isPredictionsFile, listedFiles } from "../../sleap/runner/result_files.ts";
-import type { BatchEvent, BatchVideoView } from "../view/batch_event.ts";
+import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
+import { requireBatchExports, requireExports } from "../view/export_failure.ts";
 import { type JobEnd, resultOf } from "../view/job_end.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
 import type {
@@ -57,30 +58,15 @@ export async function* publicLines(
   for await (const { video, stream, text } of lines) yield { input: video, stream, text };
 }
 
-/** Returns watchers that pass the public form of a job's events to `emit`. */
-export function publicObserver(
-  emit: (event: PublicJobEvent) => void,
-): { watch(event: SubmissionEvent): void; watchBatch(event: BatchEvent): void } {
-  const videos: BatchVideoView[] = [];
-  const saved = ({ name, predictions }: BatchVideoView) =>
-    emit({ type: "saved", input: name, files: [predictions] });
-  return {
-    watch: (event) => progressOf(event, undefined).forEach(emit),
-    watchBatch(event) {
-      if (event.type === "videos") {
-        videos.splice(event.from, Infinity, ...event.videos);
-        event.videos.filter(({ state }) => state === "succeeded").forEach(saved);
-      }
-      const video = "video" in event ? videos[event.video] : undefined;
-      if (video === undefined) return;
-      const input = video.name;
-      if (event.type === "job") progressOf(event.event, input).forEach(emit);
-      if (event.type === "predicted") saved(video);
-      if (event.type === "failed") {
-        emit({ type: "failed", input, reason: errorMessage(event.error) });
-      }
-    },
-  };
+/** Returns the public form of an event. */
+export function publicEvents({ task, event }: ObservedEvent): PublicJobEvent[] {
+  const saved = ({ name, predictions, state }: BatchVideoView): PublicJobEvent[] =>
+    state === "succeeded" ? [{ type: "saved", input: name, files: [predictions] }] : [];
+  if (isProgress(event)) return progressOf(event, task?.name);
+  if (task === undefined) return event.type === "videos" ? event.videos.flatMap(saved) : [];
+  if (event.type === "predicted") return saved(task);
+  if (event.type !== "failed") return [];
+  return [{ type: "failed", input: task.name, reason: errorMessage(event.error) }];
 }
 
 /**
@@ -119,7 +105,7 @@ export async function* streamEvents(
 /**
  * Returns the public form of a job's results, and emits their `saved` event.
  *
- * @throws {Failure} If some videos of a batch have no predictions.
+ * @throws {Failure} If some videos of a batch have no predictions, or an export has failed.
  */
 export async function publicResults(
   end: JobEnd,
@@ -131,6 +117,7 @@ export async function publicResults(
     const files = end.videos.map(({ predictions }) => predictions);
     const [first] = failed;
     if (first === undefined) {
+      requireBatchExports(end.videos);
       const predictions = end.videos.flatMap(({ predictions: file, found }) =>
         found ? publicSummary(file, found) : []
       );
@@ -146,6 +133,8 @@ export async function publicResults(
   const result = resultOf(end);
   const files = listedFiles(result.files).map(({ path }) => join(result.folder, path));
   emit?.({ type: "saved", input: undefined, files });
+  const warnings = await readWarnings(result);
+  requireExports(result.folder, warnings);
   const { readModelMetrics } = await import("../../sleap/labels/model_metrics.ts");
   const metrics = await readModelMetrics(result, (reason) => log.write("warning", reason));
   const missingModels = end.type === "results" && end.missing?.names || [];
@@ -155,7 +144,7 @@ export async function publicResults(
     metrics: metrics.map(publicMetrics),
     missingModels,
     predictions: await summarize(files, log),
-    warnings: await readWarnings(result),
+    warnings,
   };
 }
 

@@ -9,13 +9,14 @@ import { InputBundle } from "../../sleap/labels/input_bundle.ts";
 import { inspectPackage } from "../../sleap/labels/training_package.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { defaultsFor } from "./config_option.ts";
+import { additionalLabels, labelsFacts } from "./further_labels.ts";
 import { asUsageError } from "./input_option.ts";
 import type { TrainingOptions } from "./training_request.ts";
 
 /** The options of a training that affect its default configurations, or rule them out. */
 export type ConfigExport =
   & Pick<TrainingOptions, "file" | "type" | "epochs" | "batchSize" | "learningRate">
-  & Partial<Pick<TrainingOptions, "configs" | "resume" | "runner">>;
+  & Partial<Pick<TrainingOptions, "configs" | "resume" | "runner" | "moreFiles" | "valLabels">>;
 
 /**
  * Writes one file for each model into `folder`, and returns their paths. Never replaces a file.
@@ -35,10 +36,10 @@ export async function writeDefaultConfigs(
   }
   const configs = await asUsageError(file, async () => {
     await using bundle = await InputBundle.open(file);
-    return await defaultsFor(
-      await inspectPackage(bundle.labels.local, { frames: "anywhere" }),
-      type,
-    );
+    const first = await inspectPackage(bundle.labels.local, { frames: "anywhere" });
+    const more = await additionalLabels(options.moreFiles ?? [], "more", first);
+    const validation = await additionalLabels(options.valLabels ?? [], "validation", first);
+    return await defaultsFor(labelsFacts(first, more, validation), type);
   });
   const edits = Object.entries({
     "max_epochs": epochs,

@@ -4,22 +4,26 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
+import type { File as LabelsFile } from "h5wasm/node";
 import { z } from "zod";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
+import { trainedColour, withConversion } from "../../sleap/config/colour_config.ts";
 import { SENT_KEYS, type SentKey, type UploadedKey } from "../../sleap/config/config_files.ts";
 import { type DefaultConfig, defaultConfigs } from "../../sleap/config/default_config.ts";
 import type { PipelineType } from "../../sleap/config/model_pipeline.ts";
 import { compareModels, readTrainingConfig } from "../../sleap/config/training_config.ts";
 import { withoutKey } from "../../sleap/config/wandb.ts";
 import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
+import { videoOrigins } from "../../sleap/labels/data_set/video_origin.ts";
 import type { InputBundle, InputFile } from "../../sleap/labels/input_bundle.ts";
-import type { PackageFacts } from "../../sleap/labels/training_package.ts";
+import type { PackageDetails } from "../../sleap/labels/training_package.ts";
 import { findCrowdedFrame } from "../../sleap/labels/training_package/crowded_frame.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
 import { hasTracks, skeletonEdges } from "../../sleap/labels/training_package/skeleton_list.ts";
 import { transferName } from "../../sleap/labels/transfer_name.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../../sleap/runner/sleap_nn_job.ts";
+import type { LabelsInfo } from "./further_labels.ts";
 
 /** The weights that sleap-nn, its exports and SLEAP 1.4 leave in a model's folder. */
 const WEIGHTS =
@@ -46,6 +50,8 @@ export interface ConfigSource {
   readonly files: readonly NamedFile[];
   /** The checkpoint on this computer that its model resumes from. */
   readonly checkpoint?: string;
+  /** Set if the text was changed to convert all frames. */
+  readonly conversion?: "grey" | "colour";
 }
 
 /** A file that a configuration refers to, such as pretrained weights. */
@@ -68,15 +74,35 @@ interface ConfigContext {
 /**
  * Returns the configurations to train with. `--config` takes precedence, then a resumed model's
  * own, then those in the folder or archive, then SLEAP's defaults. Unless they were named, centroid
- * models come first.
+ * models come first. Each converts its frames if the videos are both grey and colour.
  *
  * @throws {UsageError} If one is unreadable or invalid.
  */
 export async function configsOf(
   given: ConfigContext,
   bundle: InputBundle,
-  facts: PackageFacts,
+  labels: LabelsInfo,
 ): Promise<readonly ConfigSource[]> {
+  const configs = await chosenConfigs(given, bundle, labels);
+  const colours = await coloursOf(labels);
+  return configs.map((config) => {
+    const saved = given.resumed.find(({ checkpoint }) => checkpoint === config.checkpoint)?.config;
+    // The weights of a checkpoint fit only the channels that it was trained with.
+    const isRecorded = saved && basename(saved.file) === "training_config.yaml";
+    const trained = isRecorded && colours.size > 0 ? trainedColour(saved.text) : undefined;
+    const colour = trained ?? "colour";
+    const isMixed = new Set([...colours, ...trained ? [trained] : []]).size > 1;
+    const text = isMixed ? withConversion(config.text, colour) : undefined;
+    return text === undefined ? config : { ...config, text, conversion: colour };
+  });
+}
+
+async function chosenConfigs(
+  given: ConfigContext,
+  bundle: InputBundle,
+  labels: LabelsInfo,
+): Promise<readonly ConfigSource[]> {
+  const [facts] = labels.training;
   if (Math.max(given.configs.length, given.resumed.length) > MODELS_MAX) {
     throw new UsageError(
       `One job trains at most ${MODELS_MAX} models. Give fewer --config or --resume options.`,
@@ -84,7 +110,7 @@ export async function configsOf(
   }
   if (given.type !== undefined) {
     if (given.configs.length + given.resumed.length === 0) {
-      return await defaultSources(facts, given.type);
+      return await defaultSources(labels, given.type);
     }
     throw new UsageError("--config and --resume set the type of model themselves. Remove --type.");
   }
@@ -107,7 +133,7 @@ export async function configsOf(
   if (found.length > 0) {
     return found.toSorted((one, other) => compareModels(one.modelType, other.modelType));
   }
-  return await defaultSources(facts, undefined);
+  return await defaultSources(labels, undefined);
 }
 
 /**
@@ -116,31 +142,69 @@ export async function configsOf(
  * @throws {UsageError} If the labels lack something that the pipeline learns from.
  */
 export async function defaultsFor(
-  facts: PackageFacts,
+  labels: LabelsInfo,
   type: PipelineType | undefined,
 ): Promise<readonly DefaultConfig[]> {
-  const fault = type && await withLabelsFile(facts.path, "r", (file) => {
-    const crowded = type === "single" ? findCrowdedFrame(file) : undefined;
-    if (crowded !== undefined) {
-      return `one animal per frame, but frame index ${crowded.frame} has ${crowded.animals}. Use --type topdown`;
-    }
-    if (type === "bottomup" && !skeletonEdges(file)[0]?.length) {
-      return "a skeleton with edges. Add them in SLEAP, or use --type topdown";
-    }
-    return type.endsWith("-id") && !hasTracks(file)
-      ? `animals with tracks. Assign them in SLEAP, or use --type ${type.replace("-id", "")}`
-      : undefined;
-  });
-  if (fault) throw new UsageError(`--type ${type} needs ${fault}.`, { kind: "bad_input" });
-  const animals = Math.ceil(facts.instances / facts.labelledFrames);
-  return defaultConfigs({ animals, nodes: facts.nodes.length }, type);
+  const { training, training: [first], validation } = labels;
+  const all = [...training, ...validation];
+  const mayBeCrowded = (type ?? "single") === "single";
+  const crowded = mayBeCrowded ? await findIn(all, findCrowdedFrame) : undefined;
+  const refuse = (lacking: string) => {
+    throw new UsageError(`--type ${type} needs ${lacking}.`, { kind: "bad_input" });
+  };
+  if (type === "single" && crowded !== undefined) {
+    const { path, found: { frame, animals } } = crowded;
+    const place = all.length > 1 ? ` of ${path}` : "";
+    refuse(
+      `one animal per frame, but frame index ${frame}${place} has ${animals}. Use --type topdown`,
+    );
+  }
+  if (type === "bottomup" && !await findIn([first], (file) => skeletonEdges(file)[0]?.length)) {
+    refuse("a skeleton with edges. Add them in SLEAP, or use --type topdown");
+  }
+  if (type?.endsWith("-id") && !await findIn(training, hasTracks)) {
+    refuse(`animals with tracks. Assign them in SLEAP, or use --type ${type.replace("-id", "")}`);
+  }
+  const animals = Math.max(
+    crowded?.found.animals ?? 0,
+    ...all.map(({ instances, labelledFrames }) => Math.ceil(instances / labelledFrames)),
+  );
+  const isMixed = (await coloursOf(labels)).size > 1;
+  return defaultConfigs({ animals, nodes: first.nodes.length }, type).map((config) => ({
+    ...config,
+    text: isMixed && withConversion(config.text, "colour") || config.text,
+  }));
+}
+
+/** Returns the first file in which `look` finds something. */
+async function findIn<T>(
+  files: readonly PackageDetails[],
+  look: (file: LabelsFile) => T,
+): Promise<{ path: string; found: NonNullable<T> } | undefined> {
+  for (const { path } of files) {
+    const found = await withLabelsFile(path, "r", look);
+    if (found) return { path, found };
+  }
+  return undefined;
+}
+
+/** Returns the kinds of video that have labelled frames. */
+async function coloursOf({ training, validation }: LabelsInfo): Promise<Set<"grey" | "colour">> {
+  const colours = new Set<"grey" | "colour">();
+  for (const { path, videos } of [...training, ...validation]) {
+    const origins = await withLabelsFile(path, "r", (file) => videoOrigins(file, path));
+    origins.forEach(({ colour }, at) =>
+      colour && videos[at]?.labelledFrames && colours.add(colour)
+    );
+  }
+  return colours;
 }
 
 async function defaultSources(
-  facts: PackageFacts,
+  labels: LabelsInfo,
   type: PipelineType | undefined,
 ): Promise<ConfigSource[]> {
-  return (await defaultsFor(facts, type)).map(({ modelType, text }) => ({
+  return (await defaultsFor(labels, type)).map(({ modelType, text }) => ({
     file: "from SLEAP's defaults (no --config was given)",
     text,
     modelType,
@@ -181,7 +245,7 @@ function savedConfig(
   { checkpoint, config }: ResumedModel,
   index: number,
   given: ConfigContext,
-  facts: PackageFacts,
+  facts: PackageDetails,
 ): ConfigSource {
   if (config === undefined) {
     throw new UsageError(
@@ -213,7 +277,7 @@ function checkedConfig(
     readonly index: number;
   },
   { hasValidation, resumed }: ConfigContext,
-  { nodes }: PackageFacts,
+  { nodes }: PackageDetails,
 ): ConfigSource {
   const text = withoutKey(given);
   const files = filesNamedIn(text, dirname(local), index);

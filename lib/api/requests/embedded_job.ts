@@ -39,7 +39,7 @@ export async function embeddedJob(
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-package-" });
   made.defer(() => Deno.remove(folder, { recursive: true }));
   const packages = new Map<string, InputFile>();
-  const madeOf = new Map<string, string>();
+  const madeOf = new Map(job.madeOf);
   for (const [input, own] of Map.groupBy(videos, ({ labels }) => labels)) {
     const frames = own[0]?.packed ?? "all";
     const target = join(folder, `${packages.size}.pkg.slp`);
@@ -59,9 +59,9 @@ export async function embeddedJob(
     }
     const path = input.path.replace(/(\.pkg)?(\.slp)?$/i, ".pkg.slp");
     packages.set(input.path, { path, local: target });
-    madeOf.set(target, input.local);
+    madeOf.set(target, madeOf.get(input.local) ?? input.local);
   }
-  const bytes = await totalBytes([...madeOf.keys()]);
+  const bytes = await totalBytes([...packages.values()].map(({ local }) => local));
   const kept = made.move();
   return {
     ...withPackages(job, packages),

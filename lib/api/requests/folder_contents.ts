@@ -1,23 +1,28 @@
 /** Lists the files in a folder and its subfolders that `track` could read. */
 
-import { type Dirent, readdirSync, realpathSync, statSync } from "node:fs";
+import type { Dirent } from "node:fs";
+import { readdir, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
+import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { isRenderedVideo, marksModelFolder } from "../../sleap/runner/result_files.ts";
 
 /** Videos that are taken from a folder. A file that is named directly may have any extension. */
 export const FOLDER_VIDEO = /\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
 /** Files that may be recordings, but are often something else or need converting. */
-const OTHER_RECORDING = /\.(flv|h264|h5|hdf5|m2ts|mjpe?g|mpe?g|mts|tiff?|u?fmf|webm|wmv)$/i;
+const OTHER_RECORDING =
+  /\.(3gp|asf|cine|dav|flv|h26[45]|h5|hdf5|m2ts|mjpe?g|mpe?g|mts|mxf|ogv|tiff?|u?fmf|webm|wmv)$/i;
 const IMAGE = /\.(bmp|jpe?g|png|tiff?)$/i;
 const RESULT_TABLE = /(analysis|predictions)(\.[^.]+)?\.h5$/i;
 /** Minimum number of numbered images in a sequence. Fewer are treated as stills. */
 const SEQUENCE_MIN = 3;
 /**
- * Maximum number of folders to scan. Higher: large trees take longer. Lower: deep videos are
- * missed.
+ * Maximum number of folders to scan, by purpose. A survey only finds what is left out. Higher: large
+ * trees take longer. Lower: deep videos are missed.
  */
-const FOLDERS_MAX = { shallow: 2_000, recursive: 100_000 };
+const FOLDERS_MAX = { top: 1, survey: 2_000, recursive: 100_000 };
+/** Paths that may hang before the whole folder counts as away. Each occupies a thread. */
+const HUNG_MAX = 3;
 const NATURALLY = new Intl.Collator("en", { numeric: true });
 
 /** What one folder holds directly. Paths are in natural order: 2 before 10. */
@@ -43,38 +48,47 @@ export interface FolderContents {
   readonly isComplete: boolean;
 }
 
-/** @throws {UsageError} If `folder` itself cannot be read. */
-export function readFolderContents(folder: string, isRecursive: boolean): FolderContents {
+/**
+ * @param guard Puts a deadline on each call. A path that misses it counts as unreadable.
+ * @throws {UsageError} If `folder` itself cannot be read.
+ * @throws {UnresponsiveDisk} If it hangs, or several paths in it do.
+ */
+export async function readFolderContents(
+  folder: string,
+  reach: keyof typeof FOLDERS_MAX,
+  guard?: HangGuard,
+): Promise<FolderContents> {
   const levels: FolderLevel[] = [];
   const unreadable: string[] = [];
   const visited = new Set<string>();
   const waiting = [folder];
-  const foldersMax = isRecursive ? FOLDERS_MAX.recursive : FOLDERS_MAX.shallow;
+  let hung = 0;
+  /** Returns `undefined` for a path that is missing, circular, not permitted or hung. */
+  const read = <T>(path: string, call: () => Promise<T>): Promise<T | undefined> =>
+    (guard?.run(path, call) ?? call()).catch((cause: unknown) => {
+      const isHung = cause instanceof UnresponsiveDisk;
+      if (isHung && (path === folder || ++hung > HUNG_MAX)) throw cause;
+      if (path !== folder) return undefined;
+      throw new UsageError(`Cannot read the folder ${path}`, { cause, kind: "bad_input" });
+    });
   let next = 0;
-  for (; next < Math.min(waiting.length, foldersMax); next++) {
+  for (; next < Math.min(waiting.length, FOLDERS_MAX[reach]); next++) {
     const path = waiting[next] ?? folder;
-    let entries: Dirent[];
-    try {
-      const real = realpathSync(path);
-      if (visited.has(real)) continue;
-      visited.add(real);
-      entries = readdirSync(path, { withFileTypes: true });
-    } catch (cause) {
-      if (next === 0) {
-        throw new UsageError(`Cannot read the folder ${path}`, { cause, kind: "bad_input" });
-      }
-      unreadable.push(path);
-      continue;
-    }
+    const listing = await read(path, () => listFolder(path));
+    if (listing === undefined) unreadable.push(path);
+    if (listing === undefined || visited.has(listing.real)) continue;
+    visited.add(listing.real);
     const files: string[] = [];
     const folders: string[] = [];
     // macOS leaves `._trial1.mp4` next to each video on a share.
-    for (const entry of entries.filter(({ name }) => !name.startsWith("."))) {
+    for (const entry of listing.entries.filter(({ name }) => !name.startsWith("."))) {
       const inner = join(path, entry.name);
-      const target = entry.isSymbolicLink() ? linkTarget(inner) : entry;
+      const isVideo = FOLDER_VIDEO.test(entry.name);
+      const isFollowed = entry.isSymbolicLink() && (isVideo || reach !== "top");
+      const target = isFollowed ? await read(inner, () => stat(inner)) : entry;
       if (target?.isDirectory()) folders.push(inner);
       else if (target !== undefined) files.push(entry.name);
-      else if (FOLDER_VIDEO.test(entry.name)) unreadable.push(inner);
+      else if (isVideo) unreadable.push(inner);
     }
     const isModel = next > 0 && !files.some((name) => FOLDER_VIDEO.test(name)) &&
       files.some((name) => marksModelFolder(name) || name === "best_model.h5");
@@ -109,12 +123,6 @@ function levelOf(folder: string, names: readonly string[]): FolderLevel {
   };
 }
 
-/** Returns `undefined` for a link that is broken, circular or not permitted. */
-function linkTarget(path: string): Pick<Dirent, "isDirectory"> | undefined {
-  try {
-    return statSync(path);
-  } catch (error) {
-    if (error instanceof Error && "code" in error) return undefined;
-    throw error;
-  }
+async function listFolder(path: string): Promise<{ real: string; entries: Dirent[] }> {
+  return { real: await realpath(path), entries: await readdir(path, { withFileTypes: true }) };
 }

@@ -49,8 +49,8 @@ export async function readFolderInput(
   folder: string,
   { needsLabels = false, recursive = false }: FolderOptions,
 ): Promise<FolderInput> {
-  const contents = readFolderContents(folder, recursive);
-  const { top, below, unreadable, isComplete } = contents;
+  const contents = await readFolderContents(folder, recursive ? "recursive" : "survey");
+  const { top, below, isComplete } = contents;
   if (recursive && !isComplete) throw refusal(`${folder} has too many subfolders. Name fewer.`);
   const deeper = below.flatMap(({ videos }) => videos);
   const videos = recursive ? [...top.videos, ...deeper] : top.videos;
@@ -63,24 +63,7 @@ export async function readFolderInput(
   const hasStacks = videos.length === 0 && tiff !== undefined && await isTiffStack(tiff);
   const isImages = videos.length === 0 && top.images.length > 0 && !hasStacks;
   const levels = [top, ...below];
-  const sequences = levels.filter((level) => level.isSequence && !(isImages && level === top));
-  const frames = new Set(
-    levels.flatMap((level) => (level === top ? isImages : level.isSequence) ? level.images : []),
-  );
-  const leftOut: LeftOut[] = [
-    { folder, kind: "below", paths: recursive ? [] : deeper },
-    {
-      folder,
-      kind: "others",
-      paths: levels.flatMap(({ others }) => others).filter((path) => !frames.has(path)),
-    },
-    {
-      folder,
-      kind: "sequences",
-      paths: sequences.filter((level) => level !== top).map((level) => level.folder),
-    },
-    { folder, kind: "unreadable", paths: unreadable },
-  ];
+  const leftOut = leftOutOf(folder, contents, { recursive, isImages });
   const notes = [
     ...videos.length > 0 && top.slpFiles.length > 0
       ? [`Tracking the videos in ${folder}. To track a .slp file there, name that file.`]
@@ -109,6 +92,34 @@ export async function readFolderInput(
   if (hasOwnInput) return { videos: undefined, leftOut, notes };
   const problem = `${folder} has no video to track${recursive ? "" : " at its top level"}.`;
   throw refusal([problem, ...leftOutNotes(leftOut, new Set())].join(" "));
+}
+
+/**
+ * Returns what is left out when the folder's videos are tracked, or, with `isImages`, its own images.
+ */
+export function leftOutOf(
+  folder: string,
+  { top, below, unreadable }: FolderContents,
+  { recursive, isImages = false }: { readonly recursive: boolean; readonly isImages?: boolean },
+): LeftOut[] {
+  const levels = [top, ...below];
+  const frames = new Set(
+    levels.flatMap((level) => (level === top ? isImages : level.isSequence) ? level.images : []),
+  );
+  return [
+    { folder, kind: "below", paths: recursive ? [] : below.flatMap(({ videos }) => videos) },
+    {
+      folder,
+      kind: "others",
+      paths: levels.flatMap(({ others }) => others).filter((path) => !frames.has(path)),
+    },
+    {
+      folder,
+      kind: "sequences",
+      paths: below.flatMap((level) => level.isSequence ? level.folder : []),
+    },
+    { folder, kind: "unreadable", paths: unreadable },
+  ];
 }
 
 /** Returns a note for each kind of path that is left out. `tracked` holds the inputs' path keys. */

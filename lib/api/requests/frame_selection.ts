@@ -29,7 +29,31 @@ export interface FrameSelection {
   readonly packed: EmbeddedFrames | undefined;
 }
 
+/** sleap-nn's default. */
+const VALIDATION_FRACTION = 0.1;
+
 const dataConfigSchema = z.object({ data_config: z.record(z.string(), z.unknown()) });
+
+/** How sleap-nn divides the training labels, unless it has validation labels. */
+export type TrainingSplit =
+  /** It validates on the training labels, even if it has others. */
+  | { readonly type: "same" }
+  | { readonly type: "grouped" }
+  | { readonly type: "random"; readonly fraction: number };
+
+/** Returns the split of the configurations. If they differ, the one that needs the most care. */
+export function trainingSplit(configs: readonly { readonly text: string }[]): TrainingSplit {
+  const split = configs.map(({ text }) => dataConfigOf(text) ?? {})
+    .filter((data) => !data["use_same_data_for_val"]);
+  const random = split.find((data) => !data["split"]);
+  if (random === undefined) return { type: split.length === 0 ? "same" : "grouped" };
+  return { type: "random", fraction: Number(random["validation_fraction"] ?? VALIDATION_FRACTION) };
+}
+
+function dataConfigOf(text: string): Record<string, unknown> | undefined {
+  const read = readYaml(text);
+  return dataConfigSchema.safeParse("value" in read ? read.value : {}).data?.data_config;
+}
 
 /**
  * Returns the frames that training with one configuration reads from its training and validation
@@ -39,8 +63,7 @@ export function trainingSelection(
   { text, modelType }: { readonly text: string; readonly modelType: string },
   hasValidation: boolean,
 ): FrameSelection {
-  const read = readYaml(text);
-  const data = dataConfigSchema.safeParse("value" in read ? read.value : {}).data?.data_config;
+  const data = dataConfigOf(text);
   // Only the default random split drops videos without labels before sleap-nn looks for them.
   const opensAll = data === undefined || hasValidation || modelType === "centroid" ||
     Boolean(data["use_same_data_for_val"] || data["split"]);

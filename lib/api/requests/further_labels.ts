@@ -5,13 +5,21 @@ import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { InputFile } from "../../sleap/labels/input_bundle.ts";
 import { halfCorrectedFrames } from "../../sleap/labels/review/corrected_review.ts";
-import { inspectPackage, type PackageFacts } from "../../sleap/labels/training_package.ts";
+import { inspectPackage, type PackageDetails } from "../../sleap/labels/training_package.ts";
+import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
+import { skeletonEdges } from "../../sleap/labels/training_package/skeleton_list.ts";
 import { transferName } from "../../sleap/labels/transfer_name.ts";
+
+/** The summaries of all labels files of a training. */
+export interface LabelsInfo {
+  readonly training: readonly [PackageDetails, ...PackageDetails[]];
+  readonly validation: readonly PackageDetails[];
+}
 
 /** An additional labels file, and a summary of its contents. */
 export interface AdditionalLabels {
   readonly input: InputFile;
-  readonly facts: PackageFacts;
+  readonly facts: PackageDetails;
 }
 
 /**
@@ -26,24 +34,65 @@ export interface AdditionalLabels {
 export async function additionalLabels(
   files: readonly string[],
   folder: "more" | "validation",
-  first: PackageFacts,
+  first: PackageDetails,
 ): Promise<readonly AdditionalLabels[]> {
   const labels: AdditionalLabels[] = [];
   for (const [index, local] of files.entries()) {
     const facts = await inspectPackage(local, { frames: "anywhere" });
-    if (facts.nodes.join("\n") !== first.nodes.join("\n")) {
-      throw new UsageError(
-        `${local} has the keypoints ${facts.nodes.join(", ")}, but ${first.path} has ` +
-          `${first.nodes.join(", ")}. Use labels with the same skeleton.`,
-        { kind: "bad_input" },
-      );
-    }
+    await requireSameSkeleton(first, facts, folder === "more" ? ["edges", "symmetries"] : []);
     labels.push({
       input: { path: `${folder}/${index + 1}/${transferName(basename(local))}`, local },
       facts,
     });
   }
   return labels;
+}
+
+/** Collects the summaries of a training's files. */
+export function labelsFacts(
+  first: PackageDetails,
+  more: readonly AdditionalLabels[],
+  validation: readonly AdditionalLabels[],
+): LabelsInfo {
+  return {
+    training: [first, ...more.map(({ facts }) => facts)],
+    validation: validation.map(({ facts }) => facts),
+  };
+}
+
+/**
+ * Compares the keypoints and `links` of two files. sleap-nn refuses training labels whose links differ,
+ * but would mix up keypoints that are in another order.
+ *
+ * @throws {UsageError} If they differ.
+ */
+export async function requireSameSkeleton(
+  first: PackageDetails,
+  other: PackageDetails,
+  links: readonly ("edges" | "symmetries")[],
+): Promise<void> {
+  for (const kind of ["keypoints", ...links] as const) {
+    const [wanted, got] = [await listOf(first, kind), await listOf(other, kind)];
+    if (wanted === got) continue;
+    throw new UsageError(
+      `${other.path} has the ${kind} ${got}, but ${first.path} has ${wanted}. ` +
+        `Use labels with the same skeleton${kind === "keypoints" ? ", in the same order" : ""}.`,
+      { kind: "bad_input" },
+    );
+  }
+}
+
+async function listOf(
+  { path, nodes }: PackageDetails,
+  kind: "keypoints" | "edges" | "symmetries",
+): Promise<string> {
+  if (kind === "keypoints") return nodes.join(", ");
+  const [links = []] = await withLabelsFile(path, "r", (file) => skeletonEdges(file, kind));
+  // SLEAP 1.4 stores each symmetry in both directions.
+  const names = links.map((link) =>
+    (kind === "edges" ? link : link.toSorted()).map((node) => nodes[node]).join("-")
+  );
+  return [...new Set(names)].toSorted().join(", ") || "(none)";
 }
 
 /**

@@ -1,9 +1,8 @@
 /** Opens the input of `train` or `track`, and defines the prepared job that is built from it. */
 
-import { basename, relative } from "node:path";
+import { relative } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { parseRunName } from "../../protocol/given_name.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
 import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
@@ -33,8 +32,8 @@ export interface SentJob {
   readonly packagePath: string;
   /** The other inputs. */
   readonly others: readonly InputFile[];
-  /** Maps each temporary package to the labels file that it was built from. */
-  readonly madeOf?: ReadonlyMap<string, string>;
+  /** Maps each temporary package or copy to the labels file that it was built from. */
+  readonly madeOf?: ReadonlyMap<string, string> | undefined;
 }
 
 /** A job that is ready to send. Disposing of it removes any extracted files. */
@@ -56,7 +55,8 @@ export interface PreparedJob extends SentJob, Partial<JobVideos>, AsyncDisposabl
 }
 
 /**
- * Opens the input at `path` and passes it to `work`. Removes any extracted files if that fails.
+ * Opens the input at `path` and passes it to `work`, which may add temporary files to `cleanup`. They and
+ * any extracted files are removed with the job, or at once if `work` fails.
  *
  * @throws {UsageError} Of kind `bad_input`, if a file cannot be used.
  */
@@ -64,17 +64,14 @@ export async function withBundle(
   path: string,
   work: (
     bundle: InputBundle,
+    cleanup: AsyncDisposableStack,
   ) => Promise<Omit<PreparedJob, "unpacked" | typeof Symbol.asyncDispose>>,
 ): Promise<PreparedJob> {
-  const bundle = await asUsageError(path, () => InputBundle.open(path));
-  try {
-    const job = await asUsageError(path, () => work(bundle));
-    const { unpacked } = bundle;
-    return { ...job, unpacked, [Symbol.asyncDispose]: () => bundle[Symbol.asyncDispose]() };
-  } catch (error) {
-    await bundle[Symbol.asyncDispose]();
-    throw error;
-  }
+  await using cleanup = new AsyncDisposableStack();
+  const bundle = cleanup.use(await asUsageError(path, () => InputBundle.open(path)));
+  const job = await asUsageError(path, () => work(bundle, cleanup));
+  const kept = cleanup.move();
+  return { ...job, unpacked: bundle.unpacked, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 /** Runs `work`, and converts errors about the input at `path` into a {@linkcode UsageError}. */
@@ -126,15 +123,4 @@ export function checkedSpec(spec: Readonly<Record<string, unknown>>): JobSpec {
     : decoded.reason;
   if (decoded.ok && fault === undefined) return decoded.value;
   throw new UsageError(`The job is not valid: ${fault}`);
-}
-
-/** Derives a run name from a file name: `fly labels.pkg.slp` becomes `fly-labels`. */
-export function runNameOf(file: string): string {
-  const stem = basename(file).replace(/(\.pkg)?\.(slp|zip)$/i, "");
-  const letters = Array.from(stem.replace(/[^\p{L}\p{M}\p{N}._-]+/gu, "-").replace(/^[.-]+/, ""));
-  for (let length = Math.min(letters.length, 64); length > 0; length--) {
-    const name = parseRunName(letters.slice(0, length).join(""));
-    if (name.ok) return name.value;
-  }
-  return "training";
 }

@@ -7,6 +7,7 @@ import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.t
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { prioritySchema } from "../../protocol/worker/shares.ts";
 import { PIPELINE_TYPES } from "../../sleap/config/model_pipeline.ts";
+import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 
 const path = z.string().min(1);
@@ -70,6 +71,8 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     exports: z.array(z.enum(EXPORT_FORMATS)).readonly().default([]),
     options: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional())
       .default({}),
+    /** The quality rules that are turned off. Defaults to the setting. */
+    ignoreFlags: z.array(z.enum(QUALITY_FLAG_KINDS)).readonly().optional(),
     shards: z.union([z.literal("off"), z.int().min(1).max(DEPENDENCIES_MAX)]).optional(),
     resume: z.boolean().default(false),
     /** The result stems of videos that a rerun leaves out. */

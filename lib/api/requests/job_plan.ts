@@ -5,7 +5,6 @@ import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { JobRequest } from "../../client/job/job_request.ts";
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
@@ -16,6 +15,9 @@ import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts"
 import type { JobDescription, JobOptions } from "./job_description.ts";
 import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
+import type { Study } from "./study.ts";
+import { requireUsableTracker } from "./tracker_check.ts";
+import type { TrackingOptions } from "./tracking_request.ts";
 import type { ChosenModels, ModelNames, TrainingModels } from "./training_models.ts";
 
 /**
@@ -28,6 +30,8 @@ const FAILOVER_AFTER_S = 30;
 export interface PlanContext {
   /** Path maps from the settings. The job's own take precedence. */
   readonly maps: readonly PathMap[];
+  /** The quality rules that the settings turn off. The job's own replace them. */
+  readonly ignoreFlags?: Study["ignoredFlags"] | undefined;
   /** Folders that workers may share. */
   readonly mounts: MountTable;
   env(name: string): string | undefined;
@@ -46,8 +50,8 @@ export interface SinglePlan extends AsyncDisposable {
   readonly context: PlanContext;
   readonly job: PreparedJob;
   readonly place: ResultPlace;
-  /** Returns the request for the job as it is sent. */
-  requestFor(sent: SentJob): JobRequest;
+  readonly options: JobOptions;
+  readonly earlyDigest: ThreadedDigest | undefined;
 }
 
 /** A prediction on several videos. */
@@ -57,9 +61,11 @@ export interface BatchPlan extends AsyncDisposable {
   readonly files: readonly string[];
   /** The folder of each file's results within the output folder, if the batch is recursive. */
   readonly subfolders?: readonly string[] | undefined;
+  /** The folders that its models are read from. Empty while workers provide them. */
+  readonly modelFolders: readonly string[];
   readonly context: PlanContext;
-  /** Checks one file as if it were the only one. */
-  prepare(file: string): Promise<PreparedJob>;
+  /** The options of each file's prediction. */
+  readonly tracking: Omit<TrackingOptions, "file">;
 }
 
 /** A job whose inputs were checked. */
@@ -101,11 +107,11 @@ export async function planJob(
 }
 
 /**
- * Plans the batches of a watch. The plan's `files` are the folders, which may still be empty.
+ * Plans batches whose `files` are folders, which may still be empty.
  *
  * @throws {UsageError} If a folder, model or option cannot be used.
  */
-export async function planWatch(
+export async function planFolders(
   description: JobDescription,
   context: PlanContext,
 ): Promise<BatchPlan> {
@@ -125,20 +131,18 @@ async function withChosenModels(
 }
 
 async function planTracking(
-  description: BatchPlan["description"],
+  given: BatchPlan["description"],
   context: PlanContext,
   expand = namedFiles,
 ): Promise<JobPlan> {
+  const description = { ...given, ignoreFlags: given.ignoreFlags ?? context.ignoreFlags };
   const { runner, only, videoIndex, excludeUserLabeled, worker, failoverAfter } = description;
   const { modelFiles, readsVideos } = runnerCalled(runner) ?? {};
   const { files: inputs, models } = modelFiles
     ? await separateModels(description, modelFiles)
     : description;
   const training = await trainingOf({ ...description, models }, context);
-  const prepare = async (file: string) => {
-    const { prepareTracking } = await import("./tracking_request.ts");
-    return await prepareTracking({ ...description, models, training, file }, context.maps);
-  };
+  const tracking = { ...description, models, training };
   const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
     needsLabels: !readsVideos || (models.length === 0 && !training) || excludeUserLabeled ||
@@ -160,6 +164,7 @@ async function planTracking(
   const found = modelFiles && (!isOne || existsSync(file))
     ? await asUsageError(file, () => selectModels(folders, modelFiles))
     : [];
+  await requireUsableTracker(description.options, { files, models: found, training });
   const centroid = await loneCentroidModel(found);
   if (centroid !== undefined && !description.options["centroid_only"]) {
     context.tell(
@@ -171,7 +176,7 @@ async function planTracking(
     return await planSingle(description, context, {
       description,
       file,
-      prepare: () => prepare(file),
+      prepare: () => prepareInput({ tracking, context }, file),
     });
   }
   if (worker !== undefined && failoverAfter !== undefined) {
@@ -187,10 +192,20 @@ async function planTracking(
     description,
     files,
     subfolders,
+    modelFolders: folders,
     context,
-    prepare,
+    tracking,
     async [Symbol.asyncDispose]() {},
   };
+}
+
+/** Checks one file of a prediction as if it were the only one. */
+export async function prepareInput(
+  { tracking, context }: Pick<BatchPlan, "tracking" | "context">,
+  file: string,
+): Promise<PreparedJob> {
+  const { prepareTracking } = await import("./tracking_request.ts");
+  return await prepareTracking({ ...tracking, file }, context.maps);
 }
 
 function requireQueue({ noWait }: JobOptions, option: string): void {
@@ -245,7 +260,8 @@ export async function planSingle(
     context,
     job,
     place,
-    requestFor: (sent) => buildRequest(options, job, sent, { ...context, earlyDigest, ...place }),
+    options,
+    earlyDigest,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
@@ -258,14 +274,17 @@ async function earlyDigestOf(file: string | undefined): Promise<ThreadedDigest |
   return await ThreadedDigest.ifLarge(file).catch(() => undefined);
 }
 
+/** Where a request's files are read from and saved to. */
+export type RequestPlace =
+  & Pick<PlanContext, "mounts">
+  & Pick<JobRequest, "earlyDigest" | "outputFolder" | "layout">;
+
 /** Builds the request for `job`, with the specification and files of `sent`. */
 export function buildRequest(
   options: JobOptions,
   job: PreparedJob,
-  { spec, packagePath, others, madeOf }: SentJob,
-  { mounts, earlyDigest, outputFolder, layout }:
-    & Pick<PlanContext, "mounts">
-    & Pick<JobRequest, "earlyDigest" | "outputFolder" | "layout">,
+  { mounts, earlyDigest, outputFolder, layout }: RequestPlace,
+  { spec, packagePath, others, madeOf }: SentJob = job,
 ): JobRequest {
   const { worker, priority, minGpuMemory } = options;
   return {
@@ -308,25 +327,4 @@ export function failoverMsOf(
   }
   if (!noFailover) return failoverAfter * SECOND_MS;
   throw new UsageError("--failover-after and --no-failover cannot be combined. Leave one out.");
-}
-
-/**
- * Resolves the job's external videos: to a worker's mounts, or else to uploads from this computer.
- *
- * @throws {UsageError} If a video cannot be uploaded.
- */
-export async function prepareVideoInputs(
-  job: PreparedJob,
-  requestFor: (job: SentJob) => JobRequest,
-  options: LinkedOptions,
-  { env, tell }: Pick<PlanContext, "env" | "tell">,
-): Promise<SentJob & AsyncDisposable> {
-  const { videos = [], videoNotes = [] } = job;
-  if (videos.length === 0) return { ...job, [Symbol.asyncDispose]: () => Promise.resolve() };
-  videoNotes.forEach((note) => tell(note));
-  const { inquireVideoSupport } = await import("../../client/job/video_inquiry.ts");
-  const { deliverVideos } = await import("./video_delivery.ts");
-  const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
-  const ask = (sent: SentJob) => room.ask(requestFor(sent));
-  return await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });
 }

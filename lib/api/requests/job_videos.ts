@@ -51,10 +51,9 @@ export async function findJobVideos(
   if (listed.length === 0) return { videos: [], sources: [], videoNotes: [] };
   const { findLocalVideos } = await import("../../sleap/labels/videos/local_videos.ts");
   const bundled = bundle.others.map(({ local }) => local);
-  const archive = bundle.unpacked && { folder: bundle.unpacked.folder, files: bundled };
   const videos: JobVideo[] = [];
   const notes = new Set<string>();
-  for (const found of await findLocalVideos(listed, { ...search, archive })) {
+  for (const found of await findLocalVideos(listed, searchIn(bundle, search))) {
     const { match, rejected, isAmbiguous, ...video } = found;
     videos.push({ ...video, local: match?.paths });
     if (!video.isNeeded || video.need === "legacy" && match === undefined) continue;
@@ -85,6 +84,12 @@ export async function findJobVideos(
   }
   const sources = new Set(videos.flatMap(({ isNeeded, local = [] }) => isNeeded ? local : []));
   return { videos, sources: [...sources], videoNotes: [...notes] };
+}
+
+/** Adds the files of an archive to the places where videos are looked for. */
+export function searchIn({ unpacked, others }: InputBundle, search: LocalSearch): LocalSearch {
+  const files = others.map(({ local }) => local);
+  return { ...search, archive: unpacked && { folder: unpacked.folder, files } };
 }
 
 async function listVideos(uses: readonly LabelsUse[]): Promise<Omit<JobVideo, "local">[]> {

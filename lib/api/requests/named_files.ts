@@ -83,7 +83,8 @@ async function isModelFolder(
   const needed = names.filter(files.isNeeded);
   if (files.isModel(needed) || mayBeFromGlob && needed.length > 0) return true;
   if (!mayBeFromGlob || names.some(isLabelsName)) return false;
-  if (readFolderContents(path, false).below.some(({ videos }) => videos.length > 0)) return false;
+  const { below } = await readFolderContents(path, "survey");
+  if (below.some(({ videos }) => videos.length > 0)) return false;
   return (await findModels(path, files)).length > 0;
 }
 
@@ -107,9 +108,10 @@ export async function namedFiles(
   const roots = new Set<string>();
   let isOne = named.length === 1;
   for (const argument of named) {
-    // A wildcard also matches the records and rendered videos next to the predictions.
+    // A wildcard also matches the records, rendered videos and a study's table among the results.
     const isResult = argument.endsWith(".provenance.json") ||
-      isRenderedVideo(withSlashes(argument));
+      isRenderedVideo(withSlashes(argument)) ||
+      (options.recursive && /^quality(\.job-[\w.]+)?\.csv$/.test(basename(argument)));
     if (!isOne && isResult) continue;
     // A single job reports its missing input itself.
     if (!isOne && !existsSync(argument)) {
@@ -160,8 +162,13 @@ export function watchedFolders(
     );
   }
   const other = named.find((path) => !isFolder(path));
-  if (other !== undefined) throw badInput(`--watch needs a folder, which ${other} is not.`);
+  if (other !== undefined) throw notAFolder(other);
   return Promise.resolve({ files: named, isOne: false, notes: [] });
+}
+
+/** The error for a path that cannot be watched. */
+export function notAFolder(path: string): UsageError {
+  return badInput(`--watch needs a folder, which ${path} is not.`);
 }
 
 /** Skips hidden files: macOS leaves `._trial1.mp4` next to each video on a share. */

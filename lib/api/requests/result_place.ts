@@ -113,7 +113,8 @@ export async function projectFolderOf(file: string): Promise<string> {
   return resolve(".");
 }
 
-async function hasProject(folder: string): Promise<boolean> {
+/** Whether a folder has a SLEAP labels file, other than a package or predictions. */
+export async function hasProject(folder: string): Promise<boolean> {
   for await (const { name, isFile } of Deno.readDir(folder)) {
     if (isFile && /(?<!\.pkg|\.predictions)\.slp$/i.test(name)) return true;
   }

@@ -6,11 +6,8 @@ import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { areSameStage, modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { findCheckpoints } from "../../sleap/labels/model_folder.ts";
-import { TrainingLogParser } from "../../sleap/runner/training_log.ts";
+import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import { readConfig, type ResumedModel } from "./config_option.ts";
-
-/** Maximum size of a log to read into memory: 10,000 epochs with a hundred metrics. */
-const LOG_BYTES_MAX = 32 * 1024 ** 2;
 
 /** The configurations that sleap-nn saves next to a checkpoint, the effective one first. */
 const SAVED_CONFIGS = ["training_config.yaml", "initial_config.yaml"];
@@ -58,7 +55,7 @@ export async function requireEpochsLeft(
   checkpoint: string,
   epochsMax: number | undefined,
 ): Promise<void> {
-  const trained = await epochsIn(join(dirname(checkpoint), "training_log.csv"));
+  const trained = ((await readLastEpoch(dirname(checkpoint)))?.epoch ?? -1) + 1;
   if (epochsMax === undefined || trained < epochsMax) return;
   throw new UsageError(
     `${checkpoint} was already trained for ${count(trained, "epoch")}, and the limit is ` +
@@ -66,20 +63,4 @@ export async function requireEpochsLeft(
       `Use --epochs ${trained + epochsMax} to train it for ${epochsMax} more.`,
     { kind: "bad_input" },
   );
-}
-
-/** Returns the finished epochs in the log at `path`, or 0 if it is missing or too large. */
-async function epochsIn(path: string): Promise<number> {
-  try {
-    if ((await Deno.stat(path)).size > LOG_BYTES_MAX) return 0;
-    const parser = new TrainingLogParser();
-    const entries = [...parser.push(await Deno.readTextFile(path)), ...parser.end()];
-    const epochs = entries.flatMap((entry) =>
-      entry.kind === "row" && entry.row.isOver ? [entry.row.epoch + 1] : []
-    );
-    return epochs.at(-1) ?? 0;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return 0;
-    throw error;
-  }
 }

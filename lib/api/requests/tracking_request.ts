@@ -1,19 +1,23 @@
 /** Builds the job for `track` from its arguments, and validates its inputs and models. */
 
+import { open } from "node:fs/promises";
+import { frameRanges } from "../../base/frames.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { runNameOf } from "../../protocol/given_name.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { modelInputs, selectModels } from "../../sleap/labels/model_folder.ts";
+import { indexedFrames } from "../../sleap/labels/videos/frame_index.ts";
 import { frameFields } from "../../sleap/runner/frame_selection.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
+import { OPTION_KINDS } from "../../sleap/runner/tracking_option.ts";
 import { predictionSelection } from "./frame_selection.ts";
 import {
   checkedSpec,
   labelsName,
   type PreparedJob,
-  runNameOf,
   sourceVideoRestoration,
   withBundle,
 } from "./input_option.ts";
@@ -98,6 +102,7 @@ export async function prepareTracking(
       export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
       options: setOptions(flags.options),
     });
+    const warnings = readsVideos && flags.frames ? await checkFrames(local, flags.frames) : [];
     if (typeof flags.shards === "number" && flags.shards > 1) {
       const { requireShardable } = await import("./video_shards.ts");
       await requireShardable({
@@ -126,16 +131,39 @@ export async function prepareTracking(
           count(models.paths.length, "model")
         }`,
         ...models.facts,
+        ...warnings,
       ],
     };
   });
+}
+
+/**
+ * Returns a warning if the frames start after the length in a video's header, which may be too short.
+ *
+ * @throws {UsageError} If they start after the frames in its index, which is exact.
+ */
+async function checkFrames(video: string, frames: string): Promise<string[]> {
+  const [{ from = 0 } = {}] = frameRanges(frames);
+  if (from === 0 || !(await Deno.stat(video)).isFile) return [];
+  const { readShapes } = await import("../../sleap/labels/videos/video_shape.ts");
+  const lengths = (await readShapes(video, undefined)).map(({ frames = 0 }) => frames);
+  const [length] = lengths;
+  if (!length || from < Math.max(...lengths)) return [];
+  const problem = `--frames starts at ${from}, but the last frame of ${video} is ${length - 1}`;
+  await using file = await open(video);
+  if (!await indexedFrames(file)) return [`Warning: ${problem}, if its header is right.`];
+  throw new UsageError(`${problem}. Choose earlier frames.`, { kind: "bad_input" });
 }
 
 /** Returns the options that are set, or `undefined` if there are none. */
 function setOptions(
   options: TrackingOptions["options"],
 ): Readonly<Record<string, unknown>> | undefined {
-  const set = Object.entries(options).filter(([, value]) => value !== undefined && value !== false);
+  const set = Object.entries(options).filter(([, value]) => value !== undefined && value !== false)
+    .map(([name, value]) => {
+      const isText = typeof value === "number" && OPTION_KINDS.get(name) === "text";
+      return [name, isText ? String(value) : value];
+    });
   return set.length === 0 ? undefined : Object.fromEntries(set);
 }
 

@@ -31,6 +31,7 @@ export interface ModelNames {
   readonly models: readonly string[];
   readonly files: readonly string[];
   readonly runner: string;
+  readonly options: Readonly<Record<string, unknown>>;
 }
 
 /** The models of a prediction: folders, or the training or publication that provides them. */

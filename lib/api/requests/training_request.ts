@@ -1,29 +1,44 @@
 /** Builds the job for `train` from its arguments, and validates its labels and configurations. */
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { z } from "zod";
 import { count, formatBytes } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { runNameOf } from "../../protocol/given_name.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { PipelineType } from "../../sleap/config/model_pipeline.ts";
 import { isReported } from "../../sleap/config/wandb.ts";
-import { inspectPackage, type PackageFacts } from "../../sleap/labels/training_package.ts";
+import { readYaml } from "../../sleap/config/yaml_text.ts";
+import type { InputFile } from "../../sleap/labels/input_bundle.ts";
+import { inspectPackage, type PackageDetails } from "../../sleap/labels/training_package.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { configsOf, readConfig } from "./config_option.ts";
-import { predictionSelection, trainingSelection } from "./frame_selection.ts";
-import { type AdditionalLabels, additionalLabels, reviewWarnings } from "./further_labels.ts";
+import { buildDataSet } from "./data_set.ts";
+import { predictionSelection, trainingSelection, trainingSplit } from "./frame_selection.ts";
+import {
+  additionalLabels,
+  labelsFacts,
+  requireSameSkeleton,
+  reviewWarnings,
+} from "./further_labels.ts";
 import {
   checkedSpec,
   labelsName,
   type PreparedJob,
-  runNameOf,
   sourceVideoRestoration,
   withBundle,
 } from "./input_option.ts";
-import { findJobVideos } from "./job_videos.ts";
-import { namedValidationLabels } from "./named_labels.ts";
+import { findJobVideos, searchIn } from "./job_videos.ts";
 import { packagePrediction } from "./package_prediction.ts";
 import { requireEpochsLeft, resumedModels } from "./resumed_model.ts";
+
+const pathSchema = z.string().min(1);
+const namingSchema = z.looseObject({
+  data_config: z.looseObject({
+    val_labels_path: z.union([pathSchema.transform((path) => [path]), z.array(pathSchema)]),
+  }),
+});
 
 /** The options of a training. Plain JSON. */
 export interface TrainingOptions {
@@ -90,7 +105,7 @@ export async function prepareTraining(
         "Remove it, and run `sleap-rtc track` after training.",
     );
   }
-  return await withBundle(flags.file, async (bundle) => {
+  return await withBundle(flags.file, async (bundle, cleanup) => {
     const facts = await inspectPackage(bundle.labels.local, {
       frames: readsVideos ? "anywhere" : "inside",
     });
@@ -102,6 +117,7 @@ export async function prepareTraining(
       : flags.configs.length === 0
       ? namedValidationLabels(saved)
       : await validationNamedIn(flags.configs);
+    const validation = await additionalLabels(valLabels, "validation", facts);
     const described = hasConfigurations
       ? await configsOf(
         {
@@ -112,7 +128,7 @@ export async function prepareTraining(
           resumed,
         },
         bundle,
-        facts,
+        labelsFacts(facts, more, validation),
       )
       : [];
     const configs = flags.onlyModels?.map((index) => {
@@ -122,7 +138,9 @@ export async function prepareTraining(
     }) ?? described;
     const [first, ...next] = configs;
     const named = configs.flatMap(({ files }, model) => files.map((file) => ({ ...file, model })));
-    const validation = await additionalLabels(valLabels, "validation", facts);
+    if (configs.some(({ modelType }) => modelType === "bottomup")) {
+      for (const each of validation) await requireSameSkeleton(facts, each.facts, ["edges"]);
+    }
     for (const { checkpoint, epochsMax } of configs) {
       if (checkpoint !== undefined) await requireEpochsLeft(checkpoint, flags.epochs ?? epochsMax);
     }
@@ -139,28 +157,53 @@ export async function prepareTraining(
     const maps = [...flags.maps, ...settings];
     const [prediction, ...nextPredictions] = asked?.predictions ?? [];
     const predicts = flags.predict || prediction !== undefined;
-    const trainedOn = [bundle.labels, ...[...more, ...validation].map(({ input }) => input)];
-    const warnings = await reviewWarnings(
-      trainedOn.map(({ local }) => local),
-      configs.some((config) => trainingSelection(config, validation.length > 0).packed === "all"),
+    const labels = {
+      training: [bundle.labels, ...more.map(({ input }) => input)],
+      validation: validation.map(({ input }) => input),
+      test: named.filter(({ key }) => key === "data_config.test_file_path").map(({ input }) =>
+        input
+      ),
+    };
+    const learnsPredictions = configs.some((config) =>
+      trainingSelection(config, validation.length > 0).packed === "all"
     );
+    const warnings = await reviewWarnings(
+      [...labels.training, ...labels.validation].map(({ local }) => local),
+      learnsPredictions,
+    );
+    const search = { maps: flags.maps, moved: flags.movedVideos };
+    const data = hasConfigurations
+      ? await buildDataSet(labels, {
+        ...{ split: trainingSplit(configs), learnsPredictions, cleanup },
+        search: searchIn(bundle, { ...search, maps }),
+      })
+      : undefined;
+    const [main = bundle.labels, ...others] = data?.training ?? [];
+    const validatedOn = data?.validation ?? [];
+    if (predicts && main !== bundle.labels) {
+      throw new UsageError(
+        `${flags.file} asks for predictions, but later files replace all its labels. Name it last.`,
+      );
+    }
+    const sent = (input: InputFile) => {
+      const local = data?.copies.get(input.path);
+      return local === undefined ? input : { ...input, local };
+    };
+    const trainedOn = [main, ...others, ...validatedOn];
     const uses = [
-      ...configs.map((config) => trainingSelection(config, validation.length > 0))
+      ...configs.map((config) => trainingSelection(config, validatedOn.length > 0))
         .flatMap((selection) => trainedOn.map((input) => ({ input, selection }))),
-      ...named.filter(({ key }) => key === "data_config.test_file_path")
-        .map(({ input }) => ({ input, selection: predictionSelection({}) })),
+      ...labels.test.map((input) => ({ input, selection: predictionSelection({}) })),
       ...(predicts ? [prediction ?? {}, ...nextPredictions] : [])
-        .map((options) => ({ input: bundle.labels, selection: predictionSelection(options) })),
+        .map((options) => ({ input: main, selection: predictionSelection(options) })),
     ];
-    const external = await findJobVideos(readsVideos ? uses : [], bundle, {
-      maps: flags.maps,
-      moved: flags.movedVideos,
-    });
+    const external = await findJobVideos(readsVideos ? uses : [], bundle, search);
+    const sentLabels = new Map(trainedOn.map((input) => [input, sent(input)]));
     const spec = checkedSpec({
       kind: "train",
       runner: flags.runner,
       trainer_version: flags.trainerVersion,
-      package: bundle.labels.path,
+      package: main.path,
       run_name: flags.runName ?? runNameOf(flags.file),
       max_epochs: flags.epochs,
       // Earlier releases refuse this field, whatever its value.
@@ -179,8 +222,8 @@ export async function prepareTraining(
         model_types: configs.map(({ modelType }) => modelType),
       }),
       next_config_contents: next.length === 0 ? undefined : next.map(({ text }) => text),
-      more_packages: pathsOf(more),
-      val_packages: pathsOf(validation),
+      more_packages: pathsOf(others),
+      val_packages: pathsOf(validatedOn),
       resume_ckpt: checkpoints[0]?.path,
       next_resume_ckpts: nextCheckpoints.some(Boolean) ? nextCheckpoints : undefined,
       config_files: named.length === 0
@@ -194,16 +237,25 @@ export async function prepareTraining(
     const types = hasConfigurations ? configs.map(({ modelType }) => modelType) : [flags.runner];
     return {
       ...external,
+      videos: external.videos.map((video) => ({
+        ...video,
+        labels: sentLabels.get(video.labels) ?? video.labels,
+      })),
       spec,
-      packagePath: bundle.labels.local,
+      packagePath: sent(main).local,
+      ...(data?.copies.size && {
+        madeOf: new Map(
+          trainedOn.filter(({ path }) => data.copies.has(path))
+            .map((input) => [sent(input).local, input.local]),
+        ),
+      }),
       models: {
         types,
         ...(runs && { sweptRuns: runs.map(({ run_name }) => run_name) }),
-        labelledFrames: [facts, ...more.map((each) => each.facts)]
-          .reduce((frames, { labelledFrames }) => frames + labelledFrames, 0),
+        labelledFrames: data?.labelledFrames ?? facts.labelledFrames,
       },
       others: [
-        ...[...more, ...validation].map(({ input }) => input),
+        ...[...others, ...validatedOn].map(sent),
         ...checkpoints.flatMap((file) => file ?? []),
         ...(asked?.files ?? []),
         ...new Map(named.map(({ input }) => [input.path, input])).values(),
@@ -212,8 +264,13 @@ export async function prepareTraining(
         packageFact("Package", labelsName(flags.file, bundle), facts),
         ...more.map((each) => packageFact("Package", each.input.local, each.facts)),
         ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
+        ...data?.notes ?? [],
         ...warnings,
-        ...configs.map(({ file, modelType }) => `Configuration ${file}: ${modelType}`),
+        ...configs.map(({ file, modelType, conversion }) =>
+          `Configuration ${file}: ${modelType}${
+            conversion ? `, with all frames converted to ${conversion}` : ""
+          }`
+        ),
         ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
         ...(asked?.facts ?? []),
         ...(runs === undefined ? [] : [`Sweep of ${count(runs.length, "run")}`]),
@@ -244,7 +301,7 @@ function refuse(flag: string, value: string | undefined, runner: string): void {
 function packageFact(
   what: string,
   file: string,
-  { labelledFrames, nodes, bytes }: PackageFacts,
+  { labelledFrames, nodes, bytes }: PackageDetails,
 ): string {
   return `${what} ${file}: ${count(labelledFrames, "labelled frame")}, ${
     count(nodes.length, "keypoint")
@@ -258,6 +315,30 @@ async function validationNamedIn(files: readonly string[]): Promise<readonly str
   return namedValidationLabels(configs);
 }
 
-function pathsOf(labels: readonly AdditionalLabels[]): readonly string[] | undefined {
-  return labels.length === 0 ? undefined : labels.map(({ input }) => input.path);
+function pathsOf(labels: readonly InputFile[]): readonly string[] | undefined {
+  return labels.length === 0 ? undefined : labels.map(({ path }) => path);
+}
+
+/**
+ * Returns the validation labels that all `configs` name, relative to the current folder or else to
+ * the configuration. Returns none if they disagree or a file is missing. Validating the
+ * configuration then rejects the key, and suggests the right option.
+ */
+function namedValidationLabels(
+  configs: readonly { readonly file: string; readonly text: string }[],
+): readonly string[] {
+  const found = new Map<string, readonly string[]>();
+  for (const { file, text } of configs) {
+    const read = readYaml(text);
+    const naming = namingSchema.safeParse("reason" in read ? undefined : read.value);
+    if (!naming.success) return [];
+    const paths = naming.data.data_config.val_labels_path;
+    const here = paths.flatMap((path) =>
+      [resolve(path), resolve(dirname(file), path)].find(existsSync) ?? []
+    );
+    if (here.length < paths.length) return [];
+    found.set(here.join("\0"), here);
+  }
+  const [only = [], ...others] = found.values();
+  return others.length === 0 ? only : [];
 }

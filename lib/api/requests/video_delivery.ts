@@ -129,12 +129,13 @@ async function withUploads(
   job: PreparedJob,
   uploads: readonly JobVideo[],
 ): Promise<SentJob & AsyncDisposable> {
-  const { videos = [], unpacked, packagePath } = job;
+  const { videos = [], unpacked, packagePath, madeOf } = job;
   const inputs = new Map(job.others.map((file) => [nameKey(file.path), file]));
   const folders = new Map(uploads.map((video) => [video, addUpload(video, inputs)]));
   const sent = (fields: object) => ({
     spec: checkedSpec({ ...job.spec, ...fields }),
     packagePath,
+    madeOf,
     others: [...inputs.values()],
     [Symbol.asyncDispose]: () => Promise.resolve(),
   });

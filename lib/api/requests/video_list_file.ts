@@ -55,7 +55,14 @@ function pathColumn(text: string, list: string): string[] {
   const [first = "", ...rest] = rows.map((row) => row[column] ?? "");
   // A header such as "videos" may also be the name of a folder.
   const isHeader = !isMedia(first) && (columns.size > 0 || locate(first, list) === undefined);
-  return (isHeader ? rest : [first, ...rest]).filter((cell) => cell !== "");
+  const cells = (isHeader ? rest : [first, ...rest]).filter((cell) => cell !== "");
+  const isText = (cell: string) => !cell.startsWith("#") && !isMedia(cell) && !locate(cell, list);
+  const stray = cells.find(isText);
+  if (stray === undefined) return cells;
+  throw badList(
+    `${list} has ${quote(stray)} in its column of videos, which is not an existing path. Keep at ` +
+      "most one header row, and remove titles, notes and Markdown fences.",
+  );
 }
 
 function parseTable(text: string, list: string): string[][] {

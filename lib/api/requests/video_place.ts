@@ -36,9 +36,10 @@ export class VideoPlace {
     return `${this.stem}.${result.replaceAll("/", ".")}`;
   }
 
-  /** Returns whether the predictions exist. */
+  /** Returns whether the predictions exist. An empty file only claims their name. */
   async isFilled(): Promise<boolean> {
-    return (await infoIfPresent(this.predictions))?.isFile === true;
+    const info = await infoIfPresent(this.predictions);
+    return info?.isFile === true && info.size > 0;
   }
 
   /** Returns the task that made the predictions, if they and their provenance record exist. */

@@ -1,14 +1,13 @@
 /** Turns the worst predictions of a job into a SLEAP project, for a person to correct. */
 
-import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { moveIfAbsent } from "../../client/job/safe_move.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
+import { withStagingFile } from "../../client/job/staging_file.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";
@@ -16,7 +15,9 @@ import { chooseFrames } from "../../sleap/labels/review/core/frame_choice.ts";
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "../public/contract.ts";
+import type { SubmittedJobs } from "./prediction_origin.ts";
 import { REVIEW_FRAMES } from "./review_size.ts";
+import { reviewableFrames, type ReviewedFile } from "./reviewable_frames.ts";
 
 /** Candidates of all files together. Higher: more memory. Lower: less variety in a large batch. */
 const CANDIDATES_MAX = 20_000;
@@ -33,6 +34,7 @@ export async function reviewJob(
   jobId: string,
   { output, frames = REVIEW_FRAMES.usual, signal }: ReviewOptions,
   quality: () => Promise<readonly VideoQuality[]>,
+  history: SubmittedJobs,
 ): Promise<Review> {
   const file = newProjectPath(output);
   if (!Number.isInteger(frames) || frames < 1 || frames > REVIEW_FRAMES.max) {
@@ -40,12 +42,7 @@ export async function reviewJob(
   }
   const warnings: string[] = [];
   const sources = await readSources(await quality(), frames, warnings, signal);
-  const candidates = sources.flatMap((source) =>
-    source.candidates.flatMap((one) => {
-      const video = source.videos[one.video];
-      return video === undefined ? [] : { ...one, ...video };
-    })
-  );
+  const candidates = await reviewableFrames(sources, history, warnings);
   const chosen = chooseFrames(candidates, frames, ({ entry }) => entry);
   const [{ metadata } = { metadata: undefined }] = sources;
   if (metadata === undefined || chosen.length === 0) {
@@ -54,19 +51,17 @@ export async function reviewJob(
       kind: "bad_input",
     });
   }
-  const aside = join(dirname(file), `.${randomUUID()}.incomplete`);
   try {
-    await Deno.mkdir(dirname(file), { recursive: true });
-    // HDF5 does not say why it cannot create a file.
-    await Deno.writeFile(aside, new Uint8Array());
-    await writeReviewProject(aside, chosen, { metadata, jobId });
-    if (!await moveIfAbsent(aside, file)) throw alreadyExists(output);
+    await withStagingFile(file, async (staged) => {
+      // HDF5 does not say why it cannot create a file.
+      await Deno.writeFile(staged, new Uint8Array());
+      await writeReviewProject(staged, chosen, { metadata, jobId });
+      if (!await moveIfAbsent(staged, file)) throw alreadyExists(output);
+    });
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
     const message = `Cannot write ${output} (${errorMessage(cause)}). Choose another --output.`;
     throw new Failure("no_place", message, { cause });
-  } finally {
-    if (existsSync(aside)) await removeIfPresent(aside);
   }
   const absent = [...new Set(chosen.map(({ path }) => path))]
     .filter((path) => !existsSync(resolve(dirname(file), path)));
@@ -100,7 +95,7 @@ async function readSources(
   frames: number,
   warnings: string[],
   signal: AbortSignal | undefined,
-): Promise<ReviewSource[]> {
+): Promise<ReviewedFile[]> {
   const files = Map.groupBy(rows, ({ predictions }) => predictions);
   const [absent, ...more] = files.get(undefined) ?? [];
   if (absent !== undefined) {
@@ -110,14 +105,14 @@ async function readSources(
   const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
   const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
   await using labels = new ForeignLabels();
-  const sources: ReviewSource[] = [];
+  const sources: ReviewedFile[] = [];
   for (const [file, videos] of files) {
     signal?.throwIfAborted();
     if (file === undefined) continue;
     try {
       const source = await labels.reviewSource({ file, sections, flags: videos.flatMap(flagsOf) });
       const fault = skeletonFault(source, sources[0]);
-      if (fault === undefined) sources.push(source);
+      if (fault === undefined) sources.push({ ...source, file, rows: videos });
       else warnings.push(`Left out ${file}, because ${fault}.`);
     } catch (error) {
       if (!(error instanceof LabelsRefused)) throw error;

@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import type { JobRecord } from "../../client/job/job_records.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   failureReason,
@@ -19,6 +20,8 @@ import { jobAccess } from "../../protocol/member/job_access.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
+import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";
+import { LocalModels } from "../models/local_models.ts";
 import { publishedInputs, requirePublished } from "../models/published_models.ts";
 import {
   downloadedModels,
@@ -26,7 +29,7 @@ import {
   joinedModels,
   type TrainingModels,
 } from "../requests/training_models.ts";
-import { attendJobs } from "../tasks/job_tasks.ts";
+import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { notedFacts } from "../tasks/run_record.ts";
 
 const DOWNLOAD = "then run this command again";
@@ -48,17 +51,21 @@ export async function findTrainingModels(
   }
   const known = await room.store.runs.find(id);
   if (known?.home !== undefined && known.standing === "done") {
-    return await downloadedModels(id, known, runner);
+    return await usableModels(room, id, known, runner);
   }
   const context = await room.open();
   const { keeper, options: { signal } } = context;
-  await attendJobs([id], context);
+  await subscribeToJobs([id], context);
   const task = keeper.scheduler.get(id) ?? keeper.tasksOf(parentJobId(id))[0];
   if (task === undefined) {
     throw new UsageError(
       known === undefined
         ? `${id} is not one of your jobs in this room. Run \`sleap-rtc jobs\` to list them.`
         : `No worker in this room keeps ${id}. Run \`sleap-rtc follow ${id}\`, ${DOWNLOAD}.`,
+      // A watch waits out an error with this cause.
+      keeper.list.workers.some(({ alive }) => alive)
+        ? {}
+        : { cause: new Failure("no_worker", "No worker is online") },
     );
   }
   const { peerId, membership: { pass } } = keeper.session;
@@ -71,7 +78,7 @@ export async function findTrainingModels(
   if (task.info.id !== id) return await partModels(room, id, runner);
   // A job that was downloaded but never followed has no outcome in its record.
   if (known?.home !== undefined && taskState(task) === "succeeded") {
-    return await downloadedModels(id, known, runner);
+    return await usableModels(room, id, known, runner);
   }
   requirePending(task);
   requireKeeper(task, keeper);
@@ -86,6 +93,51 @@ export async function findTrainingModels(
     "no_worker",
     `No worker can say which models ${id} trains. Use the computer that submitted it, or run ` +
       `\`sleap-rtc follow ${id}\`, ${DOWNLOAD}.`,
+  );
+}
+
+/**
+ * Returns why a training will deliver no more models to this computer, or `undefined` if it still may.
+ *
+ * @throws {Failure} If the room is unreachable.
+ */
+export async function findTrainingFault(
+  room: RoomConnection,
+  id: JobId,
+): Promise<string | undefined> {
+  const context = await room.open();
+  await subscribeToJobs([id], context);
+  const tasks = context.keeper.tasksOf(id).filter(({ info }) => info.kind === "train");
+  if (tasks.length === 0) return "no worker in this room keeps it";
+  const faults: (string | undefined)[] = [];
+  for (const task of tasks) {
+    const state = taskState(task);
+    if (state === "failed" || state === "cancelled") faults.push(OUTCOME_FAULTS[state]);
+    else if ((await room.store.runs.find(task.info.id))?.home === undefined) {
+      faults.push(isClosedTask(task) ? "its model was downloaded elsewhere" : undefined);
+    }
+  }
+  const isSweep = tasks[0]?.info.part?.role === "variant";
+  return isSweep && faults.includes(undefined) ? undefined : faults.find(Boolean);
+}
+
+/** @throws {UsageError} If the downloaded models have diverged, or lack half of their pair. */
+async function usableModels(
+  room: RoomConnection,
+  id: JobId,
+  record: JobRecord,
+  runner: string,
+): Promise<TrainingModels> {
+  const found = await downloadedModels(id, record, runner);
+  const local = new LocalModels(room.store, (note) => room.options.log.write("warning", note));
+  const steps = (await Promise.all(found.folders.map((folder) => local.stepsIn(folder)))).flat();
+  const model = modelOf(steps);
+  const needsBoth = id === parentJobId(id) && steps.some(({ isOfPair }) => isOfPair);
+  const fault = model && modelFault(model, !needsBoth);
+  if (fault === undefined) return found;
+  throw new UsageError(
+    `The model of ${id} cannot be used, because ${fault}. Train again, or give its folder to --model.`,
+    { kind: "bad_input" },
   );
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { AddressedRequest } from "../../client/job/job_request.ts";
-import { namesInNeeds } from "../../client/job/trainer_objection.ts";
+import { namesInNeeds } from "../../client/job/trainer_refusal.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";

@@ -3,15 +3,16 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { modelTypes } from "../../client/job/provenance.ts";
 import { requireEmpty } from "../../client/job/safe_move.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { type JobDescription, parseDescription } from "../requests/job_description.ts";
 import { VideoPlace } from "../requests/video_place.ts";
-import { attendedJobs } from "../tasks/job_listing.ts";
-import { attendJobs } from "../tasks/job_tasks.ts";
-import { findModel, modelTypes } from "../view/job_models.ts";
+import { subscribedJobs } from "../tasks/job_listing.ts";
+import { subscribeToJobs } from "../tasks/job_tasks.ts";
+import { findModel } from "../view/job_models.ts";
 import type { Submission } from "../view/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 
@@ -52,8 +53,8 @@ export async function rerunDescription(
   }
   const description = withOnlyModels(parseDescription(submission.description), models, submission);
   const context = await room.open();
-  await attendJobs([jobId], context);
-  const job = (await attendedJobs(context)).find((view) => parentJobId(view.jobId) === jobId);
+  await subscribeToJobs([jobId], context);
+  const job = (await subscribedJobs(context)).find((view) => parentJobId(view.jobId) === jobId);
   const tasks = job?.tasks ?? [];
   if (description.kind === "track" && submission.is_batch) {
     if (failed && output !== undefined) {

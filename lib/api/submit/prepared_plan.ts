@@ -6,67 +6,60 @@
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobRequest } from "../../client/job/job_request.ts";
+import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import type { FileDigest } from "../../files/transfer/threaded_digest.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { totalBytes } from "../../sleap/labels/fingerprint.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import type { ResultTarget } from "../connection/local_store.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
-import type { SentJob } from "../requests/input_option.ts";
-import type { JobDescription } from "../requests/job_description.ts";
+import type { PreparedJob, SentJob } from "../requests/input_option.ts";
+import type { JobDescription, JobOptions } from "../requests/job_description.ts";
 import {
   type BatchPlan,
   buildRequest,
   failoverMsOf,
   type JobPlan,
-  prepareVideoInputs,
+  type PlanContext,
+  prepareInput,
+  type RequestPlace,
 } from "../requests/job_plan.ts";
 import { lowSpaceWarning } from "../requests/result_place.ts";
-import { askKeeperSpace, batchSizeText, keepingText, measureBatch } from "./batch_size.ts";
-import { firstUsable, surveyBatch } from "./batch_survey.ts";
+import {
+  askKeeperSpace,
+  type BatchSize,
+  batchSizeText,
+  keepingText,
+  measureBatch,
+} from "./batch_size.ts";
+import { firstUsable, scanBatch } from "./batch_scan.ts";
 
 /** A request, whose temporary files are removed when it is disposed of. */
 export interface PreparedRequest extends AsyncDisposable {
   readonly request: JobRequest;
 }
 
-/** A plan that is ready to submit. */
-export interface PreparedPlan extends AsyncDisposable {
+/** A job of one input. */
+interface PreparedSingle extends PreparedRequest {
   /** Absent if the job cannot be run again. */
   readonly description: JobDescription | undefined;
-  /** The inputs of a batch. Any other job has one input. */
-  readonly videos: readonly BatchVideo[] | undefined;
-  /** How many inputs need a new task. */
-  readonly newTasks: number;
-  /** How long to keep reconnecting to a lost worker. */
-  readonly reattachMs: number;
-  /** Where the results go, unless it is a batch. */
-  readonly target: ResultTarget | undefined;
-  /**
-   * For a batch with new videos, reports whether this computer must stay on. Needs a current worker
-   * list.
-   */
-  readonly tellKeeping?: ((keeper: LocalKeeper, signal: AbortSignal) => Promise<void>) | undefined;
-  /** @throws {UsageError} If the input cannot be used. */
-  request(
-    input: number,
-    options: { tell(note: string): void; readonly signal: AbortSignal },
-  ): Promise<PreparedRequest>;
+  readonly videos?: undefined;
 }
 
-/** Returns the plan for a ready-made request. */
-export function planOfRequest(request: JobRequest, description?: JobDescription): PreparedPlan {
-  const lasting = { [Symbol.asyncDispose]: () => Promise.resolve() };
-  const { reattachMs, outputFolder, layout } = request;
-  return {
-    description,
-    videos: undefined,
-    newTasks: 1,
-    reattachMs,
-    target: { outputFolder, layout },
-    request: () => Promise.resolve({ request, ...lasting }),
-    ...lasting,
-  };
+/** A batch. The request of each video is built when its turn comes. */
+interface PreparedBatch extends BatchPlan {
+  readonly videos: readonly BatchVideo[];
+  /** The size of the videos that need a new task, and the request of the first. */
+  readonly unsubmitted: { readonly size: BatchSize; readonly request: JobRequest } | undefined;
+  /** Shared by the requests, so that the models are hashed once. */
+  readonly digests: Map<string, FileDigest>;
+}
+
+/** A plan that is ready to submit. */
+export type PreparedPlan = PreparedSingle | PreparedBatch;
+
+/** Returns a request that has no temporary files, as a plan. */
+export function planOfRequest(request: JobRequest): PreparedSingle {
+  return { description: undefined, request, [Symbol.asyncDispose]: () => Promise.resolve() };
 }
 
 /**
@@ -79,21 +72,18 @@ export async function preparePlan(
   connection: RoomConnection,
 ): Promise<PreparedPlan> {
   if (plan.isBatch) {
-    return await prepareBatch(plan, await surveyBatch(plan, connection), connection);
+    return await prepareBatch(plan, await scanBatch(plan, connection), connection);
   }
-  const { job, place, context, requestFor, description } = plan;
+  const { job, place, context, options, earlyDigest, description } = plan;
   for (const fact of [...job.facts, ...await lowSpaceWarning(place.outputFolder)]) {
     context.tell(fact);
   }
-  const sent = await prepareVideoInputs(job, requestFor, connection.options, context);
-  return {
-    ...planOfRequest(requestFor(sent), description),
-    [Symbol.asyncDispose]: async () => await sent[Symbol.asyncDispose](),
-  };
+  const given = { ...context, earlyDigest, ...place };
+  return { ...await requestWithVideos(options, job, given, connection.options), description };
 }
 
 /**
- * Prepares a batch whose videos are already surveyed.
+ * Prepares a batch whose videos are already scanned.
  *
  * @throws {UsageError} If none of them can be used.
  */
@@ -102,58 +92,89 @@ export async function prepareBatch(
   videos: readonly BatchVideo[],
   connection: RoomConnection,
 ): Promise<PreparedPlan> {
-  const { description, context, prepare } = plan;
+  const { description, context } = plan;
+  const prepared = { ...plan, videos, unsubmitted: undefined, digests: new Map() };
   const open = videos.filter(({ found }) => found === undefined);
   const first = await firstUsable(open, plan, connection.options.signal);
+  if (first === undefined) return prepared;
+  // A bad model or option is reported before anything is sent.
+  await using job = await prepareInput(plan, first.file);
+  const done = videos.length - open.length;
+  const rest = done === 0 ? "" : ` (${done} already tracked)`;
+  context.tell(`${count(videos.length, "video")}${rest}, starting with:`);
+  job.facts.forEach((fact) => context.tell(fact));
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);
-  let tellKeeping: PreparedPlan["tellKeeping"];
-  if (first !== undefined) {
-    // A bad model or option is reported before anything is sent.
-    await using job = await prepare(first.file);
-    const done = videos.length - open.length;
-    const rest = done === 0 ? "" : ` (${done} already tracked)`;
-    context.tell(`${count(videos.length, "video")}${rest}, starting with:`);
-    job.facts.forEach((fact) => context.tell(fact));
-    if (unsubmitted.length > 0) {
-      const sharedBytes = await totalBytes(job.others.map(({ local }) => local));
-      const isPartial = (job.videos ?? []).length > 0;
-      const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
-      const place = { ...context, outputFolder: first.place.folder };
-      const request = buildRequest(description, job, job, place);
-      context.tell(batchSizeText(size, job.after === undefined));
-      tellKeeping = async (keeper, signal) =>
-        context.tell(keepingText(size, await askKeeperSpace(size, request, keeper, signal)));
-    }
-  }
-  const digests = new Map<string, FileDigest>();
-  return {
-    description,
-    videos,
-    // Work that is resumed stays part of its earlier job.
-    newTasks: Math.max(1, unsubmitted.length),
-    tellKeeping,
-    // A video is reported as lost only when it moves.
-    reattachMs: Math.max(description.reattach * SECOND_MS, failoverMsOf(description, "track") ?? 0),
-    target: undefined,
-    async request(input, { tell, signal }) {
-      const video = videos[input];
-      if (video === undefined) throw new RangeError(`The batch has no video ${input}`);
-      await using made = new AsyncDisposableStack();
-      const job = made.use(await prepare(video.file));
-      job.videoNotes?.forEach((note) => tell(note));
-      const place = { ...context, outputFolder: video.place.folder };
-      const requestFor = (sent: SentJob) => buildRequest(description, job, sent, place);
-      // Suppress the notes on how each input is uploaded, which would flood a large batch's output.
-      const quiet = { env: context.env, tell: () => {} };
-      const sent = made.use(
-        await prepareVideoInputs(job, requestFor, { ...connection.options, signal }, quiet),
-      );
-      const kept = made.move();
-      return {
-        request: { ...requestFor(sent), digests },
-        [Symbol.asyncDispose]: () => kept.disposeAsync(),
-      };
-    },
-    [Symbol.asyncDispose]: () => Promise.resolve(),
-  };
+  if (unsubmitted.length === 0) return prepared;
+  const sharedBytes = await totalBytes(job.others.map(({ local }) => local));
+  const isPartial = (job.videos ?? []).length > 0;
+  const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
+  context.tell(batchSizeText(size, job.after === undefined));
+  const request = buildRequest(description, job, { ...context, outputFolder: first.place.folder });
+  return { ...prepared, unsubmitted: { size, request } };
+}
+
+/** Returns how long to keep reconnecting to a lost worker. A batch's video is lost only when it moves. */
+export function planReattachMs(plan: PreparedPlan): number {
+  if (plan.videos === undefined) return plan.request.reattachMs;
+  const { description } = plan;
+  return Math.max(description.reattach * SECOND_MS, failoverMsOf(description, "track") ?? 0);
+}
+
+/** Reports whether this computer must stay on for a batch's new videos. Needs a current worker list. */
+export async function tellKeeping(
+  plan: PreparedPlan,
+  keeper: LocalKeeper,
+  signal: AbortSignal,
+): Promise<void> {
+  if (plan.videos === undefined || plan.unsubmitted === undefined) return;
+  const { size, request } = plan.unsubmitted;
+  plan.context.tell(keepingText(size, await askKeeperSpace(size, request, keeper, signal)));
+}
+
+/**
+ * Returns the request for one input of a plan.
+ *
+ * @throws {UsageError} If the input cannot be used.
+ */
+export async function requestOfInput(
+  plan: PreparedPlan,
+  input: number,
+  options: LinkedOptions,
+  tell: (note: string) => void,
+): Promise<PreparedRequest> {
+  if (plan.videos === undefined) return planOfRequest(plan.request);
+  const { description, context, videos: { [input]: video }, digests } = plan;
+  if (video === undefined) throw new RangeError(`The batch has no video ${input}`);
+  await using made = new AsyncDisposableStack();
+  const job = made.use(await prepareInput(plan, video.file));
+  job.videoNotes?.forEach((note) => tell(note));
+  // Suppress the notes on how each input is uploaded, which would flood a large batch's output.
+  const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
+  const { request } = made.use(await requestWithVideos(description, job, quiet, options));
+  const kept = made.move();
+  return { request: { ...request, digests }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/**
+ * Resolves the job's external videos: to a worker's mounts, or else to uploads from this computer.
+ *
+ * @throws {UsageError} If a video cannot be uploaded.
+ */
+async function requestWithVideos(
+  given: JobOptions,
+  job: PreparedJob,
+  context: RequestPlace & Pick<PlanContext, "env" | "tell">,
+  options: LinkedOptions,
+): Promise<PreparedRequest> {
+  const { videos = [], videoNotes = [] } = job;
+  const { env, tell } = context;
+  const requestFor = (sent: SentJob) => buildRequest(given, job, context, sent);
+  if (videos.length === 0) return planOfRequest(requestFor(job));
+  videoNotes.forEach((note) => tell(note));
+  const { inquireVideoSupport } = await import("../../client/job/video_inquiry.ts");
+  const { deliverVideos } = await import("../requests/video_delivery.ts");
+  const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
+  const ask = (sent: SentJob) => room.ask(requestFor(sent));
+  const sent = await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });
+  return { request: requestFor(sent), [Symbol.asyncDispose]: () => sent[Symbol.asyncDispose]() };
 }

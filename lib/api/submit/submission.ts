@@ -2,7 +2,6 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { Task } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -10,10 +9,12 @@ import { type Observer, operationSignal, type RoomConnection } from "../connecti
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
 import { saveBatchQuality } from "../follow/batch_quality.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
+import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
-import type { BatchVideoView } from "../view/batch_event.ts";
+import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import { awaitHandOver, type JobHandOver } from "./hand_over.ts";
+import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
 
 /** A job that was handed over to workers, as far as they accepted it. */
@@ -45,13 +46,14 @@ export async function submitAndFollow(
   const videos = finishedBatch(submitter, options);
   if (videos !== undefined) {
     const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
-    const quality = await saveBatchQuality(submitter.jobId, videos, places, connection.options);
+    const table = { log: connection.options.log, study: studyOf(submitter.plan.description) };
+    const quality = await saveBatchQuality(submitter.jobId, videos, places, table);
     return { type: "videos", jobId: undefined, videos, quality };
   }
   let hasStarted = false;
-  const watch = (event: SubmissionEvent) => {
-    hasStarted ||= event.type === "started";
-    options.watch(event);
+  const watch = (given: ObservedEvent) => {
+    hasStarted ||= given.event.type === "started";
+    options.watch(given);
   };
   const failed = new AbortController();
   const signal = AbortSignal.any([operationSignal(connection, options), failed.signal]);
@@ -115,7 +117,7 @@ export async function submitAndDetach(
 function finishedBatch({ plan }: JobSubmitter, observer: Observer): BatchVideoView[] | undefined {
   if (!plan.videos?.every(({ found }) => found !== undefined)) return undefined;
   const videos = plan.videos.map(plannedView);
-  observer.watchBatch?.({ type: "videos", from: 0, videos });
+  observer.watch({ event: { type: "videos", from: 0, videos } });
   return videos;
 }
 
@@ -127,16 +129,18 @@ async function withFollowing<T>(
   hasStarted: (keeper: LocalKeeper) => boolean,
   work: (following: Following, parts: Omit<SubmitParts, "follows">) => Promise<T>,
 ): Promise<T> {
-  const { jobId, plan: { videos, target, reattachMs } } = submitter;
+  const { jobId, plan } = submitter;
+  const { videos } = plan;
   const signal = operationSignal(connection, options);
-  const watch = (event: SubmissionEvent) => options.watch(submitter.countEarlyBytes(event));
-  await using _ahead = await submitter.readAhead(watch, signal);
+  const watch = (given: ObservedEvent) => options.watch(submitter.countEarlyBytes(given));
+  await using _ahead = submitter.readAhead((event) => watch({ event }), signal);
   const context = await connection.open();
   await context.keeper.look();
-  await submitter.plan.tellKeeping?.(context.keeper, signal);
+  await tellKeeping(plan, context.keeper, signal);
+  const [target, reattachMs] = [videos ? undefined : plan.request, planReattachMs(plan)];
   await using following = new Following(jobId, context, target, { ...options, reattachMs, watch });
   const { delivery } = following;
-  if (delivery instanceof BatchDelivery) delivery.plan(videos ?? []);
+  if (delivery instanceof BatchDelivery) delivery.plan(videos ?? [], plan.description);
   try {
     return await work(following, { context, delivery, signal });
   } catch (error) {

@@ -9,7 +9,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { withEarlyBytes } from "../../client/job/early_upload.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import { type ProgressWatcher, type SubmissionEvent } from "../../client/job/event.ts";
 import { InputReading } from "../../client/job/input_reading.ts";
 import {
   type AddressedRequest,
@@ -30,16 +30,17 @@ import { newJobId } from "../../os/random_ids.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import type { JobContext, Observer } from "../connection/job_context.ts";
+import type { JobContext } from "../connection/job_context.ts";
 import type { LocalStore } from "../connection/local_store.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
 import { withAbsolutePaths } from "../requests/job_description.ts";
 import { reportWithdrawals } from "../tasks/job_tasks.ts";
+import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
 import { awaitHandOver, awaitKeeper } from "./hand_over.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
-import type { PreparedPlan } from "./prepared_plan.ts";
+import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
 import {
   findWorkers,
   requireEligible,
@@ -57,12 +58,6 @@ export const FATAL_FOR_BATCH: readonly FailureKind[] = [
   "room_refused",
   "server_unreachable",
 ];
-
-/** An input whose files are being hashed. Disposing of it removes what was packed for it. */
-interface ReadInput extends AsyncDisposable {
-  readonly request: JobRequest;
-  readonly reading: InputReading;
-}
 
 /** The workers that a job may use, and those of them that are free. */
 interface ChosenWorkers {
@@ -85,29 +80,30 @@ export class JobSubmitter {
   readonly plan: PreparedPlan;
   /** The tasks that were submitted, and those of earlier jobs that a resumed batch reuses. */
   readonly taskIds: JobId[] = [];
+  /** Work that is resumed stays part of its earlier job. */
+  readonly #newTasks: number;
   readonly #rejected: SubmittedTask[] = [];
   #numbers = 0;
   #header: SubmissionHeader | undefined;
   #workers: ChosenWorkers | undefined;
-  #ahead: ReadInput | undefined;
+  #ahead: InputReading | undefined;
   #earlyBytes = 0;
 
   constructor(plan: PreparedPlan) {
     this.plan = plan;
+    this.#newTasks = plan.videos && plan.unsubmitted?.size.videos || 1;
   }
 
   /** Starts hashing a job's only input, in parallel with joining the room. */
-  async readAhead(
-    watch: Observer["watch"],
-    signal: AbortSignal,
-  ): Promise<AsyncDisposable | undefined> {
+  readAhead(watch: ProgressWatcher, signal: AbortSignal): InputReading | undefined {
     if (this.plan.videos !== undefined) return undefined;
-    return this.#ahead = await this.#read(0, watch, () => {}, signal);
+    return this.#ahead = new InputReading(this.plan.request, { clock: systemClock, signal, watch });
   }
 
   /** Reports the bytes that were sent while the input was hashed as part of its upload. */
-  countEarlyBytes(event: SubmissionEvent): SubmissionEvent {
-    return withEarlyBytes(event, this.#earlyBytes);
+  countEarlyBytes(given: ObservedEvent): ObservedEvent {
+    const { task, event } = given;
+    return !task && isProgress(event) ? { event: withEarlyBytes(event, this.#earlyBytes) } : given;
   }
 
   /**
@@ -154,19 +150,6 @@ export class JobSubmitter {
     }
   }
 
-  async #read(
-    input: number,
-    watch: Observer["watch"],
-    tell: (note: string) => void,
-    signal: AbortSignal,
-  ): Promise<ReadInput> {
-    await using made = new AsyncDisposableStack();
-    const { request } = made.use(await this.plan.request(input, { tell, signal }));
-    const reading = made.use(new InputReading(request, { clock: systemClock, signal, watch }));
-    const kept = made.move();
-    return { request, reading, [Symbol.asyncDispose]: () => kept.disposeAsync() };
-  }
-
   /**
    * Returns a disposable that waits for the input's upload and then deletes its temporary files.
    */
@@ -179,8 +162,12 @@ export class JobSubmitter {
     const { keeper } = context;
     const watch = (event: SubmissionEvent) => delivery.watch(input, event);
     await using made = new AsyncDisposableStack();
-    const { request: { worker, ...given }, reading } = this.#ahead ??
-      made.use(await this.#read(input, watch, (note) => delivery.note(input, note), signal));
+    const tell = (note: string) => delivery.watch(input, { type: "note", note });
+    const options = { ...context.options, signal };
+    const prepared = made.use(await requestOfInput(this.plan, input, options, tell));
+    const { worker, ...given } = prepared.request;
+    const reading = this.#ahead ??
+      made.use(new InputReading(prepared.request, { clock: systemClock, signal, watch }));
     const { earlier } = video ?? {};
     if (earlier !== undefined) {
       if (earlier.request_sha256 === requestDigest(given, await reading.manifest)) {
@@ -212,7 +199,7 @@ export class JobSubmitter {
     const inputs = await reading.manifest;
     const id = taskIdIn(this.jobId, this.#numbers + 1);
     await ResultFolder.prepare(dirname(place.stem), id, [{ from: "", to: "" }]);
-    const identity = { id, name: file, subfolder, count: this.plan.newTasks };
+    const identity = { id, name: file, subfolder, count: this.#newTasks };
     const signed = await signTask(request, inputs, identity, context);
     return { ...signed, entry: { ...signed.entry, stem: place.stem } };
   }
@@ -256,11 +243,11 @@ export class JobSubmitter {
     try {
       if (first.entry.id === this.jobId) {
         const follower = delivery.add(input, entries);
-        const attend = follows ? follower?.attend : undefined;
+        const follow = follows ? follower?.follow : undefined;
         const watch = follower?.watch ?? (() => {});
         return await startOrQueue(first, this.#workers?.free ?? [], context, {
           add,
-          attend,
+          follow,
           watch,
           signal,
         });

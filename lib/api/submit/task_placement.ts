@@ -15,10 +15,9 @@ import { groupRemarks } from "../../client/job/message_groups.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { refusalOfAll } from "../../client/job/refusal.ts";
 import type { Rejection } from "../../client/job/rejection.ts";
-import { namesInNeeds, trainerObjections } from "../../client/job/trainer_objection.ts";
+import { namesInNeeds, trainerRefusals } from "../../client/job/trainer_refusal.ts";
 import { preferredFirst } from "../../client/job/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../client/job/worker_choice.ts";
-import { delay } from "../../client/room/delay.ts";
 import { THREADED_BYTES_MIN } from "../../files/transfer/threaded_digest.ts";
 import { eligibilityOfCopy, eligibilityOptions } from "../../keeper/copy_eligibility.ts";
 import { chooseKeeper } from "../../keeper/core/keeper_choice.ts";
@@ -28,6 +27,7 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { offerRun, type RunRequest } from "../../keeper/run_start.ts";
 import { taskTermsOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
+import { delay } from "../../os/pause.ts";
 import { parentJobId, type TaskRecord } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { isAskedFor } from "../../protocol/worker/fitness.ts";
@@ -57,7 +57,7 @@ export async function findWorkers(
   const constraints = constraintsOf(request);
   // Only the holders of its dependencies can keep a task.
   const dependencies = request.after?.map(({ task }) => parentJobId(task));
-  if (dependencies !== undefined) await keeper.attend(dependencies, { drives: true });
+  if (dependencies !== undefined) await keeper.subscribe(dependencies, { drives: true });
   const first = chooseWorkers((await keeper.look()).workers, constraints);
   if (first.candidates.length > 0) return first.candidates;
   if (request.mayWait === true && eligibleWorkers(keeper.list, needsOf(constraints)).length > 0) {
@@ -89,7 +89,7 @@ export async function workersWithFitTrainer(
   const needs = needsOf(constraintsOf(request));
   // A failover can take the job away from the worker that it names.
   const servers = eligibleWorkers(list, { ...needs, worker: null });
-  const objections = await trainerObjections(request, servers);
+  const objections = await trainerRefusals(request, servers);
   if (objections.size === 0) return undefined;
   const unfit = servers.filter(({ peer_id }) => objections.has(peer_id));
   const unfitIds = unfit.map((worker) => poolOf(worker) ?? worker.peer_id);
@@ -154,7 +154,7 @@ export interface Placement extends Pick<RunRequest, "watch" | "signal"> {
   /** Records the task, with its first run if that starts at once. */
   add(record?: Partial<TaskRecord>): void;
   /** Follows a run that starts at once, on the link that started it. */
-  readonly attend: RunRequest["attend"];
+  readonly follow: RunRequest["follow"];
 }
 
 /**
@@ -167,7 +167,7 @@ export async function startOrQueue(
   { copy, entry, request }: SignedTask,
   candidates: readonly WorkerView[],
   { keeper, options }: JobContext,
-  { add, attend, watch, signal }: Placement,
+  { add, follow, watch, signal }: Placement,
 ): Promise<void> {
   const { spec, inputs } = copy.facts;
   const previousWorker = await previousWorkerOf(request, options);
@@ -195,7 +195,7 @@ export async function startOrQueue(
       add(runChange({ number: 1, worker, at_ms: systemClock.wallMs() }));
       copy.saw(0);
     },
-    ...(attend && { attend }),
+    ...(follow && { follow }),
   });
   if (rejections === undefined) return;
   // A task with a published model always goes through its keeper, even if a worker is free.

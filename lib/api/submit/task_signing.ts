@@ -13,7 +13,7 @@ import {
   requestDigest,
   withExpectedInputs,
 } from "../../client/job/job_request.ts";
-import type { RequestFacts } from "../../client/job/provenance.ts";
+import type { RequestInfo } from "../../client/job/provenance.ts";
 import { describeRequest } from "../../client/job/request_facts.ts";
 import { needsOf } from "../../client/job/worker_choice.ts";
 import { keepersOf, taskState } from "../../keeper/core/task_record.ts";
@@ -26,6 +26,7 @@ import { signMandate } from "../../protocol/job/mandate.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { RUNS_MAX, type TaskTerms } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { modelName } from "../view/job_names.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 
 /**
@@ -54,7 +55,7 @@ export interface TaskIdentity {
   readonly count: number;
   readonly part?: TaskTerms["part"];
   /** The description of the whole job, if the task is a part of it. */
-  readonly facts?: RequestFacts;
+  readonly facts?: RequestInfo;
 }
 
 /**
@@ -85,6 +86,7 @@ export async function signTask(
   );
   const facts = given ?? await describeRequest(request, inputs);
   const note = JSON.stringify(facts);
+  const model = spec.kind === "track" && modelName(facts, (job) => keeper.tasksOf(job)[0]?.info);
   const run = {
     number: 1,
     mandate,
@@ -95,6 +97,7 @@ export async function signTask(
     terms: {
       name: name.slice(-512),
       ...(subfolder !== undefined && { subfolder: subfolder.slice(-512) }),
+      ...(model && { model_name: model.slice(0, 256) }),
       count,
       submitted_at_ms: systemClock.wallMs(),
       runs_max: failoverMs === undefined ? 1 : RUNS_MAX,

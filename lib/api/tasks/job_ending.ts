@@ -1,14 +1,16 @@
 /** Stops and cancels tasks that are running, queued, or moving between workers. */
 
-import { Failure } from "../../base/failure.ts";
+import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { JobState } from "../../client/core/job_state.ts";
 import { driveJob } from "../../client/job/job_driver.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { rejectionBy } from "../../client/job/rejection.ts";
+import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import {
   failureReason,
+  hasRunEnded,
   isFinished,
   keepersOf,
   resultRuns,
@@ -19,8 +21,9 @@ import {
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
 import { type JobEnding, jobOfRunId } from "../../protocol/job/run.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
+import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
 import { withdrawOldJob } from "../compat/old_jobs.ts";
 import { askOldKeepers } from "../compat/old_keepers.ts";
 import { type JobContext, type Observer, operationSignal } from "../connection/job_context.ts";
@@ -33,9 +36,6 @@ import {
   mayRestart,
   releaseShards,
   reportWithdrawals,
-  type RunSource,
-  sourcesOf,
-  stillQueued,
   taskIds,
   unfinished,
 } from "./job_tasks.ts";
@@ -87,7 +87,7 @@ export interface EndOptions extends Pick<Observer, "signal"> {
 }
 
 /**
- * Stops or cancels an attended job, or one of its tasks. `stop` ends the running tasks early,
+ * Stops or cancels a subscribed job, or one of its tasks. `stop` ends the running tasks early,
  * keeping their results, and cancels the others.
  *
  * @throws {UsageError} If `model` names no model of the job.
@@ -114,6 +114,10 @@ export async function endJob(
     return { type: "batch", tasks: await endBatch(id, how, context, options) };
   }
   const ended = await endParts(id, tasks, how, context, options);
+  // A keeper's confirmation may bring the news that the job had finished.
+  if (ended.ending.type === "withdrawn" && tasks.every((task) => taskState(task) === "succeeded")) {
+    throw new Failure("job_refused", `${id} has already succeeded`);
+  }
   const isStopped = ended.ending.type === "done" && ended.ending.isStoppedEarly;
   const missing = await findMissingModels(jobOfRunId(id), context, undefined, { isStopped });
   return { type: "job", ...ended, missing };
@@ -362,7 +366,12 @@ async function cancelTasks(
   }
   const carriers = reportWithdrawals(ids, keeper);
   const [[confirmed = old[0]]] = await Promise.all([keeper.confirm(ids), keeper.confirm(carriers)]);
-  const isKept = tasks.some((task) => keepersOf(task).length > 0);
+  // The worker of a run keeps its task, even if it was lost before it could say so.
+  const mayKeep = (run: Run) => {
+    const seen = keeper.scheduler.presence.get(run.worker);
+    return !hasRunEnded(run) && (seen === undefined || isCapable(seen.metadata, "tasks"));
+  };
+  const isKept = tasks.some((task) => keepersOf(task).length > 0 || task.record.runs.some(mayKeep));
   const worker = confirmed ?? (isKept ? undefined : keeper.list.workers[0]?.peer_id);
   if (worker !== undefined) return worker;
   throw new Failure(

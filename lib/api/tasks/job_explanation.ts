@@ -20,9 +20,9 @@ import {
   stateLabel,
   type TaskView,
 } from "../view/task_view.ts";
-import { attendedJobs, viewWithId } from "./job_listing.ts";
+import { subscribedJobs, viewWithId } from "./job_listing.ts";
 import { jobLog } from "./job_log.ts";
-import { attendJobs } from "./job_tasks.ts";
+import { subscribeToJobs } from "./job_tasks.ts";
 import { findMissingModels } from "./missing_models.ts";
 
 /** Lines from the end of a failed task's log. */
@@ -69,8 +69,8 @@ export interface Explanation {
  * @throws {Failure} If the room is unreachable, or the job is unknown.
  */
 export async function explainJob(context: JobContext, id: JobId): Promise<Explanation> {
-  await attendJobs([id], context);
-  const jobs = await attendedJobs(context);
+  await subscribeToJobs([id], context);
+  const jobs = await subscribedJobs(context);
   const [view, whole] = [viewWithId(jobs, id), viewWithId(jobs, parentJobId(id))];
   const job = {
     ...view,

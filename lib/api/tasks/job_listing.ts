@@ -10,7 +10,7 @@ import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { jobViews } from "../view/job_view.ts";
 import { type JobView, taskAsJob, type ViewState } from "../view/task_view.ts";
-import { attendJobs } from "./job_tasks.ts";
+import { subscribeToJobs } from "./job_tasks.ts";
 
 /** Which jobs to list. All conditions must hold. */
 export interface JobFilter {
@@ -42,8 +42,8 @@ export interface JobQuery extends JobFilter {
  * @throws {Failure} If the room is unreachable, or `query.job` is not in it.
  */
 export async function listJobs(context: JobContext, query: JobQuery = {}): Promise<JobView[]> {
-  const attending = attendListed(context, query);
-  await (query.waitMs === undefined ? attending : withinOr(attending, query.waitMs, undefined));
+  const subscribing = subscribeToListed(context, query);
+  await (query.waitMs === undefined ? subscribing : withinOr(subscribing, query.waitMs, undefined));
   return await listedJobs(context, query);
 }
 
@@ -52,8 +52,8 @@ export async function listJobs(context: JobContext, query: JobQuery = {}): Promi
  *
  * @throws {Failure} If the room is unreachable.
  */
-export function attendListed(context: JobContext, { job }: JobQuery): Promise<void> {
-  return job === undefined ? context.keeper.attend("all") : attendJobs([job], context);
+export function subscribeToListed(context: JobContext, { job }: JobQuery): Promise<void> {
+  return job === undefined ? context.keeper.subscribe("all") : subscribeToJobs([job], context);
 }
 
 /**
@@ -62,12 +62,12 @@ export function attendListed(context: JobContext, { job }: JobQuery): Promise<vo
  * @throws {Failure} If `query.job` is unknown.
  */
 export async function listedJobs(context: JobContext, query: JobQuery): Promise<JobView[]> {
-  const jobs = await attendedJobs(context, query.unread);
+  const jobs = await subscribedJobs(context, query.unread);
   return filterJobs(query.job ? viewWithId(jobs, query.job).tasks.map(taskAsJob) : jobs, query);
 }
 
-/** Returns the jobs that the keeper attends to, those in the room's view, and those followed here. */
-export async function attendedJobs(
+/** Returns the jobs that the keeper has subscribed to, those in the room's view, and those followed here. */
+export async function subscribedJobs(
   { keeper, store, options }: JobContext,
   unread = (reason: string): void => options.log.write("warning", `Skipped one job: ${reason}`),
 ): Promise<JobView[]> {
@@ -121,7 +121,7 @@ export function filterJobs(
   return jobs.filter((job) =>
     (!mine || job.isOurs) && (states.length === 0 || states.includes(job.state)) &&
     (name === undefined ||
-      [job.runName, job.folderName, job.input].some((text) =>
+      [job.runName, job.title, job.input].some((text) =>
         text && fold(text).includes(fold(name))
       )) &&
     // Other people's running jobs have no known start.

@@ -11,7 +11,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
-import { attendJobs, locateRun, type RunPlace } from "./job_tasks.ts";
+import { locateRun, type RunPlace, subscribeToJobs } from "./job_tasks.ts";
 import { type LogCursor, readRunLog, type RunLogEnd } from "./run_log.ts";
 
 /**
@@ -57,7 +57,7 @@ export async function* jobLog(
   id: JobId,
   options: LogOptions = {},
 ): AsyncGenerator<LogLine, void> {
-  await attendJobs([id], context);
+  await subscribeToJobs([id], context);
   const submission = await context.store.submission(parentJobId(id));
   const error = submission?.tasks.find((task) => task.id === id)?.error;
   if (error !== undefined) throw new Failure("job_failed", `${id} was never submitted: ${error}`);

@@ -21,7 +21,7 @@ const ACTIVE: readonly string[] = ["running", "reserved", "waiting", "away"];
 
 /** A candidate for a lookup. */
 export interface NamedJob
-  extends Pick<JobView, "folderName" | "jobId" | "runName" | "isOurs" | "submittedAtMs"> {
+  extends Pick<JobView, "title" | "jobId" | "runName" | "isOurs" | "submittedAtMs"> {
   /** `submitted`: its state is not known locally. */
   readonly standing: StateLabel | "submitted";
 }
@@ -136,9 +136,9 @@ function matchJobs(text: string, jobs: readonly NamedJob[]): readonly NamedJob[]
   });
 }
 
-function hasName({ isOurs, runName, folderName }: NamedJob, name: string): boolean {
+function hasName({ isOurs, runName, title }: NamedJob, name: string): boolean {
   const wanted = decodeNames(name).normalize();
-  return isOurs && [runName, folderName].some((one) => one && decodeNames(one) === wanted);
+  return isOurs && [runName, title].some((one) => one && decodeNames(one) === wanted);
 }
 
 function ambiguity(text: string, jobs: readonly NamedJob[]): UsageError {

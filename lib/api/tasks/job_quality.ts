@@ -1,7 +1,7 @@
 /** Collects the quality records of a job's predictions, from this computer or from workers. */
 
 import { existsSync } from "node:fs";
-import { Failure } from "../../base/failure.ts";
+import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
@@ -18,9 +18,11 @@ import {
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { LocalStore } from "../connection/local_store.ts";
+import { studyOf } from "../requests/study.ts";
 import type { VideoPlace } from "../requests/video_place.ts";
+import type { Submission } from "../view/submission_record.ts";
 import { batchVideos, submittedVideos } from "./batch_videos.ts";
-import { findTasks, isBatch, stillQueued } from "./job_tasks.ts";
+import { findTasks, isBatch } from "./job_tasks.ts";
 import { RunPeek } from "./run_peek.ts";
 
 interface QualityOptions {
@@ -44,15 +46,15 @@ interface Prediction extends Pick<QualityInput, "video"> {
 export class JobQuality {
   readonly #id: JobId;
   readonly #store: LocalStore;
-  readonly #attend: () => Promise<JobContext>;
+  readonly #subscribe: () => Promise<JobContext>;
   readonly #downloaded = new Map<string, ResultQuality>();
   readonly #peeked = new Map<JobId, QualityRecord>();
 
-  /** @param attend Connects to the room. It is not called if all results are on this computer. */
-  constructor(id: JobId, store: LocalStore, attend: () => Promise<JobContext>) {
+  /** @param subscribe Connects to the room. It is not called if all results are on this computer. */
+  constructor(id: JobId, store: LocalStore, subscribe: () => Promise<JobContext>) {
     this.#id = jobOfRunId(id);
     this.#store = store;
-    this.#attend = attend;
+    this.#subscribe = subscribe;
   }
 
   /**
@@ -62,30 +64,31 @@ export class JobQuality {
    * @throws {Failure} If the room is needed and unreachable, or the job is unknown.
    */
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
-    let attending: Promise<JobContext> | undefined;
-    const attend = () => attending ??= this.#attend();
+    let subscribing: Promise<JobContext> | undefined;
+    const subscribe = () => subscribing ??= this.#subscribe();
+    const submission = await this.#store.submission(parentJobId(this.#id));
     const inputs: QualityInput[] = [];
-    for (const prediction of await this.#list(attend, options.output)) {
+    for (const prediction of await this.#list(submission, subscribe, options.output)) {
       const { video, taskId, source, isRejected } = prediction;
       const found = isRejected
         ? withoutResults("failed")
         : await this.#readDownloaded(prediction, options.output) ??
-          await this.#readRemote(source, await attend(), options);
+          await this.#readRemote(source, await subscribe(), options);
       inputs.push({ video, taskId, ...found });
     }
-    return assessQuality(inputs);
+    return assessQuality(inputs, studyOf(submission?.description).ignoredFlags);
   }
 
   async #list(
-    attend: () => Promise<JobContext>,
+    submission: Submission | undefined,
+    subscribe: () => Promise<JobContext>,
     output: string | undefined,
   ): Promise<Prediction[]> {
     const [id, jobId] = [this.#id, parentJobId(this.#id)];
-    const submission = await this.#store.submission(jobId);
-    const tasks = submission === undefined ? await findTasks(id, await attend()) : [];
+    const tasks = submission === undefined ? await findTasks(id, await subscribe()) : [];
     if (submission?.is_batch ?? isBatch(jobId, tasks)) {
       const videos = submission === undefined
-        ? await batchVideos(jobId, await attend(), output)
+        ? await batchVideos(jobId, await subscribe(), output)
         : submittedVideos(submission, output);
       return videos.filter((video) => id === jobId || id === video.id)
         .map(({ id, name, place, entry }) => ({

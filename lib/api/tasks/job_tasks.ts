@@ -4,9 +4,10 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { type ProgressWatcher } from "../../client/job/event.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
-import type { RoomPresence } from "../../keeper/core/presence.ts";
-import { type KeptTask, validResults } from "../../keeper/core/task_decision.ts";
+import { holdersOf, sourcesOf } from "../../keeper/core/run_sources.ts";
+import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
   isFinished,
   newestRun,
@@ -19,18 +20,14 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { parentJobId, type Run } from "../../protocol/job/task.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
+import { shownOwner } from "../../protocol/name/peer_name.ts";
 import { adoptOldJob, importOldCopy, isOldJob } from "../compat/old_jobs.ts";
-import type { JobContext, Observer } from "../connection/job_context.ts";
+import type { JobContext } from "../connection/job_context.ts";
+import { activeRuns } from "../view/active_runs.ts";
 
 /** The longest that a command delays its end to tell a keeper about failures. */
 const FAILURE_REPORT_MS = 10 * SECOND_MS;
-
-/** A worker that can replay a run and serve its files. */
-export interface RunSource {
-  readonly run: Run;
-  readonly worker: PeerId;
-}
 
 /** Where a task's log and files are now. */
 export interface RunPlace {
@@ -47,7 +44,7 @@ export interface RunPlace {
  * @param drives Whether this process restarts their tasks if no worker does.
  * @throws {Failure} If the room is unreachable.
  */
-export async function attendJobs(
+export async function subscribeToJobs(
   ids: readonly JobId[],
   context: JobContext,
   { drives = false } = {},
@@ -58,7 +55,7 @@ export async function attendJobs(
     throw new UsageError(`${model} is a published model, not a job. Run \`sleap-rtc models\`.`);
   }
   for (const id of jobIds) await importOldCopy(id, context);
-  await context.keeper.attend(jobIds, { drives });
+  await context.keeper.subscribe(jobIds, { drives });
 }
 
 /** Returns the known tasks of a job, or the one task that `id` names. */
@@ -68,17 +65,30 @@ export function knownTasks(id: JobId, keeper: LocalKeeper): KeptTask[] {
 }
 
 /**
- * Returns the tasks of an attended job. It has none while it is in the queue without a keeper.
+ * Returns the tasks of a subscribed job. It has none while it is in the queue without a keeper.
  *
  * @throws {Failure} If no worker of this room has the job, or it is someone else's.
  */
 export async function findTasks(
   id: JobId,
   context: JobContext,
-  watch?: Observer["watch"],
+  watch?: ProgressWatcher,
 ): Promise<KeptTask[]> {
-  if (knownTasks(id, context.keeper).length === 0) await adoptOldJob(id, context, watch);
-  return knownTasks(id, context.keeper);
+  const { keeper } = context;
+  if (knownTasks(id, keeper).length > 0) return knownTasks(id, keeper);
+  await adoptOldJob(id, context, watch).catch((cause: unknown) => {
+    const { peerId: client_id, membership: { pass } } = keeper.session;
+    const other = pass && activeRuns(keeper.list, { client_id, pass })
+      .find(({ jobId, isOurs }) => !isOurs && parentJobId(jobId) === parentJobId(id));
+    if (!(cause instanceof Failure) || !other?.owner) throw cause;
+    // The workers' refusals add nothing, and would be printed if they were kept as the cause.
+    const owner = shownOwner(other.owner);
+    throw new Failure(
+      cause.kind,
+      `${id} belongs to someone else (${owner}). Ask them, or the room's owner.`,
+    );
+  });
+  return knownTasks(id, keeper);
 }
 
 /** Returns whether these are the tasks of a whole batch. */
@@ -104,17 +114,6 @@ export function taskIds(tasks: readonly Task[]): JobId[] {
 /** Returns the tasks that are queued or running. */
 export function unfinished<One extends Task>(tasks: readonly One[]): One[] {
   return tasks.filter((task) => !isFinished(taskState(task)));
-}
-
-/** Returns the live workers that have the task's authoritative run, best first. */
-export function sourcesOf(task: Task, { scheduler }: LocalKeeper): RunSource[] {
-  const state = taskState(task);
-  const runs = state === "succeeded"
-    ? validResults(task, scheduler.dependenciesOf(task))
-    : task.record.runs.slice(-1).filter(() => state !== "queued");
-  return runs.flatMap((run) =>
-    holdersOf(run, scheduler.presence).map((worker) => ({ run, worker }))
-  );
 }
 
 /**
@@ -173,19 +172,4 @@ export async function awaitFailureReports(
   for (const { info } of keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed")) {
     while (isUnreported(info.id) && systemClock.now() < limit) await keeper.next(signal);
   }
-}
-
-/** Returns the error for a job that has no run to download or stop yet. */
-export function stillQueued(id: JobId): Failure {
-  return new Failure(
-    "no_worker",
-    `${id} is still queued. Run \`sleap-rtc why ${id}\` to see why it is waiting.`,
-  );
-}
-
-/** A pool serves the runs of the workers that it has started, after they have left. */
-function holdersOf({ worker, copies }: Run, presence: RoomPresence): PeerId[] {
-  const holders = [worker, ...copies];
-  return [...new Set([...holders, ...holders.flatMap((one) => presence.poolOf(one) ?? [])])]
-    .filter((one) => presence.isAlive(one));
 }

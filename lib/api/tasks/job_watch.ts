@@ -7,7 +7,7 @@ import { pause } from "../../os/pause.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { JobView } from "../view/task_view.ts";
-import { attendListed, type JobQuery, listedJobs, listJobs } from "./job_listing.ts";
+import { type JobQuery, listedJobs, listJobs, subscribeToListed } from "./job_listing.ts";
 
 /** Interval between lists. */
 const POLL_EVERY_MS = SECOND_MS;
@@ -34,7 +34,7 @@ export async function* watchedJobs(
     try {
       const workers = livingWorkers(await keeper.look());
       if (workers !== asked.workers || systemClock.now() - asked.at >= ASK_EVERY_MS) {
-        await attendListed(context, query);
+        await subscribeToListed(context, query);
         asked = { workers, at: systemClock.now() };
       }
       if (isStale) tell("The list is up to date again");

@@ -3,7 +3,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { RequestFacts } from "../../client/job/provenance.ts";
+import type { RequestInfo } from "../../client/job/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -22,7 +22,7 @@ const LISTING_MS = 10 * SECOND_MS;
 export async function findJobModels(
   id: JobId,
   context: JobContext,
-  given?: RequestFacts,
+  given?: RequestInfo,
 ): Promise<JobModel[]> {
   const tasks = knownTasks(id, context.keeper);
   const info = tasks[0]?.info;
@@ -34,14 +34,14 @@ export async function findJobModels(
 }
 
 /**
- * Returns the models that an attended job lacks.
+ * Returns the models that a subscribed job lacks.
  *
  * @param isStopped Set if its worker has just confirmed a stop, which the record may not say yet.
  */
 export async function findMissingModels(
   id: JobId,
   context: JobContext,
-  facts?: RequestFacts,
+  facts?: RequestInfo,
   { isStopped = false } = {},
 ): Promise<MissingModels | undefined> {
   const tasks = knownTasks(id, context.keeper);

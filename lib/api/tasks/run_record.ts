@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { NO_PROGRESS } from "../../client/core/job_state.ts";
 import type { JobRecord } from "../../client/job/job_records.ts";
-import { type RequestFacts, requestFactsSchema } from "../../client/job/provenance.ts";
+import { requestFactsSchema, type RequestInfo } from "../../client/job/provenance.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
@@ -56,7 +56,7 @@ export async function notedFacts(
   id: JobId,
   { keeper, options: { log } }: JobContext,
   signal: AbortSignal,
-): Promise<RequestFacts | undefined> {
+): Promise<RequestInfo | undefined> {
   const holder = keeper.scheduler.get(id)?.record.holders
     .find(({ worker }) => keeper.scheduler.presence.keepsTasks(worker));
   if (holder === undefined) return undefined;

@@ -1,11 +1,13 @@
 /** Lists the runs that the room state shows to every member: those on a worker, and those in the queue. */
 
 import { queueStatusOf } from "../../client/job/queue_status.ts";
+import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { ownerOf } from "../../protocol/worker/queue_message.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
-import { ownership, type TaskView } from "./task_view.ts";
+import { trainingName } from "./job_names.ts";
+import { type JobView, ownership, type TaskView } from "./task_view.ts";
 
 /** Returns the runs that hold a slot, then the queue in its order. */
 export function activeRuns(list: WorkerList, self: JobParty): TaskView[] {
@@ -37,4 +39,19 @@ export function activeRuns(list: WorkerList, self: JobParty): TaskView[] {
       queueStatus: queueStatusOf(list, request.job_id, request.needs),
     }));
   return [...held, ...queued];
+}
+
+/** Adds what workers report about a job's tasks: their epochs, and the names of other people's. */
+export function withProgress(
+  job: JobView,
+  summaryOf: (task: TaskView) => ProgressSummary | undefined,
+): JobView {
+  const tasks = job.tasks.map((task) => {
+    const { run_name, curve } = summaryOf(task) ?? {};
+    const epochs = curve?.at(-1)?.epoch ?? task.epochs;
+    return { ...task, runName: task.runName ?? run_name, epochs };
+  });
+  const { runName: name, epochs } = tasks.find(({ runName }) => runName) ?? job;
+  if (job.counts === undefined) return { ...job, tasks, runName: name, epochs };
+  return { ...job, tasks, runName: job.runName ?? (name && trainingName(name)) };
 }

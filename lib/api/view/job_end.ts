@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import type { BatchVideoView } from "./batch_event.ts";
+import type { BatchVideoView } from "./job_event.ts";
 import type { MissingModels } from "./job_models.ts";
 
 /** The results of all tasks of a job, as those of one run. */
@@ -20,6 +20,10 @@ export interface BatchQuality {
   readonly rows: readonly VideoQuality[];
   /** Where it is saved. Absent if no video was measured, or if it cannot be written. */
   readonly file: string | undefined;
+  /** Its copy at the top of a nested study. */
+  readonly studyFile?: string | undefined;
+  /** A sentence on how to get better tracks. */
+  readonly advice?: string | undefined;
 }
 
 /** The end of a job that has usable results, or of any batch. */

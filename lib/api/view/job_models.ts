@@ -1,9 +1,8 @@
 /** Names the models that a training makes, and finds those that a finished one lacks. */
 
-import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { RequestFacts } from "../../client/job/provenance.ts";
+import { modelTypes, type RequestInfo } from "../../client/job/provenance.ts";
 import { type Task, taskState } from "../../keeper/core/task_record.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 
@@ -23,18 +22,11 @@ export interface MissingModels {
   readonly command: string;
 }
 
-const typesSchema = z.array(z.string()).catch([]);
-
-/** Returns the model types that a training was submitted with, in order. */
-export function modelTypes(facts: RequestFacts | undefined): string[] {
-  return typesSchema.parse(facts?.options["model_types"]);
-}
-
 /** Returns the models of a job, or of one of its tasks. A job without parts needs its `facts`. */
 export function jobModels(
   id: JobId,
   tasks: readonly Task[],
-  facts: RequestFacts | undefined,
+  facts: RequestInfo | undefined,
 ): JobModel[] {
   const epochsMax = (index: number) => facts?.model_epochs_max?.[index] ?? undefined;
   if (tasks[0]?.info.part === undefined) {

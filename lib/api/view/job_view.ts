@@ -27,6 +27,7 @@ import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { activeRuns } from "./active_runs.ts";
 import { jobModels, missingModels } from "./job_models.ts";
+import { predictionTitle, videoTitle } from "./job_names.ts";
 import type { Submission } from "./submission_record.ts";
 import { isActive, type JobView, ownership, type TaskView } from "./task_view.ts";
 
@@ -64,7 +65,7 @@ export function jobViews(sources: ViewSources): JobView[] {
   const room = {
     workers,
     served: new Set(sources.tasks.filter(isServed).map(({ info }) => info.id)),
-    attended: new Set(active.flatMap((run) => run.detail === "away" ? [] : parentJobId(run.jobId))),
+    present: new Set(active.flatMap((run) => run.detail === "away" ? [] : parentJobId(run.jobId))),
     queueStatus: queueStatuses(sources.list),
   };
   for (const task of sources.tasks) {
@@ -83,12 +84,16 @@ export function jobViews(sources: ViewSources): JobView[] {
         jobId: jobOfRunId(view.jobId),
         runId: view.jobId,
       }));
-      const job = jobOfRunId(first.jobId) === jobId
+      const isSingle = jobOfRunId(first.jobId) === jobId;
+      const job = isSingle
         ? { ...first, tasks: own }
         : summaryView({ ...first, jobId }, own, rejected, tasks);
+      const infos = tasks.map(({ info }) => info);
+      const paths = submission?.tasks.map((task) => task.package);
+      const title = predictionTitle(infos, paths, !isSingle && infos[0]?.part === undefined);
       const models = jobModels(jobId, tasks, submission?.tasks[0]?.request_facts);
       const missing = missingModels(jobId, tasks, models, sources.partialResults(jobId));
-      return [{ ...job, models, ...(missing && { missing }) }];
+      return [{ ...job, title, model: infos[0]?.model_name, models, ...(missing && { missing }) }];
     })
     .toSorted((a, b) =>
       rankOf(a) - rankOf(b) || (a.position ?? Infinity) - (b.position ?? Infinity) ||
@@ -96,12 +101,12 @@ export function jobViews(sources: ViewSources): JobView[] {
     );
 }
 
-interface RoomFacts {
+interface RoomInfo {
   readonly workers: ReadonlyMap<PeerId, WorkerView>;
   /** The dependencies whose results are on a living worker. */
   readonly served: ReadonlySet<JobId>;
   /** The jobs that have a task on a worker, or a client in the queue. */
-  readonly attended: ReadonlySet<JobId>;
+  readonly present: ReadonlySet<JobId>;
   readonly queueStatus: ReturnType<typeof queueStatuses>;
 }
 
@@ -109,7 +114,7 @@ interface RoomFacts {
 function taskView(
   task: Task,
   seen: TaskView | undefined,
-  room: RoomFacts,
+  room: RoomInfo,
   sources: ViewSources,
 ): TaskView {
   const { info, record } = task;
@@ -133,6 +138,8 @@ function taskView(
     position: live?.position,
     ...ownership(info.owner, sources.self),
     runName: info.run_name,
+    title: info.kind === "track" && !info.part ? videoTitle(info.name) : undefined,
+    model: info.model_name,
     startedAtMs: isQueued ? info.submitted_at_ms : run?.at_ms ?? info.submitted_at_ms,
     epochs: seen?.epochs,
     queueStatus: live?.queueStatus ??
@@ -162,7 +169,7 @@ function currentState(
   task: Task,
   runId: JobId,
   seen: TaskView | undefined,
-  { workers, attended }: RoomFacts,
+  { workers, present }: RoomInfo,
 ): Pick<TaskView, "state" | "detail"> {
   const state = taskState(task);
   const run = newestRun(task.record);
@@ -176,7 +183,7 @@ function currentState(
     const isKept = keepersOf(task).some((worker) => workers.get(worker)?.alive);
     return {
       state,
-      detail: isKept || attended.has(parentJobId(task.info.id)) ? undefined : "away",
+      detail: isKept || present.has(parentJobId(task.info.id)) ? undefined : "away",
     };
   }
   // Only a worker that keeps tasks reports the end of a run that nobody follows.
@@ -235,7 +242,6 @@ function summaryView(
   const { isOurs, isFromElsewhere, owner, person, runName, kind } =
     tasks.find((task) => task.owner) ?? first;
   const { part, count } = records[0]?.info ?? {};
-  const folderName = part ? undefined : batchFolderName(tasks);
   const failure = part && state === "failed" && tasks.find((task) => task.failure)?.failure;
   const trouble = waiting.find((task) => task.trouble !== undefined)?.trouble;
   const waitsFor = [...new Set(queued.flatMap((task) => task.waitsFor ?? []))]
@@ -249,7 +255,6 @@ function summaryView(
     isOurs,
     owner,
     runName: part?.job_name ?? runName,
-    ...(folderName !== undefined && { folderName }),
     startedAtMs: submittedAtMs ?? next?.startedAtMs,
     epochs: undefined,
     queueStatus: next?.queueStatus,
@@ -276,15 +281,4 @@ function rankOf({ state, detail }: TaskView): number {
   if (state === "running") return 0;
   if (detail === "reserved") return 1;
   return state === "queued" ? 2 : 3;
-}
-
-/** Without `--run-name`, each task is named after its video. The batch is named after their folder. */
-function batchFolderName(tasks: readonly TaskView[]): string | undefined {
-  if (new Set(tasks.flatMap(({ runName }) => runName ?? [])).size < 2) return undefined;
-  const [first = [], ...others] = tasks.flatMap(({ input }) =>
-    input === undefined ? [] : [input.split(/[/\\]/).slice(0, -1)]
-  );
-  const differsAt = first.findIndex((name, at) => others.some((folders) => folders[at] !== name));
-  const name = (differsAt < 0 ? first : first.slice(0, differsAt)).at(-1);
-  return name === undefined || /^(\.{0,2}|[A-Z]:)$/i.test(name) ? undefined : name;
 }

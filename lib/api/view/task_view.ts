@@ -50,6 +50,10 @@ export interface TaskView {
   /** The person that its GPU time is counted for. */
   readonly person?: string;
   readonly runName: string | undefined;
+  /** The name that people see in place of `runName`: a video's path, or a batch's folder. */
+  readonly title?: string | undefined;
+  /** The name of the model that it predicts with. */
+  readonly model?: string | undefined;
   /** When it started or was queued, in ms since 1970. Unknown for other people's running jobs. */
   readonly startedAtMs: number | undefined;
   /** The finished epochs, as far as this computer has followed them. */
@@ -85,8 +89,6 @@ export interface TaskCounts extends StateCounts {
 
 /** One job: the summary of its tasks, and each of them. */
 export interface JobView extends TaskView {
-  /** The name that people see for a batch without `--run-name`. Programs get `runName`. */
-  readonly folderName?: string;
   readonly tasks: readonly TaskView[];
   /** Absent if the job is its only task. */
   readonly counts?: TaskCounts;
@@ -111,6 +113,17 @@ export type StateLabel = typeof STATE_LABELS[ViewState] | NonNullable<TaskView["
 /** Returns the word for a task's state. */
 export function stateLabel({ state, detail }: Pick<TaskView, "state" | "detail">): StateLabel {
   return detail ?? STATE_LABELS[state];
+}
+
+/** Returns a batch's task counts, such as `3/5 done, 2 failed`. */
+export function countsText(
+  { total, succeeded, ...counts }: TaskCounts,
+  states: readonly (keyof typeof counts)[] = ["running", "queued", "failed", "cancelled"],
+): string {
+  return [
+    ...total === undefined ? [] : [`${succeeded}/${total} done`],
+    ...states.filter((state) => counts[state] > 0).map((state) => `${counts[state]} ${state}`),
+  ].join(", ");
 }
 
 /** Returns whether a task or job is queued or running. */

@@ -6,34 +6,37 @@
  * 1. Only `VideoHistory` decides whether a video is submitted. What is in memory only saves asking.
  * 2. It is asked while the folder of the video's results is locked, and the lock is held until the
  *    batch has ended. A second watch waits, and then finds the predictions or the task.
+ * 3. Every batch has the model that the watch began with. If it changes or is gone, the watch ends.
+ * 4. Every call that a scan or a decision makes to a share is asynchronous, and has a deadline.
  */
 
 import { dirname, join, relative, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
-import { infoIfPresent } from "../../os/folder_content.ts";
+import { withinOr } from "../../os/deadline.ts";
 import { HangGuard } from "../../os/hang_guard.ts";
 import { pause } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
-import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
+import { commonFolder, isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { RoomConnection, type RoomOptions } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { followJob, type FollowOptions } from "../follow/following.ts";
-import { readFolderContents } from "../requests/folder_contents.ts";
-import type { BatchPlan } from "../requests/job_plan.ts";
 import { resultStems } from "../requests/result_stems.ts";
 import { prepareBatch } from "../submit/prepared_plan.ts";
 import { submitAndFollow } from "../submit/submission.ts";
 import { FATAL_FOR_BATCH, JobSubmitter } from "../submit/submitter.ts";
-import { attendJobs } from "../tasks/job_tasks.ts";
-import { advanceVideo, type BatchEvent, type BatchVideoView } from "../view/batch_event.ts";
+import { subscribeToJobs } from "../tasks/job_tasks.ts";
+import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { BatchQuality, JobEnd } from "../view/job_end.ts";
 import { VideoArrivals } from "./core/video_arrivals.ts";
-import { VideoHistory } from "./video_history.ts";
+import { FolderScanner } from "./folder_scanner.ts";
+import { SavedRecordings } from "./saved_recordings.ts";
+import { type ModelLoss, VideoHistory } from "./video_history.ts";
+import { LostModel, nextBatchPlan, SHARE_MS, type WatchPlan } from "./watch_plan.ts";
 
 /** Batches at one time. Further videos wait and form a larger one. Higher: more connections. */
 const BATCHES_MAX = 4;
@@ -41,8 +44,8 @@ const BATCHES_MAX = 4;
 const LOCKS_MAX = 100;
 const LOCK_NAME = ".sleap-rtc-watch.lock";
 const SCAN_MS_MAX = 10 * SECOND_MS;
-/** How long a share may take to answer before it counts as away. */
-const SHARE_MS = 30 * SECOND_MS;
+/** How long the end waits for batches, which a hung share may hold up. */
+const END_MS = 10 * SECOND_MS;
 /** Messages that are remembered, so that retries do not repeat them. */
 const SAID_MAX = 10_000;
 
@@ -64,86 +67,76 @@ export interface FolderWatchOptions {
 
 /** Watches the folders that are the `files` of a plan. */
 export class FolderWatch {
-  readonly #plan: BatchPlan;
+  #plan: WatchPlan;
   readonly #room: RoomOptions;
   readonly #options: FolderWatchOptions;
   readonly #ended = new AbortController();
   readonly #arrivals: VideoArrivals;
   readonly #guard = new HangGuard(SHARE_MS);
-  readonly #batches = new Map<Promise<void>, readonly string[]>();
+  readonly #batches = new Map<Promise<void>, readonly PlacedVideo[]>();
   readonly #locks = new Map<string, Disposable>();
-  readonly #away = new Set<string>();
+  readonly #scanners: readonly FolderScanner[];
+  readonly #saved = new SavedRecordings();
+  /** For each video, the first task that has failed because the workers lacked the model. */
+  readonly #repeated = new Map<string, JobId>();
   /** The last message about each subject. */
   readonly #said = new Map<string, string>();
 
-  constructor(plan: BatchPlan, room: RoomOptions, options: FolderWatchOptions) {
+  constructor(plan: WatchPlan, room: RoomOptions, options: FolderWatchOptions) {
     this.#plan = plan;
     this.#room = { ...room, signal: AbortSignal.any([room.signal, this.#ended.signal]) };
     this.#options = options;
     this.#arrivals = new VideoArrivals(options.settleMs);
+    this.#scanners = plan.files.map((folder) =>
+      new FolderScanner(folder, {
+        recursive: plan.description.recursive,
+        guard: this.#guard,
+        tell: (subject, note) => this.#note(subject, note),
+      })
+    );
   }
 
   /**
    * @throws {Failure} If the room no longer admits this member.
+   * @throws {UsageError} If the model's files change, or the model is gone.
    * @throws The signal's reason, when it is aborted. Submitted videos keep running.
    */
   async run(): Promise<never> {
     const { signal } = this.#room;
+    const aborted = new Promise<never>((_, reject) =>
+      signal.addEventListener("abort", () => reject(signal.reason), { once: true })
+    );
     try {
-      for (;;) {
-        const startedAt = systemClock.now();
-        this.#arrivals.see(await this.#scan(), systemClock.now());
-        const scanMs = systemClock.now() - startedAt;
-        await this.#startBatches().catch((error: unknown) => this.#retryAfter(error));
-        this.#unlockIdleFolders();
-        // A large tree is scanned for at most a tenth of the time.
-        await pause(
-          Math.max(Math.min(this.#options.settleMs / 2, SCAN_MS_MAX), 9 * scanMs),
-          signal,
-        );
-        signal.throwIfAborted();
-      }
+      return await Promise.race([this.#loop(), aborted]);
     } finally {
       this.#ended.abort(new Error("The watch has ended"));
-      await Promise.all(this.#batches.keys());
+      await withinOr(Promise.all(this.#batches.keys()), END_MS, []);
       this.#unlockIdleFolders();
     }
   }
 
-  /** Returns the version of each video that is visible and not empty. */
-  async #scan(): Promise<Map<string, string>> {
-    const { files: folders, description: { recursive } } = this.#plan;
-    const versions = new Map<string, string>();
-    for (const folder of folders) {
-      try {
-        // Listing is synchronous, so a share that hangs must be noticed first.
-        await this.#guard.run(folder, () => Deno.stat(folder));
-        const { top, below, unreadable, isComplete } = readFolderContents(folder, recursive);
-        for (const file of [top, ...recursive ? below : []].flatMap(({ videos }) => videos)) {
-          const info = await this.#guard.run(folder, () => infoIfPresent(file))
-            .catch((error: unknown) => this.#skip(file, error));
-          if (info?.size) versions.set(resolve(file), `${info.size} ${info.mtime?.getTime()}`);
-        }
-        if (this.#away.delete(folder)) this.#note(folder, `${folder} can be read again.`);
-        if (!recursive) continue;
-        for (const path of unreadable) {
-          this.#note(path, `Cannot read ${path}, and will keep trying.`);
-        }
-        if (!isComplete) this.#note("size", `${folder} has too many subfolders to watch them all.`);
-      } catch (error) {
-        this.#away.add(folder);
-        this.#note(folder, `Waiting for ${folder}: ${errorMessage(error)}`);
-      }
+  async #loop(): Promise<never> {
+    const { signal } = this.#room;
+    for (;;) {
+      signal.throwIfAborted();
+      const startedAt = systemClock.now();
+      const found = await Promise.all(this.#scanners.map((scanner) => scanner.scan()));
+      this.#arrivals.see(new Map(found.flat()), systemClock.now());
+      await this.#startBatches(startedAt).catch((error: unknown) => this.#retryAfter(error));
+      this.#unlockIdleFolders();
+      // A large tree is scanned for at most a tenth of the time.
+      const restMs = 9 * Math.max(...this.#scanners.map(({ workMs }) => workMs));
+      await pause(Math.max(Math.min(this.#options.settleMs / 2, SCAN_MS_MAX), restMs), signal);
     }
-    return versions;
   }
 
-  async #startBatches(): Promise<void> {
+  /** @param seenAt When the last scan began. Nothing is known about the files since then. */
+  async #startBatches(seenAt: Instant): Promise<void> {
     if (this.#batches.size >= BATCHES_MAX) return;
     const busy = this.#busyFiles();
     const busyStems = new Set([...busy].map((file) => this.#stemOf(file).toLowerCase()));
     const files: string[] = [];
-    for (const file of this.#arrivals.due(systemClock.now())) {
+    for (const file of this.#arrivals.due(seenAt)) {
       // `a.avi` waits for `a.mp4`, whose record then shows that the short name is taken.
       const stem = this.#stemOf(file).toLowerCase();
       if (files.length === TASKS_MAX || busyStems.has(stem) || !await this.#lock(file)) continue;
@@ -151,31 +144,50 @@ export class FolderWatch {
       files.push(file);
     }
     if (files.length === 0) return;
-    const history = await VideoHistory.read(this.#room, (note) => this.#note(note, note));
+    const history = await VideoHistory.read(this.#room, {
+      saved: this.#saved,
+      stemOf: (file) => this.#stemOf(file),
+      isWatched: (file) => this.#plan.files.some((folder) => isWithin(resolve(folder), file)),
+      tell: (note) => this.#note(note, note),
+    });
     const fresh: BatchVideo[] = [];
     const earlier: (PlacedVideo & { readonly taskId: JobId })[] = [];
     for (const file of files) {
       this.#room.signal.throwIfAborted();
       try {
-        const need = await history.needOf(file, this.#stemOf(file));
-        if (need.type === "follow") earlier.push({ file, ...need });
-        else if (need.type === "submit") {
-          const { size: bytes } = await Deno.stat(file);
-          const video = { file, subfolder: this.#subfolderOf(file), bytes, place: need.place };
-          fresh.push({ ...video, found: undefined, earlier: undefined });
-        } else {
-          this.#arrivals.finish(file);
-          if (need.note !== undefined) this.#note(`need ${file}`, need.note);
+        const need = await this.#guard.run(
+          `The share of ${dirname(file)}`,
+          () => history.needOf(file),
+        );
+        if (need.type === "follow") {
+          // A renamed video may still be in the batch of its old name.
+          const stems = [...earlier, ...[...this.#batches.values()].flat()].map(({ place }) =>
+            place.stem
+          );
+          if (!stems.includes(need.place.stem)) earlier.push({ file, ...need });
+          continue;
         }
+        if (need.note !== undefined) this.#note(`need ${file}`, need.note);
+        if (need.type === "nothing") {
+          this.#arrivals.finish(file);
+          continue;
+        }
+        const { place, bytes, modelLoss } = need;
+        if (modelLoss !== undefined) this.#allowRepeat(file, modelLoss);
+        const subfolder = this.#subfolderOf(file);
+        fresh.push({ file, subfolder, bytes, place, found: undefined, earlier: undefined });
       } catch (error) {
-        this.#skip(file, error);
+        if (error instanceof LostModel) throw error;
+        this.#note(file, `Cannot read ${file} yet: ${errorMessage(error)}`);
+        this.#arrivals.postpone(file, systemClock.now());
       }
     }
+    this.#room.signal.throwIfAborted();
     const [first] = earlier;
     if (first !== undefined) {
       this.#start(earlier, async (connection, following) => {
         const [context, taskIds] = [await connection.open(), earlier.map(({ taskId }) => taskId)];
-        await attendJobs(taskIds, context, { drives: true });
+        await subscribeToJobs(taskIds, context, { drives: true });
         const reattachMs = this.#plan.description.reattach * SECOND_MS;
         return await followJob(parentJobId(first.taskId), context, {
           ...following,
@@ -186,11 +198,17 @@ export class FolderWatch {
     }
     if (fresh.length === 0) return;
     this.#start(fresh, async (connection, following) => {
-      // The size and the model of each batch would fill the log.
-      const plan = { ...this.#plan, context: { ...this.#plan.context, tell() {} } };
+      const plan = this.#plan = await nextBatchPlan(this.#plan, connection, this.#guard);
       await using prepared = await prepareBatch(plan, fresh, connection);
       return await submitAndFollow(new JobSubmitter(prepared), connection, following);
     });
+  }
+
+  /** A video gets one more task after the workers lacked the model. A second such failure ends the watch. */
+  #allowRepeat(file: string, { taskId, reason }: ModelLoss): void {
+    const first = this.#repeated.get(file) ?? taskId;
+    if (first !== taskId) throw new LostModel(`The workers cannot track ${file}. ${reason}`);
+    this.#repeated.set(file, taskId);
   }
 
   /** However a batch ends, its videos are looked up again later. */
@@ -198,48 +216,37 @@ export class FolderWatch {
     videos: readonly PlacedVideo[],
     work: (connection: RoomConnection, following: FollowOptions) => Promise<JobEnd>,
   ): void {
-    const files = videos.map(({ file }) => file);
+    const wanted = new Set(videos.map(({ place }) => place.predictions));
     const batch = (async () => {
       await using connection = new RoomConnection(this.#room);
       const end = await work(connection, {
         appendsQuality: true,
-        watch() {},
-        watchBatch: this.#batchReporter(new Set(videos.map(({ place }) => place.predictions))),
+        watch: (event) => this.#report(event, wanted),
         persistsUntilMs: Infinity,
-        onNote: (note) => this.#note("room", note),
       });
       const quality = end.type === "videos" ? end.quality : undefined;
       if (quality !== undefined) this.#options.report({ type: "quality", quality });
     })().catch((error: unknown) => this.#retryAfter(error)).finally(() => {
       this.#batches.delete(batch);
-      for (const file of files) this.#arrivals.postpone(file, systemClock.now());
+      for (const { file } of videos) this.#arrivals.postpone(file, systemClock.now());
     });
-    this.#batches.set(batch, files);
+    this.#batches.set(batch, videos);
   }
 
   /** @param wanted The predictions to report on. An earlier job also lists what it has rejected. */
-  #batchReporter(wanted: ReadonlySet<string>): (event: BatchEvent) => void {
+  #report({ task: video, event }: ObservedEvent, wanted: ReadonlySet<string>): void {
     const { report } = this.#options;
-    const videos: BatchVideoView[] = [];
-    return (event) => {
-      if (event.type === "videos") return void videos.splice(event.from, Infinity, ...event.videos);
-      if (event.type === "note") return this.#note(event.note, event.note);
-      if (event.type === "submitted") {
-        this.#said.delete("room");
-        const names = videos.flatMap(({ name, state }) => state === "failed" ? [] : name);
-        return report({ ...event, videos: names });
-      }
-      const before = videos[event.video];
-      if (before === undefined || !wanted.has(before.predictions)) return;
-      const video = videos[event.video] = advanceVideo(before, event);
-      if (event.type === "paused") this.#note("room", `${event.reason}. Waiting for one.`);
-      if (event.type === "predicted") report({ type: "predicted", video });
-      if (event.type !== "failed") return;
-      if (isRoomFault(event.error)) this.#retryAfter(event.error);
-      else if (this.#isNews(video.name, errorMessage(event.error))) {
-        report({ type: "failed", video });
-      }
-    };
+    if (event.type === "note") return this.#note(video ? event.note : "room", event.note);
+    if (event.type === "submitted") {
+      this.#said.delete("room");
+      return report(event);
+    }
+    if (video === undefined || !wanted.has(video.predictions)) return;
+    if (event.type === "paused") this.#note("room", `${event.reason}. Waiting for one.`);
+    if (event.type === "predicted") report({ type: "predicted", video });
+    if (event.type !== "failed") return;
+    if (isRoomFault(event.error)) this.#retryAfter(event.error);
+    else if (this.#isNews(video.name, errorMessage(event.error))) report({ type: "failed", video });
   }
 
   /** Returns whether this watch has the lock of the folder for the file's results. */
@@ -248,17 +255,18 @@ export class FolderWatch {
     if (this.#locks.has(folder)) return true;
     if (this.#locks.size >= LOCKS_MAX) return false;
     try {
-      await this.#guard.run(folder, () => Deno.mkdir(folder, { recursive: true }));
-      const lock = await tryLockFile(join(folder, LOCK_NAME), {
-        // Colleagues who may write to the folder may watch it too.
-        open: (path, options) => Deno.open(path, { ...options, mode: 0o666 }),
+      // A lock that comes after the deadline is kept too, so that it is released like any other.
+      await this.#guard.run(folder, async () => {
+        await Deno.mkdir(folder, { recursive: true });
+        const lock = await tryLockFile(join(folder, LOCK_NAME), {
+          // Colleagues who may write to the folder may watch it too.
+          open: (path, options) => Deno.open(path, { ...options, mode: 0o666 }),
+        });
+        if (lock !== undefined) this.#locks.set(folder, lock);
       });
-      if (lock !== undefined) this.#locks.set(folder, lock);
-      else {this.#note(
-          `lock ${folder}`,
-          `Another watch is saving to ${folder}. Taking turns with it.`,
-        );}
-      return lock !== undefined;
+      if (this.#locks.has(folder)) return true;
+      this.#note(`lock ${folder}`, `Another watch is saving to ${folder}. Taking turns with it.`);
+      return false;
     } catch (error) {
       this.#note(`lock ${folder}`, `Cannot save to ${folder} yet: ${errorMessage(error)}`);
       this.#arrivals.postpone(file, systemClock.now());
@@ -274,7 +282,7 @@ export class FolderWatch {
   }
 
   #busyFiles(): Set<string> {
-    return new Set([...this.#batches.values()].flat());
+    return new Set([...this.#batches.values()].flat().map(({ file }) => file));
   }
 
   /** Depends on no other video, so that it stays the same as they come and go. */
@@ -291,14 +299,10 @@ export class FolderWatch {
     return withSlashes(root === undefined ? dirname(file) : relative(root, dirname(file)));
   }
 
-  #skip(file: string, error: unknown): undefined {
-    this.#note(file, `Cannot read ${file} yet: ${errorMessage(error)}`);
-    this.#arrivals.postpone(file, systemClock.now());
-  }
-
   #retryAfter(error: unknown): void {
     if (this.#room.signal.aborted) return;
-    if (error instanceof Failure && error.kind === "room_refused") this.#ended.abort(error);
+    const isRefused = error instanceof Failure && error.kind === "room_refused";
+    if (isRefused || error instanceof LostModel) this.#ended.abort(error);
     else this.#note("room", `Will keep trying: ${errorMessage(error)}`);
   }
 

@@ -4,15 +4,14 @@
  *
  * A task is in the journal before any worker hears of it. A video without one there has therefore
  * never run, and a video with one is not submitted again, whether or not the room can be asked.
+ *
+ * A recording is identified by its content. Its results are never replaced: another recording under
+ * the same name gets a name with its time, and a renamed one keeps the results of its old name.
  */
 
-import { extname } from "node:path";
+import { dirname, extname, join, win32 } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import {
-  provenancePathOf,
-  readProvenance,
-  type RequestFacts,
-} from "../../client/job/provenance.ts";
+import { MINUTE_MS } from "../../base/time.ts";
 import {
   failureReason,
   isClosedTask,
@@ -20,74 +19,222 @@ import {
   taskState,
 } from "../../keeper/core/task_record.ts";
 import { TaskStore } from "../../keeper/task_store.ts";
+import { modifiedMs, pathKind } from "../../os/folder_content.ts";
+import { lacksDependency } from "../../protocol/compat/sentences.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
 import { LocalStore } from "../connection/local_store.ts";
+import { hasUnfinishedDownload } from "../follow/unfinished_download.ts";
 import { VideoPlace } from "../requests/video_place.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
+import { type Recording, recordingBehind, type SavedRecordings } from "./saved_recordings.ts";
 
-/** What a video needs. */
+/** What follows the usual stem in the results of a later recording under the same name. */
+const TIME_TAG = /^\.\d{6}_\d{6}(-\d+)?$/;
+
+/** A task that never ran, because the workers lacked its model. */
+export interface ModelLoss {
+  readonly taskId: JobId;
+  readonly reason: string;
+}
+
+/** What a video needs. A `note` says why it has no predictions, or why they have another name. */
 export type VideoNeed =
-  | { readonly type: "submit"; readonly place: VideoPlace }
+  | {
+    readonly type: "submit";
+    readonly place: VideoPlace;
+    readonly bytes: number;
+    readonly note?: string;
+    readonly modelLoss?: ModelLoss;
+  }
   | { readonly type: "follow"; readonly place: VideoPlace; readonly taskId: JobId }
-  /** `note` says why it has no predictions, or why they may be wrong. */
   | { readonly type: "nothing"; readonly note?: string };
+
+/** The watch that asks. */
+export interface HistoryOptions {
+  readonly saved: SavedRecordings;
+  /** Returns the usual prefix of a video's results. */
+  stemOf(file: string): string;
+  isWatched(file: string): boolean;
+  /** Receives a note about each unreadable record. */
+  tell(note: string): void;
+}
+
+/** What was done under one name of results. */
+interface Attempt {
+  readonly place: VideoPlace;
+  /** Absent if there is no record, as for predictions that another program has made. */
+  readonly recording: Recording | undefined;
+  readonly task: Task | undefined;
+  /** `tracked` includes predictions that were moved away. */
+  readonly state: "none" | "pending" | "tracked" | "failed" | "cancelled";
+}
+
+type Records = Pick<RoomOptions, "jobsFolder" | "log"> & {
+  readonly room: Pick<RoomOptions["room"], "roomId">;
+};
 
 /** This computer's records at one moment. */
 export class VideoHistory {
   /** The last task for each stem of results. */
   readonly #entries: ReadonlyMap<string | undefined, SubmittedTask>;
+  readonly #byFile: ReadonlyMap<string, readonly SubmittedTask[]>;
+  readonly #bySize: ReadonlyMap<number | undefined, readonly SubmittedTask[]>;
+  readonly #savedIn = new Map<string, ReadonlyMap<number | undefined, readonly string[]>>();
   readonly #journals: TaskStore;
+  readonly #store: LocalStore;
   readonly #tasks = new Map<JobId, Task>();
+  readonly #options: HistoryOptions;
 
-  private constructor(entries: readonly SubmittedTask[], { jobsFolder, log }: RoomOptions) {
+  private constructor(
+    entries: readonly SubmittedTask[],
+    records: Records,
+    options: HistoryOptions,
+  ) {
     this.#entries = new Map(entries.map((entry) => [entry.stem, entry]));
-    this.#journals = new TaskStore(jobsFolder, log);
+    this.#byFile = Map.groupBy(this.#entries.values(), (entry) => entry.package);
+    this.#bySize = Map.groupBy(this.#entries.values(), (entry) => recordingOf(entry)?.bytes);
+    this.#journals = new TaskStore(records.jobsFolder, records.log);
+    this.#store = new LocalStore(records.jobsFolder);
+    this.#options = options;
   }
 
-  /** @param tell Receives a note about each unreadable record. */
-  static async read(options: RoomOptions, tell: (note: string) => void): Promise<VideoHistory> {
-    const submissions = await new LocalStore(options.jobsFolder).submissions(tell);
+  static async read(records: Records, options: HistoryOptions): Promise<VideoHistory> {
+    const submissions = await new LocalStore(records.jobsFolder).submissions(options.tell);
     const entries = submissions.toReversed()
-      .filter(({ room_id }) => room_id === options.room.roomId)
+      .filter(({ room_id }) => room_id === records.room.roomId)
       .flatMap(({ tasks }) => tasks.filter(({ error }) => error === undefined));
-    return new VideoHistory(entries, options);
+    return new VideoHistory(entries, records, options);
+  }
+
+  /** @throws {Error} If the video or its results cannot be read. */
+  async needOf(file: string): Promise<VideoNeed> {
+    const { size: bytes, mtime } = await Deno.stat(file);
+    if (bytes === 0) return { type: "nothing", note: `Skipping ${file} while it is empty.` };
+    const usual = await this.#attemptAt(await this.#placeOf(file));
+    const isOwn = (stem: string) =>
+      stem.startsWith(usual.place.stem) && TIME_TAG.test(stem.slice(usual.place.stem.length));
+    // An earlier recording under this name is delivered first, even if it has been overwritten.
+    const own = (this.#byFile.get(file) ?? []).flatMap(({ stem = "" }) => isOwn(stem) ? stem : []);
+    for (const stem of [usual.place.stem, ...own]) {
+      const attempt = await this.#attemptAt(new VideoPlace(stem));
+      if (attempt.state === "pending") return this.#needAfter(attempt, file, bytes);
+    }
+    if (usual.state === "tracked" && usual.recording === undefined) {
+      return await unrecordedNeed(file, mtime, usual.place);
+    }
+    if (usual.state !== "none" && !await hasChanged(file, usual.recording)) {
+      return this.#needAfter(usual, file, bytes);
+    }
+    for (const stem of await this.#stemsOfSize(bytes, dirname(usual.place.stem))) {
+      const attempt = await this.#attemptAt(new VideoPlace(stem));
+      const { place, recording, state } = attempt;
+      if (recording === undefined || state === "none") continue;
+      if (isOwn(stem)) {
+        if (!await hasChanged(file, recording)) return this.#needAfter(attempt, file, bytes);
+      } else if (state !== "failed" && await this.#isRenamed(recording, stem, file, mtime)) {
+        if (state === "pending") return this.#needAfter(attempt, file, bytes);
+        const outcome = state === "tracked"
+          ? `Its predictions were saved as ${place.predictions}.`
+          : "Its task was cancelled.";
+        const note = `Skipping ${file}, which was submitted as ${recording.path}. ${outcome}`;
+        return { type: "nothing", note };
+      }
+    }
+    if (usual.state !== "tracked") return { type: "submit", place: usual.place, bytes };
+    const place = await this.#freePlace(`${usual.place.stem}.${timeTag(mtime ?? new Date())}`);
+    const note = `${file} has changed since it was tracked. Its new predictions will be ` +
+      `${place.predictions}, and the earlier ones are kept. If the recording had only paused, those ` +
+      "lack its end: raise --settle.";
+    return { type: "submit", place, bytes, note };
+  }
+
+  /** Returns what is left to do after an attempt on this recording. */
+  #needAfter({ place, task, state }: Attempt, file: string, bytes: number): VideoNeed {
+    if (task === undefined || state === "tracked") return { type: "nothing" };
+    const taskId = task.info.id;
+    if (state === "pending") return { type: "follow", place, taskId };
+    const reason = failureReason(task);
+    if (state === "failed" && lacksDependency(task.record.failure)) {
+      return { type: "submit", place, bytes, modelLoss: { taskId, reason } };
+    }
+    const what = state === "failed" ? `has failed (${reason})` : "was cancelled";
+    // A rerun knows only the usual name of the results.
+    const retry = place.stem === this.#options.stemOf(file)
+      ? `run \`sleap-rtc rerun ${parentJobId(taskId)} --failed\``
+      : "copy it to another name";
+    return { type: "nothing", note: `Skipping ${file}, which ${what}. To try again, ${retry}.` };
+  }
+
+  async #attemptAt(place: VideoPlace): Promise<Attempt> {
+    const entry = this.#entries.get(place.stem);
+    const task = entry && this.#taskOf(entry.id);
+    const isFilled = await place.isFilled();
+    const submitted = { place, task, recording: entry && recordingOf(entry) };
+    if (task !== undefined && hasUnfinishedDownload(task, place, this.#journals)) {
+      return { ...submitted, state: "pending" };
+    }
+    if (isFilled) {
+      const recording = await recordingBehind(place) ?? submitted.recording;
+      const lacksRow = task !== undefined && this.#store.isUnassessed(task.info.id) &&
+        await place.maker() === task.info.id;
+      return { place, task, recording, state: lacksRow ? "pending" : "tracked" };
+    }
+    if (task === undefined) return { ...submitted, state: "none" };
+    const state = taskState(task);
+    if (state === "failed" || state === "cancelled") return { ...submitted, state };
+    return { ...submitted, state: isClosedTask(task) ? "tracked" : "pending" };
+  }
+
+  /** Returns the stems of the results that were submitted, or saved in `folder`, for that size. */
+  async #stemsOfSize(bytes: number, folder: string): Promise<Set<string>> {
+    const saved = this.#savedIn.get(folder) ?? await this.#options.saved.stemsBySize(folder);
+    this.#savedIn.set(folder, saved);
+    const submitted = (this.#bySize.get(bytes) ?? []).flatMap(({ stem }) => stem ?? []);
+    return new Set([...submitted, ...saved.get(bytes) ?? []]);
   }
 
   /**
-   * @param stem The usual prefix of its results.
-   * @throws {Error} If the video or its results cannot be read.
+   * A rename keeps the file's time, and leaves no original. A copy is a video of its own, and so is
+   * one whose results belong to another folder or `--output`.
    */
-  async needOf(file: string, stem: string): Promise<VideoNeed> {
-    const place = await this.#placeOf(file, stem);
-    if (await place.isFilled()) {
-      if (!await hasChanged(file, await requestBehind(place))) return { type: "nothing" };
-      const note = `${file} has changed since it was tracked. To track it again, move ` +
-        `${place.predictions} away and restart the watch.`;
-      return { type: "nothing", note };
+  async #isRenamed(
+    old: Recording,
+    stem: string,
+    file: string,
+    time: Date | null,
+  ): Promise<boolean> {
+    const { isWatched, stemOf } = this.#options;
+    const { path, modified, fingerprint } = old;
+    if (time?.toISOString() !== modified) return false;
+    const isHere = dirname(stem) === dirname(stemOf(file)) ||
+      isWatched(path) && dirname(stem) === dirname(stemOf(path));
+    if (!isHere || await fingerprintFile(file) !== fingerprint) return false;
+    // The folder may have moved, or have another path on the computer that made the record.
+    const originals = isWatched(path) ? [path] : [path, join(dirname(file), win32.basename(path))];
+    for (const original of originals.filter((original) => original !== file)) {
+      if (await pathKind(original) === "file" && !await hasChanged(original, old)) return false;
     }
-    const entry = this.#entries.get(place.stem);
-    const task = entry && this.#taskOf(entry.id);
-    if (entry === undefined || task === undefined) return { type: "submit", place };
-    const hasFailed = taskState(task) === "failed";
-    if (!hasFailed && !isClosedTask(task)) return { type: "follow", place, taskId: entry.id };
-    // A recording that has paused for longer than the settling time was submitted too early.
-    if (await hasChanged(file, entry.request_facts)) return { type: "submit", place };
-    if (!hasFailed) return { type: "nothing" };
-    const note = `Skipping ${file}, which has failed (${failureReason(task)}). To try again, run ` +
-      `\`sleap-rtc rerun ${parentJobId(entry.id)} --failed\`.`;
-    return { type: "nothing", note };
+    return true;
   }
 
   /** Keeps `a.avi` from the results of `a.mp4`. Unlike in a batch, the first keeps its short name. */
-  async #placeOf(file: string, stem: string): Promise<VideoPlace> {
+  async #placeOf(file: string): Promise<VideoPlace> {
+    const stem = this.#options.stemOf(file);
     const [short, long] = [new VideoPlace(stem), new VideoPlace(stem + extname(file))];
     if (this.#entries.has(long.stem) || await long.isFilled()) return long;
-    const owner = this.#entries.get(stem)?.package ??
-      (await requestBehind(short))?.inputs.files[0]?.path;
+    const owner = this.#entries.get(stem)?.package ?? (await recordingBehind(short))?.path;
     const isOther = owner !== undefined && extname(owner) !== extname(file);
     return isOther ? long : short;
+  }
+
+  /** Two recordings have one time if they were copied with their times, or on a coarse clock. */
+  async #freePlace(stem: string): Promise<VideoPlace> {
+    for (let number = 1;; number++) {
+      const place = new VideoPlace(number === 1 ? stem : `${stem}-${number}`);
+      if ((await this.#attemptAt(place)).state === "none") return place;
+    }
   }
 
   #taskOf(id: JobId): Task | undefined {
@@ -97,13 +244,31 @@ export class VideoHistory {
   }
 }
 
-async function requestBehind({ predictions }: VideoPlace): Promise<RequestFacts | undefined> {
-  return (await readProvenance(provenancePathOf(predictions)))?.request;
+/** Returns a local time in the form of SLEAP's run names: `261228_235120`. */
+function timeTag(time: Date): string {
+  const local = new Date(time.getTime() - time.getTimezoneOffset() * MINUTE_MS);
+  return local.toISOString().slice(2, 19).replace(/[-:]/g, "").replace("T", "_");
+}
+
+/** Predictions without a record are kept and trusted, but those older than the video are doubtful. */
+async function unrecordedNeed(
+  file: string,
+  time: Date | null,
+  place: VideoPlace,
+): Promise<VideoNeed> {
+  const { predictions } = place;
+  if (Number(time) <= (await modifiedMs(predictions) ?? Infinity)) return { type: "nothing" };
+  const note = `Skipping ${file}, although it is newer than ${predictions}. To track it, move ` +
+    "those predictions away and restart the watch.";
+  return { type: "nothing", note };
+}
+
+function recordingOf({ request_facts }: SubmittedTask): Recording | undefined {
+  return request_facts?.inputs.files[0];
 }
 
 /** Reads a video only if its time differs, so that a restart does not sample a whole archive. */
-async function hasChanged(file: string, request: RequestFacts | undefined): Promise<boolean> {
-  const [recorded] = request?.inputs.files ?? [];
+async function hasChanged(file: string, recorded: Recording | undefined): Promise<boolean> {
   if (recorded === undefined) return false;
   const { size, mtime } = await Deno.stat(file);
   if (size !== recorded.bytes) return true;

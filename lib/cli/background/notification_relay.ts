@@ -1,7 +1,7 @@
 /**
  * Sends notifications for the background process, which has no permission to run programs. The
  * relay is a child process that never talks to workers. It starts a notifier for each finished
- * ticket, with the folder and environment of the command that created the ticket.
+ * download, with the folder and environment of the command that detached the job.
  */
 
 import { spawn } from "node:child_process";
@@ -17,11 +17,11 @@ import { PLATFORM } from "../../os/platform/platform.ts";
 import { selfCommand } from "../../os/self_command.ts";
 import { type JobNotification, notificationSchema } from "../../os/webhook.ts";
 import type { Io } from "../terminal/io.ts";
-import { logIo } from "../ticket/job_log.ts";
-import type { Ticket, Tickets } from "../ticket/ticket.ts";
+import { logIo } from "../unattended/job_log.ts";
+import type { PendingDownload, PendingDownloads } from "../../downloader/pending_downloads.ts";
 import { isCommand, notifierEnvironment, ORPHANED } from "../unattended/notification.ts";
 
-/** A ticket's name and outcome. `null` announces a clean shutdown of the background process. */
+/** A download's name and outcome. `null` announces a clean shutdown of the background process. */
 const requestSchema = z.tuple([z.string(), notificationSchema]).nullable();
 
 /** The background process's end of the relay. */
@@ -30,7 +30,7 @@ export class NotificationRelay implements AsyncDisposable {
   readonly #waiting = new Map<string, (isSent: boolean) => void>();
   readonly #ended: Promise<boolean>;
 
-  constructor({ home }: Tickets) {
+  constructor({ home }: PendingDownloads) {
     const { executable, leading } = selfCommand();
     const args = [...leading, "background", "--relay", home];
     // Windows would otherwise open a window for the child, and kill it together with this process.
@@ -42,7 +42,7 @@ export class NotificationRelay implements AsyncDisposable {
     this.#ended = child.status.then(() => false);
   }
 
-  /** Notifies a ticket's targets. Returns false if the relay has died. */
+  /** Notifies a download's targets. Returns false if the relay has died. */
   async send(name: string, notification: JobNotification): Promise<boolean> {
     const sent = new Promise<boolean>((resolve) => this.#waiting.set(name, resolve));
     const isSent = await this.#write([name, notification]) &&
@@ -63,29 +63,35 @@ export class NotificationRelay implements AsyncDisposable {
 }
 
 /** The child's end: answers requests on standard input until the background process is gone. */
-export async function relayNotifications(tickets: Tickets, io: Io): Promise<void> {
+export async function relayNotifications(downloads: PendingDownloads, io: Io): Promise<void> {
   const sending = new Map<string, Promise<void>>();
   for await (const line of linesOf(Deno.stdin.readable)) {
     const request = requestSchema.parse(JSON.parse(line));
     if (request === null) return;
     const [name, notification] = request;
-    const sent = tickets.read(name).then(async (ticket) => {
-      if (ticket !== undefined) await notify(ticket, notification, io);
+    const sent = downloads.read(name).then(async (download) => {
+      if (download !== undefined) await notify(download, notification, io);
       // Removed by the relay, so that killing the background process now cannot cause a second
       // notification.
-      await tickets.remove(name);
+      await downloads.remove(name);
       io.out(name);
     });
     sending.set(name, sent.catch((error: unknown) => io.err(errorMessage(error))));
   }
-  const orphans = [...await tickets.all()].filter(([name]) => !sending.has(name));
+  const orphans = [...await downloads.all()].filter(([name]) => !sending.has(name));
   await Promise.all([
     ...sending.values(),
-    ...orphans.map(([, ticket]) => notify(ticket, { ...ORPHANED, job_id: ticket.job_id }, io)),
+    ...orphans.map(([, download]) =>
+      notify(download, { ...ORPHANED, job_id: download.job_id }, io)
+    ),
   ]);
 }
 
-async function notify({ notify, log }: Ticket, outcome: JobNotification, io: Io): Promise<void> {
+async function notify(
+  { notify, log }: PendingDownload,
+  outcome: JobNotification,
+  io: Io,
+): Promise<void> {
   if (notify === undefined) return;
   const { err } = logIo(log.path, io);
   const hasFolder = existsSync(notify.folder);

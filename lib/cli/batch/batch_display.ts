@@ -1,6 +1,6 @@
 /** Formats a batch's progress as live lines for a terminal or plain lines for a file. */
 
-import type { VideoEvent } from "../../api/view/batch_event.ts";
+import type { VideoEvent } from "../../api/view/job_event.ts";
 import type { PeerId } from "../../base/id.ts";
 import { bar, count, formatEta, formatFrameRate } from "../../base/text/amount.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
@@ -31,18 +31,14 @@ export function liveBatchLines(view: BatchProgress, screen: LiveScreen, now: Ins
 }
 
 /** Returns the log lines for `event`. `after` is the progress with the event applied. */
-export function plainBatchLines(event: VideoEvent, after: BatchProgress): string[] {
-  const video = after.videos[event.video];
-  if (video === undefined) return [];
-  const name = cleanText(video.name);
+export function plainBatchLines(event: VideoEvent, video: string, after: BatchProgress): string[] {
+  const name = cleanText(video);
   switch (event.type) {
-    case "job": {
+    case "waiting": {
       // Waiting is only worth reporting while no video is running.
       const isIdle = after.videos.every(({ job }) => job.training === undefined);
-      if (event.event.type !== "waiting" || !isIdle) return [];
-      const { queueStatus } = event.event;
-      if (queueStatus.turnAt !== undefined) return [];
-      return [`Waiting for a free worker: ${waitingText(queueStatus)}`];
+      if (!isIdle || event.queueStatus.turnAt !== undefined) return [];
+      return [`Waiting for a free worker: ${waitingText(event.queueStatus)}`];
     }
     case "predicted": {
       const finished = after.videos.filter(({ state }) => state === "succeeded").length;
@@ -56,7 +52,7 @@ export function plainBatchLines(event: VideoEvent, after: BatchProgress): string
     case "failed":
       return [`${name} has failed`];
     default:
-      return event satisfies never;
+      return [];
   }
 }
 
@@ -92,7 +88,7 @@ function progressText(job: JobProgress, worker: PeerId | undefined, now: Instant
   if (job.lostForMs !== undefined) return "connection lost, reconnecting";
   if (job.download !== undefined) return transferText(job.download, BAR_COLUMNS, NOTHING_FETCHED);
   if (job.tracking !== undefined) return framesText(job, job.tracking, BAR_COLUMNS, now);
-  if (job.training !== undefined) return "predicting";
+  if (job.training !== undefined) return job.resultStage?.name ?? "predicting";
   if (job.waiting !== undefined) return waitingText(job.waiting);
   if (job.upload !== undefined) return transferText(job.upload, BAR_COLUMNS, NOTHING_SENT);
   return worker === undefined ? "looking for a worker" : "connecting";

@@ -1,17 +1,15 @@
 /** Converts batch events to `--json` objects, each of which names its video. */
 
-import type { BatchVideoView, VideoEvent } from "../../api/view/batch_event.ts";
+import type { BatchVideoView, Note, VideoEvent } from "../../api/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { foundFacts, foundWarnings } from "../../sleap/labels/prediction_summary.ts";
 import { jsonEvent } from "../view/event_json.ts";
 
 export function batchEventJson(
-  event: VideoEvent,
+  event: Exclude<VideoEvent, Note>,
   video: BatchVideoView,
 ): Readonly<Record<string, unknown>> {
   switch (event.type) {
-    case "job":
-      return { ...jsonEvent(event.event), video: video.name };
     case "predicted":
       return predictedJson(video);
     case "again":
@@ -26,7 +24,7 @@ export function batchEventJson(
         reason: errorMessage(event.error),
       };
     default:
-      return event satisfies never;
+      return { ...jsonEvent(event), video: video.name };
   }
 }
 

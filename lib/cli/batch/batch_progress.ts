@@ -1,6 +1,11 @@
 /** Reduces batch events to the state that a display needs. The caller supplies the time. */
 
-import { advanceVideo, type BatchVideoView, type VideoEvent } from "../../api/view/batch_event.ts";
+import {
+  type BatchVideoView,
+  isProgress,
+  type ObservedEvent,
+  type VideoEvent,
+} from "../../api/view/job_event.ts";
 import { share } from "../../base/text/amount.ts";
 import type { Instant } from "../../base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS, type JobProgress } from "../view/job_progress.ts";
@@ -32,15 +37,17 @@ export function withVideos(
   return { ...batch, videos, startedShare: from === 0 ? shareDone(videos) : batch.startedShare };
 }
 
-/** Returns the batch with `event` applied. */
-export function advanceBatch(batch: BatchProgress, event: VideoEvent, now: Instant): BatchProgress {
-  const video = batch.videos[event.video];
-  if (video === undefined) return batch;
-  const job = event.type === "job" ? advance(video.job, event.event, now) : EMPTY_JOB_PROGRESS;
-  return {
-    ...batch,
-    videos: batch.videos.with(event.video, { ...advanceVideo(video, event), job }),
-  };
+/** Returns the batch with an event of one video applied. */
+export function advanceBatch(
+  batch: BatchProgress,
+  { index, ...video }: NonNullable<ObservedEvent["task"]>,
+  event: VideoEvent,
+  now: Instant,
+): BatchProgress {
+  const before = batch.videos[index]?.job;
+  if (before === undefined) return batch;
+  const job = isProgress(event) ? advance(before, event, now) : EMPTY_JOB_PROGRESS;
+  return { ...batch, videos: batch.videos.with(index, { ...video, job }) };
 }
 
 /** Returns the finished fraction of the batch, weighted by file size as a proxy for length. */

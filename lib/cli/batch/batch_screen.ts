@@ -1,6 +1,6 @@
 /** Prints a batch's progress as a live display, plain lines or JSON, to suit the output. */
 
-import type { BatchEvent, VideoEvent } from "../../api/view/batch_event.ts";
+import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Clock } from "../../base/time.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
@@ -44,8 +44,8 @@ export class BatchScreen {
     return this.#view.videos;
   }
 
-  watch(event: BatchEvent): void {
-    const { clock, json } = this.#options;
+  watch({ task, event }: ObservedEvent): void {
+    const { clock, json, verbose } = this.#options;
     if (event.type === "submitted") return this.#printSubmitted(event.jobId);
     if (event.type === "videos") {
       this.#view = withVideos(this.#view, event.from, event.videos);
@@ -54,19 +54,19 @@ export class BatchScreen {
       }
       return;
     }
-    if (event.type === "note") return this.#note(this.videos[event.video]?.name ?? "", event.note);
-    this.#view = advanceBatch(this.#view, event, clock.now());
-    const video = this.#view.videos[event.video];
-    if (video === undefined) return;
-    if (json) return this.#io.out(jsonText(batchEventJson(event, video)));
-    if (event.type === "job" && event.event.type === "output") {
-      const { text, isOfWorker } = event.event;
-      if (isOfWorker || isNotice(text)) return this.#note(video.name, text);
+    if (task === undefined) return;
+    if (event.type === "note") return this.#note(task.name, event.note);
+    this.#view = advanceBatch(this.#view, task, event, clock.now());
+    if (json) return this.#io.out(jsonText(batchEventJson(event, task)));
+    const lines = plainBatchLines(event, task.name, this.#view);
+    if (event.type === "output") {
+      const { text, isOfWorker } = event;
+      if (isOfWorker || isNotice(text)) return this.#note(task.name, text);
+      if (verbose && text.trim() !== "") lines.push(`${cleanText(task.name)}: ${cleanText(text)}`);
     }
-    const lines = [...this.#trackerLines(event, video), ...plainBatchLines(event, this.#view)];
     if (this.#area === undefined) return lines.forEach((line) => this.#io.out(line));
     // The live area and the summary already show normal progress.
-    const isNotable = event.type !== "predicted" && event.type !== "job" || this.#options.verbose;
+    const isNotable = event.type !== "predicted" && !isProgress(event) || verbose;
     if (isNotable) lines.forEach((line) => this.#area?.print(line));
     this.#area.update();
   }
@@ -87,12 +87,5 @@ export class BatchScreen {
   /** Draws the final state. Call it before printing anything else. */
   close(): void {
     this.#area?.close();
-  }
-
-  #trackerLines(event: VideoEvent, { name }: VideoProgress): string[] {
-    const isShown = this.#options.verbose && event.type === "job" &&
-      event.event.type === "output" &&
-      event.event.text.trim() !== "";
-    return isShown ? [`${cleanText(name)}: ${cleanText(event.event.text)}`] : [];
   }
 }

@@ -1,13 +1,14 @@
 /** Summarizes a finished batch: the results for each video, the failures, and the next steps. */
 
 import { dirname } from "node:path";
-import type { BatchVideoView } from "../../api/view/batch_event.ts";
+import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { BatchQuality } from "../../api/view/job_end.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { missingExports } from "../../protocol/compat/sentences.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import {
   foundFacts,
@@ -16,7 +17,6 @@ import {
   joinCounts,
 } from "../../sleap/labels/prediction_summary.ts";
 import { isAnyMeasured, qualityFacts } from "../../sleap/quality/quality_table.ts";
-import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import type { Io } from "../terminal/io.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
@@ -66,10 +66,18 @@ export function printBatchSummary(videos: readonly BatchVideoView[], io: Io): vo
 }
 
 /** Names the flagged videos, or prints the `quality` event if any video was measured. */
-export function printBatchQuality({ rows, file }: BatchQuality, isJson: boolean, io: Io): void {
-  if (!isJson) qualityLines(rows, file).forEach((line) => io.err(line));
-  else if (isAnyMeasured(rows)) {
-    io.out(jsonText({ event: "quality", file: file ?? null, videos: rows.map(qualityFacts) }));
+export function printBatchQuality(
+  quality: BatchQuality,
+  isJson: boolean,
+  io: Pick<Io, "out" | "err">,
+): void {
+  const { rows, file, studyFile, advice } = quality;
+  if (!isJson) {
+    [...qualityLines(rows, studyFile ?? file), ...advice ? [advice] : []]
+      .forEach((line) => io.err(line));
+  } else if (isAnyMeasured(rows)) {
+    const files = { file: file ?? null, study_file: studyFile };
+    io.out(jsonText({ event: "quality", ...files, videos: rows.map(qualityFacts) }));
   }
 }
 
@@ -83,9 +91,7 @@ export function batchReport(videos: readonly BatchVideoView[], isJson: boolean):
   }
   const folders = new Set(videos.map(({ predictions }) => dirname(predictions)));
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
-  const lacking = videos.filter(({ warnings = [] }) =>
-    warnings.length > reductionsIn(warnings).length
-  );
+  const lacking = videos.filter(({ warnings = [] }) => missingExports(warnings).length > 0);
   const lacks = lacking.length === 0 ? "" : `. Some files are missing for ${namesOf(lacking)}.`;
   return `Done: ${count(videos.length, "video")}, ${
     foundText(found)

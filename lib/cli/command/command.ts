@@ -16,17 +16,33 @@ import {
 import type { Io } from "../terminal/io.ts";
 import { errorObject, printUsageErrorJson } from "./error_object.ts";
 import { type FailureReport, failureReportOf } from "./failure_report.ts";
-import { optionLines } from "./help_page.ts";
+import { COMMON_OPTIONS, optionLines } from "./help_page.ts";
 import { packArguments, unpackArguments } from "./long_line.ts";
-import { rewordParserError } from "./parser_error.ts";
 import { expandPathArguments } from "./path_arguments.ts";
 import { withRoomFlags } from "./room_hint.ts";
 
+/** Optique can only customize its built-in errors one option at a time. */
+const PARSER_ERROR_REWRITES: readonly (readonly [RegExp, string])[] = [
+  [/Expected a (\S+), but too few arguments\./, "Missing argument $1."],
+  [/Expected at least 1 values?, but got only 0\./, "A required argument is missing."],
+  [/Expected an? (?:argument|option), but got end of input\./, "A required argument is missing."],
+  [/Expected an argument, but got an option: (.*)\./, "Unknown option $1."],
+  [/Expected a valid integer, but got (.*)\./, "$1 is not a whole number."],
+  [/Expected a safe integer .*?, but got (\S+)\. .*/, "$1 has too many digits."],
+  [/Expected a valid number, but got (.*)\./, "$1 is not a number. Write it like 0.5."],
+  [
+    /Expected a value greater than or equal to (.*?), but got (.*)\./,
+    "$2 is too small. Use at least $1.",
+  ],
+  [
+    /Expected a value less than or equal to (.*?), but got (.*)\./,
+    "$2 is too large. Use at most $1.",
+  ],
+  [/Expected one of (.*?), but got (.*)\./, "$2 is not valid. The choices are $1."],
+];
+
 /** The declaration of a subcommand. */
 export interface CommandDefinition<T extends object> {
-  readonly name: string;
-  /** One-line summary. */
-  readonly purpose: string;
   /** Complete command lines. */
   readonly examples: readonly string[];
   /** Exit codes besides those that all commands share. */
@@ -37,17 +53,17 @@ export interface CommandDefinition<T extends object> {
 }
 
 export interface Command {
-  readonly name: string;
-  readonly purpose: string;
   readonly parser: Parser<"sync", object, unknown>;
   /** Parses the arguments after the subcommand's name, runs it, and returns the exit code. */
-  execute(args: readonly string[], io: Io): Promise<number>;
+  execute(args: readonly string[], io: Io, title: CommandTitle): Promise<number>;
 }
+
+export type CommandTitle = Pick<CommandEntry, "name" | "purpose">;
 
 /** A lazily loaded command. */
 export interface CommandEntry {
   readonly name: string;
-  /** One-line summary for the overview. It matches the command's own `purpose`. */
+  /** One-line summary for the overview and the command's help. */
   readonly purpose: string;
   /** Whether the overview omits it. */
   readonly isHidden: boolean;
@@ -60,21 +76,20 @@ const COMMON_EXITS: readonly ExitName[] = ["ok", "usage", "fault", "interrupted"
 const SECRET_FLAG = /^--(invite|token|secret)(=|$)/;
 /** Minimum width of help text. Any narrower and descriptions wrap after every word. */
 const HELP_COLUMNS_MIN = 60;
+const BRIEF_EXAMPLES = 3;
 /** Maximum number of options and values in a command line. A list of files counts as five. */
 const WORDS_MAX = 400;
 const PARSER_ERROR_LENGTH_MAX = 1_000;
 
 export function defineCommand<T extends object>(definition: CommandDefinition<T>): Command {
   return {
-    name: definition.name,
-    purpose: definition.purpose,
     parser: definition.parser,
-    execute: (args, io) => execute(definition, args, io),
+    execute: (args, io, title) => execute({ ...title, ...definition }, args, io),
   };
 }
 
 async function execute<T extends object>(
-  definition: CommandDefinition<T>,
+  definition: CommandTitle & CommandDefinition<T>,
   args: readonly string[],
   io: Io,
 ): Promise<number> {
@@ -100,7 +115,8 @@ async function execute<T extends object>(
     help: {
       option: { names: ["--help", "-h"] },
       onShow: (_exitCode, page) => {
-        for (const line of helpLines(definition, page, io)) io.out(line);
+        const isBrief = definition.name in COMMON_OPTIONS && !words.includes("--help");
+        for (const line of helpLines(definition, page, io, isBrief)) io.out(line);
         ended = EXIT.ok;
       },
     },
@@ -185,9 +201,10 @@ function shortUsage(usage: Usage): Usage {
 }
 
 function helpLines(
-  { name, purpose, parser, examples, exits }: Omit<CommandDefinition<object>, "run">,
+  { name, purpose, parser, examples, exits }: CommandTitle & Omit<CommandDefinition<object>, "run">,
   page: DocPage,
   { columns, isColored }: Io,
+  isBrief: boolean,
 ): string[] {
   const codes = [...new Set([...COMMON_EXITS, ...exits])]
     .sort((one, other) => EXIT[one] - EXIT[other])
@@ -195,12 +212,25 @@ function helpLines(
   return [
     purpose,
     `Usage: ${formatUsage(`sleap-rtc ${name}`, shortUsage(parser.usage))}`,
-    ...optionLines(name, page, { columns: Math.max(HELP_COLUMNS_MIN, columns), isColored }),
+    ...optionLines(name, page, {
+      columns: Math.max(HELP_COLUMNS_MIN, columns),
+      isColored,
+      isBrief,
+    }),
     "",
     "Examples:",
-    ...examples.map((example) => `  ${example}`),
+    ...examples.slice(0, isBrief ? BRIEF_EXAMPLES : undefined).map((example) => `  ${example}`),
     "",
-    "Exit codes:",
-    ...codes,
+    ...isBrief
+      ? [`Run \`sleap-rtc ${name} --help\` for all options and the exit codes.`]
+      : ["Exit codes:", ...codes],
   ];
+}
+
+/** Returns the error in plain English, or unchanged if it needs no rewording. */
+function rewordParserError(text: string): string {
+  // Optique has already wrapped the text to the terminal's width.
+  const line = text.replaceAll("\n", "");
+  const rewrite = PARSER_ERROR_REWRITES.find(([pattern]) => pattern.test(line));
+  return rewrite === undefined ? text : line.replace(...rewrite);
 }

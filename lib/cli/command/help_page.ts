@@ -30,11 +30,20 @@ export const COMMON_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 /** A longer option gets a line of its own, so that it does not narrow every description. */
 const TERM_COLUMNS_MAX = 24;
 
-/** Returns the sections of the help of the command `name`, each after an empty line. */
+interface HelpLayout {
+  readonly columns: number;
+  readonly isColored: boolean;
+  readonly isBrief: boolean;
+}
+
+/**
+ * Returns the sections of the help of the command `name`, each after an empty line. A brief help has
+ * only the arguments and the common options.
+ */
 export function optionLines(
   name: string,
   page: DocPage,
-  { columns, isColored }: { readonly columns: number; readonly isColored: boolean },
+  { columns, isColored, isBrief }: HelpLayout,
 ): string[] {
   const entries = page.sections.flatMap(({ entries }) => entries);
   const positional = entries.filter(({ term }) => term.type !== "option");
@@ -50,10 +59,9 @@ export function optionLines(
   const sections = [
     { title: "Arguments", entries: positional },
     { title: "Common options", entries: common },
-    ...others,
-    { title: "Help", entries: help },
+    ...isBrief ? [] : [...others, { title: "Help", entries: help }],
   ].filter(({ entries }) => entries.length > 0);
-  const lengths = entries.map((entry) => termOf(entry).length);
+  const lengths = sections.flatMap(({ entries }) => entries.map((entry) => termOf(entry).length));
   const width = Math.max(0, ...lengths.filter((length) => length <= TERM_COLUMNS_MAX));
   return sections.flatMap(({ title, entries }) => [
     "",
@@ -78,11 +86,16 @@ function entryLines(entry: DocEntry, width: number, columns: number): string[] {
   return [`  ${head}`, ...lines.map((line) => indent + line)].map((line) => line.trimEnd());
 }
 
+/** Joins an option's choices with commas. Optique would join them in the user's language. */
+export function listChoices(choices: Message): string {
+  return choices.flatMap((term) => term.type === "value" ? [term.value] : []).join(", ");
+}
+
 function describe({ description = [], choices, default: initial }: DocEntry): string {
   const plain = (message: Message) => formatMessage(message, { quotes: false });
   return [
     plain(description),
-    ...choices ? [`(choices: ${plain(choices)})`] : [],
+    ...choices ? [`(choices: ${listChoices(choices)})`] : [],
     ...initial ? [`(default: ${plain(initial)})`] : [],
   ].join(" ");
 }

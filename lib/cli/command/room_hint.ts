@@ -3,7 +3,7 @@
  * pasted. Settings and environment variables apply to them anyway.
  */
 
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { shellWord } from "../../os/shell_word.ts";
 import type { RoomFlags } from "../option/room_option.ts";
 import type { Writers } from "../terminal/io.ts";
 
@@ -33,12 +33,4 @@ export function withRoomFlags(text: string, given: object): string {
 /** Returns writers that apply {@linkcode withRoomFlags} to standard error. */
 export function roomHints({ out, err }: Writers, given: object): Writers {
   return { out, err: (line) => err(withRoomFlags(line, given)) };
-}
-
-/** Quotes `text` as one shell word, if needed. */
-export function shellWord(text: string): string {
-  const clean = cleanText(text);
-  const isWindows = Deno.build.os === "windows";
-  if ((isWindows ? /^[\w@+=:,./\\-]+$/ : /^[\w@+=:,./-]+$/).test(clean)) return clean;
-  return isWindows ? `"${clean}"` : `'${clean.replaceAll("'", `'\\''`)}'`;
 }

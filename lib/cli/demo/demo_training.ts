@@ -4,6 +4,7 @@ import { basename, join, resolve } from "node:path";
 import type { RoomOptions } from "../../api/connection/job_context.ts";
 import { Room } from "../../api/room.ts";
 import { resultOf } from "../../api/view/job_end.ts";
+import { onlyProgress } from "../../api/view/job_event.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { count, formatBytes } from "../../base/text/amount.ts";
@@ -73,7 +74,9 @@ export class DemoTraining {
     this.#parts.narrator.command(`sleap-rtc follow ${jobId}`);
     await using room = new Room(this.#options);
     const job = room.jobWithId(jobId);
-    const result = await this.#withScreen((watch) => job.follow({ watch }).then(resultOf));
+    const result = await this.#withScreen((watch) =>
+      job.follow({ watch: onlyProgress(watch) }).then(resultOf)
+    );
     this.#parts.narrator.passed("The job kept running without its client, and no output was lost");
     if (this.#rtc === undefined) throw new Error("The demo client did not connect to the worker");
     return { result, rtc: this.#rtc };

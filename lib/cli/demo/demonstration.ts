@@ -8,13 +8,34 @@ import { discoverWorkers } from "../../client/room/discovery.ts";
 import type { Discovery } from "../../client/room/session.ts";
 import { Lab, type LabWorker } from "../../demo/lab/lab.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
+import type { BackendName } from "../../net/link/lifecycle/link.ts";
 import { systemClock } from "../../os/clock.ts";
+import type { FileEntry } from "../../protocol/job/manifest.ts";
 import type { Io } from "../terminal/io.ts";
 import { workerLines } from "../view/worker_table.ts";
 import { DemoTraining } from "./demo_training.ts";
 import { Narrator } from "./narrator.ts";
-import type { DemoReport } from "./report.ts";
 import type { DemoRequest } from "./request.ts";
+
+/** The report of a successful demo. Times are in milliseconds. */
+interface DemoReport {
+  readonly ok: true;
+  /** From the last worker joining the room until the mesh is complete. */
+  readonly mesh_ms: number;
+  /** From the discovery request to the admin's response. */
+  readonly discovery_ms: number;
+  readonly job: {
+    readonly id: string;
+    readonly worker: string;
+    readonly epochs: number;
+    readonly first_loss: number;
+    readonly last_loss: number;
+    readonly files: readonly FileEntry[];
+  };
+  /** From killing the admin until both other workers follow the same new one. */
+  readonly reelection_ms: number;
+  readonly rtc: BackendName;
+}
 
 const WORKERS = [
   { name: "gpu-24gb", gpuMemoryMb: 24_000 },

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import type { ResultPlace } from "../../api/requests/result_place.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
+import { requireExports } from "../../api/view/export_failure.ts";
 import { resultOf } from "../../api/view/job_end.ts";
+import { onlyProgress } from "../../api/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { JobResult } from "../../client/job/following.ts";
@@ -20,12 +22,13 @@ import { placeOfResult } from "../../client/job/result_layout.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { JobEnding } from "../../protocol/job/run.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";
 import { printMissingVideos } from "../job/job_screens.ts";
-import { LossViewer } from "../sleap_call/loss_viewer.ts";
-import { PreviewFolder } from "../sleap_call/preview_folder.ts";
-import type { TrainerCall } from "../sleap_call/trainer_call.ts";
+import { LossViewer } from "../../drop_in/loss_viewer.ts";
+import { PreviewFolder } from "../../drop_in/preview_folder.ts";
+import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { plainLines } from "../view/job_display.ts";
@@ -115,7 +118,10 @@ export class RemoteTrainer {
       this.#show(event);
     };
     try {
-      await overwrite(resultOf(await room.newJob(plan).follow({ watch })), call);
+      const result = resultOf(await room.newJob(plan).follow({ watch: onlyProgress(watch) }));
+      const warnings = await readWarnings(result);
+      await overwrite(result, call);
+      requireExports(result.folder, warnings);
       return EXIT.ok;
     } catch (error) {
       printMissingVideos(error, false, this.io);

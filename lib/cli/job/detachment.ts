@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
+import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import type { JobMilestone, Writers } from "../terminal/io.ts";
 
@@ -57,7 +58,7 @@ export class Detachment {
     }
     if (this.#hasUploaded && !isFinal(error)) return printUploadKept(io);
     if (jobId === undefined || this.#state === "before") return;
-    if (hasFailed(error)) return printFailed(jobId, isJson, io);
+    if (hasFailed(error)) return printFailed(jobId, error, isJson, io);
     if (isFinal(error)) return;
     const standing = this.#state;
     if (standing === "waiting" && this.#isSubmitter) return printLeftQueue(jobId, isJson, io);
@@ -98,8 +99,9 @@ function printUploadKept(io: Writers): void {
 }
 
 /** The model may be complete even though a later stage failed, which saves training it again. */
-function printFailed(jobId: JobId, isJson: boolean, io: Writers): void {
+function printFailed(jobId: JobId, error: unknown, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "failed", job_id: jobId }));
+  if (error instanceof Failure && isStoppedWithoutResult(error)) return;
   io.err(`To download any files that the job wrote: sleap-rtc results ${jobId}`);
 }
 

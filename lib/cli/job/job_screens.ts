@@ -1,7 +1,7 @@
 /** Shows a job's events on one or more outputs, and prints advice if the command exits first. */
 
 import type { Observer } from "../../api/connection/job_context.ts";
-import type { BatchEvent } from "../../api/view/batch_event.ts";
+import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { RefusedByWorkers } from "../../client/job/refusal.ts";
@@ -37,7 +37,13 @@ export class JobScreens implements Observer {
     this.#batchId = detachment?.jobId;
   }
 
-  readonly watch = (event: SubmissionEvent): void => {
+  readonly watch = (given: ObservedEvent): void => {
+    const { task, event } = given;
+    if (task === undefined && isProgress(event)) this.#showJob(event);
+    else this.#showBatch(given);
+  };
+
+  #showJob(event: SubmissionEvent): void {
     const { json, verbose: isVerbose } = this.#flags;
     this.#job ??= this.#outputs.map((io) =>
       new JobScreen(io, { json, isVerbose, clock: performance })
@@ -46,9 +52,10 @@ export class JobScreens implements Observer {
     const milestone = this.#detachment?.milestone;
     if (milestone !== undefined) this.#outputs[0]?.reached?.(milestone);
     for (const screen of this.#job) screen.watch(event);
-  };
+  }
 
-  readonly watchBatch = (event: BatchEvent): void => {
+  #showBatch(given: ObservedEvent): void {
+    const { event } = given;
     this.#batch ??= this.#outputs.map((io) =>
       new BatchScreen(io, { ...this.#flags, clock: performance })
     );
@@ -57,8 +64,8 @@ export class JobScreens implements Observer {
       const standing = event.type === "submitted" ? "waiting" : "running";
       this.#outputs[0]?.reached?.({ standing, jobId: this.#batchId });
     }
-    for (const screen of this.#batch) screen.watch(event);
-  };
+    for (const screen of this.#batch) screen.watch(given);
+  }
 
   /** Whether the job has turned out to be a batch. */
   get isBatch(): boolean {

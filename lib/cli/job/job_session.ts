@@ -2,6 +2,7 @@
 
 import type { RoomOptions } from "../../api/connection/job_context.ts";
 import type { PlanSettings, Room } from "../../api/room.ts";
+import type { Config } from "../../settings/config.ts";
 import { linkSettings } from "../option/link_setting.ts";
 import { openLog } from "../option/log_option.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
@@ -25,7 +26,7 @@ export interface JobSessionFlags extends RoomFlags {
 export async function withJobs<T>(
   given: JobSessionFlags,
   io: Io,
-  work: (options: RoomOptions) => Promise<T>,
+  work: (options: RoomOptions, config: Config) => Promise<T>,
 ): Promise<T> {
   const { installationFolder, loadConfig, roomAccessOf } = await import(
     "../../settings/config.ts"
@@ -46,7 +47,7 @@ export async function withJobs<T>(
       jobsFolder: jobsFolderIn(home),
       log,
       signal: io.interruption(),
-    });
+    }, config);
   } finally {
     stop();
   }
@@ -56,12 +57,12 @@ export async function withJobs<T>(
 export function withRoom<T>(
   given: JobSessionFlags,
   io: Io,
-  work: (room: Room) => Promise<T>,
+  work: (room: Room, config: Config) => Promise<T>,
   settings?: PlanSettings,
 ): Promise<T> {
-  return withJobs(given, io, async (options) => {
+  return withJobs(given, io, async (options, config) => {
     const api = await import("../../api/room.ts");
     await using room = new api.Room(options, settings);
-    return await work(room);
+    return await work(room, config);
   });
 }

@@ -116,9 +116,12 @@ export function sendPlanned(
 ): Promise<number> {
   const { description } = plan;
   keepPermissionsFor(
-    plan.isBatch
-      ? plan.files
-      : [plan.job.packagePath, ...plan.job.sources ?? [], plan.place.outputFolder],
+    plan.isBatch ? plan.files : [
+      plan.job.packagePath,
+      ...plan.job.madeOf?.values() ?? [],
+      ...plan.job.sources ?? [],
+      plan.place.outputFolder,
+    ],
   );
   // Extracting frames needs Python, and happens only after the workers report that they lack the
   // videos.
@@ -153,18 +156,23 @@ export async function planContext(given: SubmissionFlags, io: Io): Promise<PlanC
   const mounted = { "worker.mounts": { value: mountsOf(mounts), from: "--mount" } };
   const settings = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
   const tell = (note: string) => io.err(cleanText(note));
+  const ask = <T>(question: (room: Room) => Promise<T>) =>
+    withRoom({ ...given, keepsRights: true }, io, question);
   return {
     maps: settings.get("maps")?.value ?? [],
+    ignoreFlags: settings.get("ignore_flags")?.value,
     mounts: await openMounts(settings),
     env: io.env,
     tell,
-    trainingModels: (jobId, runner) =>
-      withRoom({ ...given, keepsRights: true }, io, (room) => room.trainingModels(jobId, runner)),
+    trainingModels: (jobId, runner) => ask((room) => room.trainingModels(jobId, runner)),
     async chooseModels(names) {
       const { chooseModels } = await import("../../api/models/model_choice.ts");
-      const published = () =>
-        withRoom({ ...given, keepsRights: true }, io, (room) => room.publishedModels());
-      return await chooseModels(names, { local: await openLocalModels(io), tell }, published);
+      return await chooseModels(names, {
+        local: await openLocalModels(io),
+        publishedModels: () => ask((room) => room.publishedModels()),
+        trainingFault: (jobId) => ask((room) => room.trainingFault(jobId)),
+        tell,
+      });
     },
   };
 }

@@ -1,18 +1,27 @@
 /** Prints the summary, warnings and advice for downloaded results. Reads only local files. */
 
 import { dirname, join } from "node:path";
+import { type Study, studyOf, trackAdvice } from "../../api/requests/study.ts";
+import { SWEEP_TABLE } from "../../api/requests/sweep_table.ts";
+import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
+import { shellWord } from "../../os/shell_word.ts";
+import { failedExports } from "../../protocol/compat/sentences.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import { predictionsIn } from "../../sleap/labels/result_contents.ts";
+import {
+  predictionsIn,
+  readTrainings,
+  type TrainingRecord,
+} from "../../sleap/labels/result_contents.ts";
 import { isAnyMeasured } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { marksModelFolder } from "../../sleap/runner/result_files.ts";
-import { shellWord } from "../command/room_hint.ts";
+import { printBatchQuality } from "../batch/batch_summary.ts";
 import type { Io, Writers } from "../terminal/io.ts";
-import { jobReport, type Measured } from "../view/job_report.ts";
+import { jobReport, type Measured, trainingLine } from "../view/job_report.ts";
 import { metricsLines } from "../view/metrics_text.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { viewingHints } from "./sleap_label.ts";
@@ -21,6 +30,8 @@ import { viewingHints } from "./sleap_label.ts";
 export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
   /** Set if the training diverged. */
   readonly isDiverged?: true;
+  /** How its job was submitted, if that was on this computer. */
+  readonly description?: unknown;
 }
 
 /** Returns the last line for results. `found` counts their predictions. */
@@ -29,7 +40,11 @@ export type ResultsReport = (
   found: PredictionCount | undefined,
 ) => string;
 
-/** Prints the line from `report`, then any warnings and, without `--json`, metrics and advice. */
+/**
+ * Prints the line from `report`, then any warnings and, without `--json`, metrics and advice.
+ *
+ * @throws {Failure} If an export has failed. Programs take the line for a success, so it is left out.
+ */
 export async function printResults<Result extends LocalResults>(
   result: Result,
   report: (result: Result & Measured, found: PredictionCount | undefined) => string,
@@ -45,14 +60,24 @@ export async function printResults<Result extends LocalResults>(
     : foundWarnings(found).map((text) => cleanText(text));
   const warnings = [...await readWarnings(result), ...predictionWarnings];
   const measured = { ...metrics.length > 0 && { metrics }, ...warnings.length > 0 && { warnings } };
-  const quality = found === undefined ? [] : await resultQuality(result);
-  io.out(report({ ...result, ...measured, ...isAnyMeasured(quality) && { quality } }, found));
-  for (const warning of warnings) io.err(warning);
+  const pair = isJson ? [] : await pairTrainings(result, io);
+  const study = studyOf(result.description);
+  const quality = found === undefined ? [] : await resultQuality(result, study);
+  const failed = failedExports(warnings);
+  if (failed.length === 0) {
+    const facts = { ...measured, ...isAnyMeasured(quality) && { quality } };
+    io.out(report({ ...result, ...facts, isPair: pair.length > 0 }, found));
+  } else printBatchQuality({ rows: quality, file: undefined }, isJson, io);
+  for (const warning of warnings) if (!failed.includes(warning)) io.err(warning);
+  requireExports(result.folder, warnings);
   if (isJson) return;
+  const advice = found && trackAdvice(study, [found]);
   for (
     const line of [
+      ...pair.map(trainingLine),
       ...metricsLines(metrics),
       ...qualityLines(quality),
+      ...advice ? [advice] : [],
       ...adviceLines(result, found),
     ]
   ) {
@@ -92,13 +117,20 @@ async function countResultPredictions(
   }
 }
 
+/** The runs of a sweep have a table of their own. */
+async function pairTrainings(results: LocalResults, io: Writers): Promise<TrainingRecord[]> {
+  if (results.files.some(({ path }) => path.endsWith(SWEEP_TABLE))) return [];
+  const trainings = await readTrainings(results, (reason) => io.err(cleanText(reason)));
+  return trainings.length > 1 ? trainings : [];
+}
+
 /** The predictions of a training are not measured. */
-async function resultQuality(results: LocalResults): Promise<VideoQuality[]> {
+async function resultQuality(results: LocalResults, study: Study): Promise<VideoQuality[]> {
   if (results.files.some(({ path }) => marksModelFolder(path))) return [];
   const { downloadedQuality } = await import("../../sleap/quality/result_quality.ts");
   const { assessQuality } = await import("../../sleap/quality/quality_rules.ts");
   const found = await downloadedQuality(results);
-  return assessQuality([{ video: undefined, taskId: undefined, ...found }]);
+  return assessQuality([{ video: undefined, taskId: undefined, ...found }], study.ignoredFlags);
 }
 
 function adviceLines(results: LocalResults, found: PredictionCount | undefined): string[] {

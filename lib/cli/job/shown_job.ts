@@ -2,6 +2,7 @@
 
 import type { FollowOptions } from "../../api/follow/following.ts";
 import type { Job } from "../../api/job.ts";
+import { requireBatchExports } from "../../api/view/export_failure.ts";
 import type { JobEnd } from "../../api/view/job_end.ts";
 import type { JobId } from "../../base/id.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
@@ -22,7 +23,9 @@ import { type DisplayFlags, JobScreens } from "./job_screens.ts";
 import { doneReporter, printResults, type ResultsReport } from "./result_summary.ts";
 
 /** How a job is followed and reported. */
-export interface ShowOptions extends Omit<FollowOptions, "watch" | "watchBatch"> {
+export interface ShowOptions extends Omit<FollowOptions, "watch"> {
+  /** Receives the notes that are about no single video. */
+  readonly onNote?: (note: string) => void;
   readonly detachment?: Detachment;
   /** Formats the last line. The default suits a job that has just finished. */
   readonly report?: ResultsReport;
@@ -37,19 +40,20 @@ export interface ShowOptions extends Omit<FollowOptions, "watch" | "watchBatch">
  */
 export async function showJob(
   job: Job,
-  { detachment, report, isPrediction, ...options }: ShowOptions,
+  { detachment, report, isPrediction, onNote, ...options }: ShowOptions,
   given: DisplayFlags,
   io: Io,
 ): Promise<number> {
   const screens = new JobScreens([io], given, detachment);
   // One reader checks the results, and then counts their animals.
   await using reader = borrowResultReader();
-  const { watchBatch } = screens;
-  const watch: typeof screens.watch = (event) => {
-    if (isPrediction && event.type === "started") reader.labels.begin();
-    screens.watch(event);
+  const watch: typeof screens.watch = (given) => {
+    const { task, event } = given;
+    if (!task && event.type === "note") return onNote?.(event.note);
+    if (!task && event.type === "started" && isPrediction) reader.labels.begin();
+    screens.watch(given);
   };
-  const end = await job.follow({ ...options, watch, watchBatch }).finally(() => screens.close())
+  const end = await job.follow({ ...options, watch }).finally(() => screens.close())
     .catch((error: unknown) => {
       screens.printError(error, io);
       throw error;
@@ -60,7 +64,7 @@ export async function showJob(
 /**
  * Prints how a job ended. Returns the exit code.
  *
- * @throws {Failure} If some videos of a batch have no predictions.
+ * @throws {Failure} If some videos of a batch have no predictions, or an export has failed.
  */
 export async function printJobEnd(
   id: JobId,
@@ -71,7 +75,7 @@ export async function printJobEnd(
   switch (end.type) {
     case "results":
       await printResults(
-        { ...end.result, missing: end.missing },
+        { ...end.result, missing: end.missing, description: await submittedDescription(id, io) },
         report ?? doneReporter(json, io),
         json,
         io,
@@ -84,6 +88,7 @@ export async function printJobEnd(
       if (!json) printBatchSummary(videos, io);
       if (quality !== undefined) printBatchQuality(quality, json, io);
       if (videos.some(({ state }) => state !== "succeeded")) throw batchFailure(videos, jobId);
+      requireBatchExports(videos);
       io.reached?.({
         standing: "done",
         summary: batchNotice(videos, quality?.rows),
@@ -103,6 +108,12 @@ export async function printJobEnd(
     default:
       return end satisfies never;
   }
+}
+
+async function submittedDescription(id: JobId, io: Io): Promise<unknown> {
+  const { installationFolder } = await import("../../settings/config.ts");
+  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
+  return await new LocalJobs(jobsFolderIn(installationFolder(io.env))).description(id);
 }
 
 /**

@@ -24,7 +24,11 @@ export const logOptions = object("Logging", {
 });
 
 /** Hidden from readable logs unless a level is set, because they need no action. */
-const ELECTION_EVENTS: ReadonlySet<unknown> = new Set(["admin_elected", "demoted"]);
+const ROUTINE_EVENTS: ReadonlySet<unknown> = new Set([
+  "admin_elected",
+  "demoted",
+  "mesh_complete",
+]);
 
 const STYLES: Readonly<Record<LogLevel, Style>> = {
   debug: "dim",
@@ -53,8 +57,8 @@ export async function openLog(
     write: io.err,
   });
   if (isJson || flags.verbose || flags.logLevel !== undefined) return { log, stop };
-  const write: Log["write"] = (level, text, fields) => {
-    if (!ELECTION_EVENTS.has(fields?.["event"])) log.write(level, text, fields);
+  const write: Log["write"] = (level, text, { event, ...fields } = {}) => {
+    if (!ROUTINE_EVENTS.has(event)) log.write(level, text, fields);
   };
   return { log: { write }, stop };
 }

@@ -4,7 +4,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { parseAddress } from "../../base/address.ts";
@@ -13,6 +13,7 @@ import { quote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import type { Io } from "../terminal/io.ts";
+import { toggle } from "../terminal/toggle.ts";
 import { type CognitoSettings, cognitoSettings } from "./cognito_option.ts";
 import { requireValue, wordValue } from "./typed_value.ts";
 
@@ -32,10 +33,7 @@ export const backendOptions = object("Storage and identity", {
   storeEndpoint: optional(option("--dynamodb-endpoint", string({ metavar: "URL" }), {
     description: message`Custom DynamoDB endpoint, such as a local emulator`,
   })),
-  createsTable: withDefault(
-    flag("--create-table", { description: message`Create the table if it does not exist` }),
-    false,
-  ),
+  createsTable: toggle("--create-table", message`Create the table if it does not exist`),
   identity: withDefault(
     option("--identity", wordValue(["local", "cognito"], { metavar: "PROVIDER" }), {
       description:
@@ -62,12 +60,9 @@ export const frontOptions = object("TLS and proxy", {
   metricsTokenFile: optional(option("--metrics-token-file", path({ metavar: "FILE" }), {
     description: message`File with a bearer token that lets other computers read /metrics`,
   })),
-  isProxied: withDefault(
-    flag("--trust-proxy", {
-      description:
-        message`Use the last X-Forwarded-For address as the client address (only behind your own proxy)`,
-    }),
-    false,
+  isProxied: toggle(
+    "--trust-proxy",
+    message`Use the last X-Forwarded-For address as the client address (only behind your own proxy)`,
   ),
 });
 

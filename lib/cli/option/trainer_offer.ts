@@ -1,20 +1,17 @@
 /** Defines `--install-trainer`, and installs sleap-nn for a worker or pool that finds none. */
 
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag } from "@optique/core/primitives";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { Config, Environment } from "../../settings/config.ts";
 import type { InstallResult } from "../../worker/install/trainer_installation.ts";
 import type { TrainerPlan, TrainerRequest } from "../../worker/install/trainer_plan.ts";
 import type { Io } from "../terminal/io.ts";
+import { toggle } from "../terminal/toggle.ts";
 
 /** `--install-trainer`. */
-export const installTrainerOption = withDefault(
-  flag("--install-trainer", {
-    description: message`If no sleap-nn is found, install it in the data folder without asking`,
-  }),
-  false,
+export const installTrainerOption = toggle(
+  "--install-trainer",
+  message`If no sleap-nn is found, install it in the data folder without asking`,
 );
 
 /** The options of a worker or pool that decide whether and what to install. */

@@ -1,26 +1,26 @@
-/** Defines `--watch` and `--settle` of `track`, and the options that they exclude. */
+/** Defines the options of `track --watch`, and checks for those that it excludes. */
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
+import { optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
+import { string } from "@optique/core/valueparser";
 import { UsageError } from "../../base/usage_error.ts";
+import { toggle } from "../terminal/toggle.ts";
 import { secondsValue } from "./duration_value.ts";
 
 /** Higher: results come later. Lower: a recorder that writes in bursts is taken to have finished. */
 export const SETTLE_DEFAULT_S = 60;
 
-/** `--watch` and `--settle SECONDS`. */
+/** `--watch`, `--settle SECONDS` and `--model-digest SHA256`. */
 export const watchOptions = object("Watching folders", {
-  watch: withDefault(
-    flag("--watch", {
-      description: message`Keep running, and track each new video in the folders`,
-    }),
-    false,
-  ),
+  watch: toggle("--watch", message`Keep running, and track each new video in the folders`),
   settle: optional(option("--settle", secondsValue(1, 86_400), {
     description: message`How long a watched video must stay unchanged (default: 60)`,
+  })),
+  modelDigest: optional(option("--model-digest", string({ metavar: "SHA256" }), {
+    description: message`Refuse a model with other files; set by service install`,
   })),
 });
 
@@ -33,8 +33,10 @@ export function checkWatchFlags(
     readonly notify: readonly string[];
   },
 ): void {
-  if (!given.watch && given.settle !== undefined) {
-    throw new UsageError("--settle needs --watch. Add it, or remove --settle.");
+  const needsWatch = given.settle !== undefined && "--settle" ||
+    given.modelDigest !== undefined && "--model-digest";
+  if (!given.watch && needsWatch) {
+    throw new UsageError(`${needsWatch} needs --watch. Add it, or remove ${needsWatch}.`);
   }
   if (!given.watch) return;
   if (given.detach) {

@@ -1,7 +1,8 @@
 /** Determines a worker's runners, programs, name and folder from its flags and settings. */
 
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
+import { isExecutable } from "../../os/executable.ts";
 import { isSelf } from "../../os/self_command.ts";
 import { PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
 import type { Config } from "../../settings/config.ts";
@@ -23,7 +24,6 @@ import {
   originalLauncher,
 } from "../../worker/trainer/trainer_search.ts";
 import { installedPackage } from "../../worker/trainer/trainer_version.ts";
-import { requireExecutable } from "./executable.ts";
 
 /** The runners of a worker, and the programs that they need. */
 export interface RunnerSetup {
@@ -146,4 +146,35 @@ export function slotPlace(indexes: readonly number[], config: Config): SlotPlace
       ? {}
       : { folder: isOwnFolder ? folder.value : join(folder.value, suffix) }),
   };
+}
+
+/**
+ * Returns `path` if it is an executable file.
+ *
+ * @param from The option or setting that named it.
+ * @throws {UsageError} If it is not executable, or the path is relative.
+ */
+async function requireExecutable(path: string, from: string): Promise<string> {
+  if (!isAbsolute(path)) {
+    throw new UsageError(
+      `${path} (from ${from}) is not an absolute path. Find the full path with \`which\`.`,
+    );
+  }
+  if (await isExecutable(path)) return path;
+  throw new UsageError(`${path} (from ${from}) ${await explainNotExecutable(path)}`);
+}
+
+/** Explains why `path` is not an executable, and how to fix that. */
+async function explainNotExecutable(path: string): Promise<string> {
+  try {
+    const { isFile } = await Deno.stat(path);
+    return isFile
+      ? `is not executable. If it is the right file, run: chmod +x ${path}`
+      : "is a folder. Give the path of the program in it.";
+  } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) {
+      return "is in a folder that you cannot open. Check its permissions.";
+    }
+    return "does not exist. Find the program with `which`.";
+  }
 }

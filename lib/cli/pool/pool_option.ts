@@ -5,7 +5,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { WORKERS_MAX } from "../../base/limits.ts";
@@ -21,6 +21,7 @@ import { sandboxOption } from "../option/sandbox_option.ts";
 import { keepDaysOption } from "../option/retention_option.ts";
 import { installTrainerOption } from "../option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue, wordValue } from "../option/typed_value.ts";
+import { toggle } from "../terminal/toggle.ts";
 
 const poolName = string({
   metavar: "NAME",
@@ -56,10 +57,7 @@ export const poolOptions = merge(
       description:
         message`Folder for jobs and logs, shared by all nodes (default: in your home folder)`,
     })),
-    json: withDefault(
-      flag("--json", { description: message`Print a JSON object when ready` }),
-      false,
-    ),
+    json: toggle("--json", message`Print a JSON object when ready`),
     sbatchOptions: multiple(argument(string({ metavar: "SBATCH_OPTION" }), {
       description: message`After --: options for sbatch, such as partition, account and GPUs`,
     })),
@@ -84,12 +82,7 @@ export const poolOptions = merge(
     maps: mapOption,
     sandbox: sandboxOption,
     rtc: rtcOption,
-    noDirect: withDefault(
-      flag("--no-direct", {
-        description: message`Do not open a TCP port on this computer or the nodes`,
-      }),
-      false,
-    ),
+    noDirect: toggle("--no-direct", message`Do not open a TCP port on this computer or the nodes`),
   }),
   roomOptions,
   logOptions,

@@ -1,10 +1,7 @@
 /** Reads a room's ledger for the commands that report on it. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { flag } from "@optique/core/primitives";
 import type { LedgerReading } from "../../client/record/room_ledger.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { logOptions } from "../option/log_option.ts";
@@ -13,28 +10,19 @@ import { rtcOption } from "../option/rtc_option.ts";
 import { roomAccess } from "../room/owned_room.ts";
 import { withRoomLinks } from "../room/room_links.ts";
 import type { Io } from "../terminal/io.ts";
+import { jsonOption } from "../terminal/toggle.ts";
 
 /** The options of every command that queries the workers' records. */
 export const recordOptions = merge(
   object({
     rtc: rtcOption,
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: jsonOption,
   }),
   roomOptions,
   logOptions,
 );
 /** The parsed {@linkcode recordOptions}. */
 export type RecordFlags = InferValue<typeof recordOptions>;
-
-/** The exit codes of those commands. */
-export const RECORD_EXITS = [
-  "serverUnreachable",
-  "refused",
-  "noWorker",
-  "workerLost",
-  "protocol",
-  "terminated",
-] as const;
 
 /**
  * Reads the ledger, and warns if it may be out of date.

@@ -1,17 +1,25 @@
 /** Implements `room kick` and `room rotate`, which revoke access on the server and the workers. */
 
 import { Failure } from "../../base/failure.ts";
+import type { PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import type { Removal } from "../../protocol/member/removal.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
+import type { RoomAccess } from "../../settings/config.ts";
 import { InviteFile } from "../option/invite_file.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
 import { ownedRoomAccess, roomOwner } from "./owned_room.ts";
-import { findAttendance } from "./room_links.ts";
-import { notifiedText, type NotifiedWorker, notifyWorkersOfRemovals } from "./worker_notice.ts";
+import { findPresentMembers, withRoomLinks } from "./room_links.ts";
+
+/**
+ * The worker that was notified and tells the others, undefined if none is online, or the failure.
+ */
+type NotifiedWorker = PeerId | undefined | Failure;
 
 /** Removes the named members. */
 export async function kick(given: RoomActionFlags, io: Io): Promise<number> {
@@ -23,7 +31,7 @@ export async function kick(given: RoomActionFlags, io: Io): Promise<number> {
   const room = await ownedRoomAccess(given, io);
   const owner = await roomOwner(room, io);
   const { removals, peers, failure } = await owner
-    .revokeMembers(given.names, (members) => findAttendance(members, room, given, io));
+    .revokeMembers(given.names, (members) => findPresentMembers(members, room, given, io));
   const notified = await notifyWorkersOfRemovals(removals, room, given, io);
   const names = given.names.map(cleanText).join(", ");
   if (failure !== undefined) throw partialRemovalError(names, failure, notified);
@@ -78,4 +86,31 @@ function notifiedFields(notified: NotifiedWorker): Readonly<Record<string, unkno
   return notified instanceof Failure
     ? { told: null, not_told: notified.message }
     : { told: notified ?? null };
+}
+
+/** Sends the removals over a link, so that they do not depend on the server. Drops the permission to run programs first. */
+async function notifyWorkersOfRemovals(
+  removals: readonly Removal[],
+  room: RoomAccess,
+  given: RoomActionFlags,
+  io: Io,
+): Promise<NotifiedWorker> {
+  const { sendRemovals } = await import("../../client/room/removal_notice.ts");
+  try {
+    return await withRoomLinks(room, given, io, (options) => sendRemovals(removals, options));
+  } catch (error) {
+    if (error instanceof Failure) return error;
+    throw error;
+  }
+}
+
+/** Describes the outcome as text. */
+function notifiedText(notified: NotifiedWorker): string {
+  if (notified === undefined) return "No workers are online to notify.";
+  if (!(notified instanceof Failure)) {
+    return `Notified ${cleanText(workerName(notified))}, which tells the other workers.`;
+  }
+  return `Could not notify the workers directly, so they depend on the server: ${
+    cleanText(notified.message)
+  }`;
 }

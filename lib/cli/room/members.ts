@@ -3,7 +3,7 @@
 import { SILENT_LOG } from "../../base/log.ts";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { Attendance, ConnectedPeer } from "../../client/room/linked_clients.ts";
+import type { ConnectedPeer, PresentMembers } from "../../client/room/linked_clients.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
 import { isRevoked } from "../../protocol/member/removal.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
@@ -14,7 +14,7 @@ import type { Io } from "../terminal/io.ts";
 import { tableLines } from "../view/table.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
 import { memberAccess } from "./owned_room.ts";
-import { findAttendance } from "./room_links.ts";
+import { findPresentMembers } from "./room_links.ts";
 
 /** Prints each invite with its connected computers, and returns the exit code. */
 export async function members(given: RoomActionFlags, io: Io): Promise<number> {
@@ -24,13 +24,13 @@ export async function members(given: RoomActionFlags, io: Io): Promise<number> {
   const room = await memberAccess(given, io);
   const listed = await fetchMembers(room, io.interruption());
   new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(listed);
-  const found = await findAttendance(listed, room, given, io);
+  const found = await findPresentMembers(listed, room, given, io);
   if (given.json) io.out(jsonText({ members: memberFacts(found) }));
   else for (const line of memberLines(found, io)) io.out(line);
   return EXIT.ok;
 }
 
-interface MemberFacts {
+interface MemberInfo {
   readonly name: string;
   readonly role: InviteRole | "owner";
   readonly machines: number;
@@ -43,7 +43,7 @@ interface MemberFacts {
 }
 
 /** Returns a row per invite with the peers that use it. Peers without an invite are the owner's. */
-function memberFacts({ passes, removals, present }: Attendance): readonly MemberFacts[] {
+function memberFacts({ passes, removals, present }: PresentMembers): readonly MemberInfo[] {
   const nameOf = ({ peer_id, role }: ConnectedPeer) =>
     role === "worker" ? workerName(peer_id) : clientName(peer_id);
   // Each running command is a separate peer, so names can repeat.
@@ -76,7 +76,7 @@ function memberFacts({ passes, removals, present }: Attendance): readonly Member
 }
 
 /** Formats the members as a table, omitting revoked invites that have no members left. */
-function memberLines(found: Attendance, io: Io): readonly string[] {
+function memberLines(found: PresentMembers, io: Io): readonly string[] {
   const day = (seconds: number | null) =>
     seconds === null ? "-" : new Date(seconds * SECOND_MS).toISOString().slice(0, 10);
   const all = memberFacts(found);

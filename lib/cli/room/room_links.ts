@@ -1,6 +1,6 @@
 /** Sets up links to a room's workers for commands that do not involve a job. */
 
-import type { Attendance } from "../../client/room/linked_clients.ts";
+import type { PresentMembers } from "../../client/room/linked_clients.ts";
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import type { RoomAccess } from "../../settings/config.ts";
@@ -37,12 +37,12 @@ export async function withRoomLinks<T>(
 }
 
 /** Completes the server's list of connected peers with the clients that only the workers know of. */
-export async function findAttendance(
+export async function findPresentMembers(
   members: RoomMembers,
   room: RoomAccess,
   given: RoomActionFlags,
   io: Io,
-): Promise<Attendance> {
+): Promise<PresentMembers> {
   if (!members.present.some(({ role }) => role === "worker")) return members;
   const { addLinkedClients } = await import("../../client/room/linked_clients.ts");
   return await withRoomLinks(room, given, io, (options) => addLinkedClients(members, options));

@@ -16,8 +16,8 @@ import { lacksTrainer, offerTrainer, type TrainerFlags } from "../option/trainer
 import { workerLayer } from "../option/worker_layer.ts";
 import { runnerSetup } from "../option/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
-import { type Service, type ServiceId, serviceName } from "./service_file.ts";
-import { homeOf, type Host, selinuxProblem, servicePath } from "./service_manager.ts";
+import { type Service, type ServiceId, serviceName } from "../../service/service_file.ts";
+import { homeOf, type Host, selinuxProblem, servicePath } from "../../service/service_manager.ts";
 
 /** Copied into the service with absolute paths, if it runs as the same user. */
 const FOLDER_VARIABLES = [
@@ -55,8 +55,8 @@ export interface ServiceRequest extends ServiceId {
   };
   /** The parsed options of a command that joins a room. */
   readonly room?: RoomFlags;
-  /** Checks the command's inputs as the service will see them, and returns the options to add. */
-  readonly checkInputs?: (io: Io) => Promise<string[]>;
+  /** Checks the command's inputs as the service will see them, and returns its final options. */
+  readonly pinInputs?: (args: readonly string[], io: Io) => Promise<string[]>;
 }
 
 /** A service, and the reasons why it would not start on this machine. */
@@ -100,15 +100,21 @@ export async function planService(
     ...Object.fromEntries(folders),
     ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
   };
-  const args = mapPaths(request, host, (_option, path) => path);
+  let args = mapPaths(request, host, (_option, path) => path);
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
     if (kind === "up" && !args.includes("--no-invite")) args.push("--no-invite");
   }
   const env = serviceEnv(environment, host);
-  for (const check of [checkRoom, checkWorker, checkInputs]) {
+  const serviceIo = { ...io, env };
+  const steps = [
+    async () => [...args, ...await checkRoom(request, host, serviceIo)],
+    async () => [...args, ...await checkWorker(request, serviceIo)],
+    async () => await request.pinInputs?.(args, serviceIo) ?? args,
+  ];
+  for (const step of steps) {
     try {
-      args.push(...await check(request, host, { ...io, env }));
+      args = await step();
     } catch (error) {
       const isKnown = error instanceof UsageError || error instanceof ConfigError ||
         error instanceof TextFileError;
@@ -117,7 +123,7 @@ export async function planService(
     }
   }
   // Relative paths in a project's settings file depend on the working directory. So do the folders
-  // and model names of a watch.
+  // of a watch.
   const needsCwd = kind === "track" || "SLEAP_RTC_CONFIG" in environment ||
     existsSync(join(host.cwd, LOCAL_CONFIG));
   const service = {
@@ -223,7 +229,6 @@ async function checkRoom({ kind, room }: ServiceRequest, host: Host, io: Io): Pr
 /** Returns the options that name sleap-nn for a Windows task, which has no PATH of its own. */
 async function checkWorker(
   { worker, manager }: ServiceRequest,
-  _host: Host,
   io: Io,
 ): Promise<string[]> {
   if (worker === undefined) return [];
@@ -235,10 +240,6 @@ async function checkWorker(
   // A task finds managed trainers by itself, and naming one would hide the others.
   const isKnown = config.get("worker.sleap_nn") !== undefined || found?.isManaged;
   return manager === "windows" && found !== undefined && !isKnown ? ["--sleap-nn", found.path] : [];
-}
-
-async function checkInputs(request: ServiceRequest, _host: Host, io: Io): Promise<string[]> {
-  return await request.checkInputs?.(io) ?? [];
 }
 
 function warnOfOmissions(id: ServiceId, host: Host): void {

@@ -19,8 +19,6 @@ const parser = object({
 });
 
 export const demoTrackerCommand = defineCommand({
-  name: "demo-tracker",
-  purpose: "Predict keypoints with a model from the demo trainer",
   examples: [
     "sleap-rtc demo-tracker --package labels.pkg.slp --model m.json --output predictions.slp",
   ],

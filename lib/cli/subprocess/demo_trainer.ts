@@ -51,8 +51,6 @@ const parser = object({
 });
 
 export const demoTrainerCommand = defineCommand({
-  name: "demo-trainer",
-  purpose: "Train a small linear model for the demo",
   examples: ["sleap-rtc demo-trainer --package labels.pkg.slp --output model --epochs 20"],
   exits: ["jobFailed", "terminated"],
   parser,

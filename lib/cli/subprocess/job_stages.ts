@@ -2,26 +2,22 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "../command/command.ts";
+import { toggle } from "../terminal/toggle.ts";
 
 const parser = object({
   plan: option("--plan", path({ metavar: "FILE" }), {
     description: message`File with the job's stages, written by the worker`,
   }),
-  isRetry: withDefault(
-    flag("--retry", {
-      description: message`Start with half the batch size, because the GPU ran out of memory`,
-    }),
-    false,
+  isRetry: toggle(
+    "--retry",
+    message`Start with half the batch size, because the GPU ran out of memory`,
   ),
 });
 
 export const jobStagesCommand = defineCommand({
-  name: "job-stages",
-  purpose: "Run the stages of a job in order",
   examples: ["sleap-rtc job-stages --plan stages.json"],
   exits: ["jobFailed", "terminated"],
   parser,

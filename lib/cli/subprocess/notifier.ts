@@ -11,8 +11,6 @@ import { EXIT } from "../terminal/exit_code.ts";
 import { deliver, ORPHANED, TARGETS_VARIABLE } from "../unattended/notification.ts";
 
 export const notifierCommand = defineCommand({
-  name: "notifier",
-  purpose: "Send a notification read from standard input (used by --notify)",
   examples: ["sleap-rtc notifier < notification.json"],
   exits: [],
   parser: object({}),

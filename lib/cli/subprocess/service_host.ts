@@ -20,8 +20,6 @@ const parser = object({
 });
 
 export const serviceHostCommand = defineCommand({
-  name: "service-host",
-  purpose: "Run a command without a window and log its output (used by Windows services)",
   examples: ["sleap-rtc service-host --log-file worker.log -- worker"],
   exits: [],
   parser,

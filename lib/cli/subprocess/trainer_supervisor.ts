@@ -2,25 +2,20 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { defineCommand } from "../command/command.ts";
 import { EXIT } from "../terminal/exit_code.ts";
+import { toggle } from "../terminal/toggle.ts";
 
 const parser = object({
   run: option("--run", path({ metavar: "FOLDER", type: "directory", mustExist: true }), {
     description: message`The folder with the plan of the run`,
   }),
-  takesMore: withDefault(
-    flag("--more", { description: message`Read the folders of further runs from standard input` }),
-    false,
-  ),
+  takesMore: toggle("--more", message`Read the folders of further runs from standard input`),
 });
 
 export const trainerSupervisorCommand = defineCommand({
-  name: "trainer-supervisor",
-  purpose: "Start a job's trainer and record its exit status (used by workers)",
   examples: [
     "sleap-rtc trainer-supervisor --run ~/.local/share/sleap-rtc/workers/WORKER/jobs/JOB/run",
   ],

@@ -22,6 +22,16 @@ export const EXIT = {
 
 export type ExitName = keyof typeof EXIT;
 
+/** The exits of a command that connects to a room's workers. */
+export const WORKER_EXITS = [
+  "serverUnreachable",
+  "refused",
+  "noWorker",
+  "workerLost",
+  "protocol",
+  "terminated",
+] as const;
+
 /** The description of each exit code in `--help`. */
 export const EXIT_MEANINGS: Readonly<Record<ExitName, string>> = {
   ok: "done",

@@ -28,7 +28,7 @@ export interface JobMilestone {
 }
 
 /** A job that has been handed over to the room, fully or in part. */
-export interface TicketSubject {
+export interface DownloadSubject {
   readonly job_id: JobId;
   /** The tasks of a submitted batch. */
   readonly task_ids?: JobId[];
@@ -45,8 +45,8 @@ export interface TicketSubject {
 export interface Detacher {
   /** The outputs for progress: the user's terminal and the job's log. */
   readonly screens: readonly [Io, Io];
-  /** Writes the ticket, and prints the job's ID and what happens next. */
-  leave(job: TicketSubject, options: RoomOptions): Promise<void>;
+  /** Records the pending download, and prints the job's ID and what happens next. */
+  leave(job: DownloadSubject, options: RoomOptions): Promise<void>;
 }
 
 /** A command's access to its process. */

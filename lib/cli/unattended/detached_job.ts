@@ -2,7 +2,7 @@
 
 import type { Job } from "../../api/job.ts";
 import type { Room } from "../../api/room.ts";
-import type { BatchVideoView } from "../../api/view/batch_event.ts";
+import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { JobEnd } from "../../api/view/job_end.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
@@ -14,10 +14,10 @@ import { Detachment } from "../job/detachment.ts";
 import { type DisplayFlags, JobScreens } from "../job/job_screens.ts";
 import { printJobEnd } from "../job/shown_job.ts";
 import { EXIT } from "../terminal/exit_code.ts";
-import type { Detacher, Io, TicketSubject } from "../terminal/io.ts";
+import type { Detacher, DownloadSubject, Io } from "../terminal/io.ts";
 
 /** Extra work for the background process, besides downloading. */
-export type DetachedWork = Pick<TicketSubject, "follow" | "isOutputShown">;
+export type DetachedWork = Pick<DownloadSubject, "follow" | "isOutputShown">;
 
 /**
  * Detaches a new or existing job and returns the exit code.
@@ -72,7 +72,7 @@ function reportUnsubmitted(
   return unsubmitted;
 }
 
-/** Reports a job that reached the room, but whose ticket was not written. */
+/** Reports a job that reached the room, but whose pending download was not recorded. */
 function reportIncompleteDetach(id: JobId, state: TaskState, given: DisplayFlags, io: Io): void {
   const { out, err } = roomHints(io, given);
   if (state === "cancelled") {

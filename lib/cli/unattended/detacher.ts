@@ -1,5 +1,5 @@
 /**
- * Implements the command's side of `--detach`: writes the ticket and reports where the job is
+ * Implements the command's side of `--detach`: records the pending download and reports where the job is
  * stored.
  */
 
@@ -10,9 +10,9 @@ import { installationFolder } from "../../settings/setting.ts";
 import { withRoomFlags } from "../command/room_hint.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
 import type { Detacher, Io } from "../terminal/io.ts";
-import { logIo, newLogName } from "../ticket/job_log.ts";
-import { backgroundPid, crashLogOf, keepBackground } from "../ticket/launch.ts";
-import { Tickets } from "../ticket/ticket.ts";
+import { logIo, newLogName } from "./job_log.ts";
+import { backgroundPid, crashLogOf, keepBackground } from "../../downloader/launch.ts";
+import { PendingDownloads } from "../../downloader/pending_downloads.ts";
 import { handOverFacts, handOverLines } from "./hand_over_text.ts";
 import { notifyTargets } from "./notifier.ts";
 
@@ -34,10 +34,10 @@ export async function withDetacher(
   io: Io,
   work: (io: Io) => Promise<number>,
 ): Promise<number> {
-  const tickets = new Tickets(installationFolder(io.env));
-  using _kept = await keepBackground(tickets);
-  const name = await newLogName(tickets);
-  const path = tickets.logOf(name);
+  const downloads = new PendingDownloads(installationFolder(io.env));
+  using _kept = await keepBackground(downloads);
+  const name = await newLogName(downloads);
+  const path = downloads.logOf(name);
   const logged = logIo(path, io);
   // Inherit from `io`, since a copy would freeze the terminal's size.
   const shown: Io = Object.setPrototypeOf({ out: given.json ? io.out : io.err }, io);
@@ -45,11 +45,11 @@ export async function withDetacher(
   const leave: Detacher["leave"] = async (job, { room, rtc, iceServers }) => {
     const { handOver, unsubmitted = 0, isOutputShown = false, ...subject } = job;
     const { job_id } = job;
-    const earlier = [...(await tickets.all()).values()].filter((one) => one.job_id === job_id);
+    const earlier = [...(await downloads.all()).values()].filter((one) => one.job_id === job_id);
     const targets = notifyTargets(given.notify, io).filter((target) =>
       !earlier.some(({ notify }) => notify?.targets.includes(target))
     );
-    await tickets.write(name, {
+    await downloads.write(name, {
       version: 1,
       created_at_ms: Date.now(),
       ...subject,
@@ -65,7 +65,7 @@ export async function withDetacher(
         { notify: { targets, folder: Deno.cwd(), env: Deno.env.toObject() } }),
     });
     io.reached?.({ standing: "detached", jobId: job_id });
-    const pid = await backgroundPid(tickets) ?? null;
+    const pid = await backgroundPid(downloads) ?? null;
     const standing = handOver.isStarted ? "running" : "waiting";
     const facts = { ...handOverFacts(handOver), not_submitted: unsubmitted };
     const event = { event: "detached", job_id, standing, log: path, pid, ...facts };
@@ -73,7 +73,7 @@ export async function withDetacher(
     const lines = [
       ...handOverLines(handOver),
       pid === null
-        ? `The background process has stopped (see ${crashLogOf(tickets)}). ` +
+        ? `The background process has stopped (see ${crashLogOf(downloads)}). ` +
           "To restart it: sleap-rtc jobs"
         : "The results will download in the background while this computer is on.",
       `To watch the job, or to download its results after a restart: sleap-rtc follow ${job_id}`,

@@ -2,20 +2,18 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { multiple, withDefault } from "@optique/core/modifiers";
-import { flag, option } from "@optique/core/primitives";
+import { multiple } from "@optique/core/modifiers";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import type { Io } from "../terminal/io.ts";
+import { toggle } from "../terminal/toggle.ts";
 import type { DetachFlags } from "./detacher.ts";
 
 /** `--detach` and `--notify TARGET`. */
 export const unattendedOptions = object("Background jobs", {
-  detach: withDefault(
-    flag("--detach", {
-      description:
-        message`Return when workers hold the job, and download the results in the background`,
-    }),
-    false,
+  detach: toggle(
+    "--detach",
+    message`Return when workers hold the job, and download the results in the background`,
   ),
   notify: multiple(option("--notify", string({ metavar: "TARGET" }), {
     description:

@@ -5,7 +5,7 @@ import { formatDuration } from "../../base/time.ts";
 import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
 
 /** The counts of a cleanup. */
-export interface CleanupFacts {
+export interface CleanupInfo {
   readonly pages: number;
   readonly users: number;
   readonly anonymous: number;
@@ -29,7 +29,7 @@ const BAR_COLUMNS = 24;
 
 /** Returns the progress bar. `usersMax` is the pool's own estimate of its size. */
 export function progressLine(
-  facts: CleanupFacts,
+  facts: CleanupInfo,
   usersMax: number,
   { columns, isDryRun }: { readonly columns: number; readonly isDryRun: boolean },
 ): string {
@@ -48,7 +48,7 @@ export function userLine(username: string, createdAtMs: number, isDryRun: boolea
 }
 
 /** Returns the summary as text. */
-export function reportLines(facts: CleanupFacts, frame: CleanupFrame): string[] {
+export function reportLines(facts: CleanupInfo, frame: CleanupFrame): string[] {
   const verb = frame.isDryRun ? "Would delete" : "Deleted";
   const age = formatDuration(frame.olderThanMs);
   return [
@@ -65,7 +65,7 @@ export function reportLines(facts: CleanupFacts, frame: CleanupFrame): string[] 
 
 /** Returns the summary of a completed run for `--json`. */
 export function reportJson(
-  facts: CleanupFacts,
+  facts: CleanupInfo,
   frame: CleanupFrame,
 ): Readonly<Record<string, unknown>> {
   return {

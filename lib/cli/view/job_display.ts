@@ -3,15 +3,25 @@
  * prints them.
  */
 
-import { bar, count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
+import { basename } from "node:path";
+import {
+  bar,
+  count,
+  formatBytes,
+  formatLoss,
+  formatMemory,
+  formatPixels,
+  formatRate,
+} from "../../base/text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { SweepRow } from "../../client/job/sweep_row.ts";
+import { resumptionText } from "../../keeper/core/resumption_text.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";
-import { failoverLines } from "./failover_text.ts";
 import { hasLosses, type JobProgress } from "./job_progress.ts";
 import { linkingText, linkText, stallText } from "./link_text.ts";
 import { liveModelLines, plainModelLines } from "./model_lines.ts";
@@ -22,12 +32,13 @@ import {
   joined,
   NOTHING_FETCHED,
   NOTHING_SENT,
+  resultStageLines,
   stepLines,
   trainingText,
   transferText,
 } from "./progress_text.ts";
 import { waitingText } from "./queue_text.ts";
-import { sweepLines } from "./sweep_table.ts";
+import { type Column, tableLines } from "./table.ts";
 
 /** The terminal's size and colour support. */
 export interface LiveScreen {
@@ -105,10 +116,10 @@ export function liveLines(view: JobProgress, screen: LiveScreen, now: Instant): 
   if (view.tracking !== undefined) {
     lines.push(label("frames", framesText(view, view.tracking, barColumns, now)));
   }
-  const height = Math.min(PLOT_ROWS, rows - OTHER_ROWS - 2);
+  const height = Math.min(PLOT_ROWS, rows - OTHER_ROWS - 3);
   if (height >= 3 && !models) {
-    const curves = [view.trainLosses, view.valLosses];
-    lines.push(...plotLines(curves, { columns: columns - 1, height, isColored }));
+    const size = { epoch: view.training?.done ?? 0, columns: columns - 1, height, isColored };
+    lines.push(...plotLines([view.trainLosses, view.valLosses], size));
   }
   if (view.output !== undefined && view.saved === undefined && view.download === undefined) {
     lines.push(label("output", cleanText(view.output)));
@@ -186,7 +197,8 @@ export function plainLines(
       ];
     case "output": {
       const lines = outputLines(event, isVerbose);
-      return lines.length > 0 ? lines : framesLines(before.tracking, after.tracking);
+      if (lines.length > 0) return lines;
+      return [...framesLines(before.tracking, after.tracking), ...resultStageLines(before, after)];
     }
     case "worker_lost":
       if (before.lostForMs !== undefined) return [];
@@ -312,5 +324,46 @@ function divergenceLines(before: JobProgress, after: JobProgress): string[] {
   return [
     "The training has diverged, and more epochs will not fix it. " +
     `${end} then train again with a lower --learning-rate.`,
+  ];
+}
+
+/** Returns the lines for a failover event, or none for any other event. */
+function failoverLines(event: SubmissionEvent): string[] {
+  if (event.type === "started" && event.resumed !== undefined) {
+    return [resumptionText(event.resumed.run, event.resumed)];
+  }
+  if (event.type !== "moving") return [];
+  const next = event.keeper === undefined
+    ? "keep this command running to restart the job on the next free worker"
+    : `${workerName(event.keeper)} has a backup and will restart the job on the next free worker`;
+  return [`Lost the run on ${workerName(event.from)}; ${next}`];
+}
+
+/** Returns a sweep's table, then the reason for each failed run. Empty columns are omitted. */
+function sweepLines(rows: readonly SweepRow[]): string[] {
+  const column = <Key extends keyof SweepRow>(
+    head: string,
+    key: Key,
+    format: (value: NonNullable<SweepRow[Key]>) => string = String,
+  ): Column<SweepRow>[] => {
+    const cell = ({ [key]: value }: SweepRow) => value === null ? "-" : format(value);
+    return rows.some((row) => row[key] !== null) ? [{ head, droppedAt: 0, cell }] : [];
+  };
+  const columns = [
+    column("RANK", "rank"),
+    column("SETTING", "setting"),
+    column("MODEL", "type"),
+    column("mAP", "map", formatRate),
+    column("PRECISION", "precision", formatRate),
+    column("RECALL", "recall", formatRate),
+    column("MEDIAN ERROR", "error_median_px", formatPixels),
+    column("VAL LOSS", "val_loss", formatLoss),
+    column("FOLDER", "folder", basename),
+  ];
+  return [
+    ...tableLines(rows, columns.flat(), { columns: Infinity, isColored: false }),
+    ...rows.flatMap(({ setting, job_id, failure }) =>
+      failure === null ? [] : cleanText(`${setting} (${job_id}): ${failure}`)
+    ),
   ];
 }

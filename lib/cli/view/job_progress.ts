@@ -10,7 +10,7 @@ import type { QueueStatus } from "../../client/job/queue_status.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import { stageOf } from "../../sleap/runner/stage_title.ts";
+import { isResultTitle, stageOf } from "../../sleap/runner/stage_title.ts";
 import { trackingProgressOf } from "../../sleap/runner/tracking_progress.ts";
 import { advanceModel, type ModelCurve } from "./model_curve.ts";
 
@@ -62,6 +62,8 @@ export interface JobProgress {
   readonly isDiverged?: boolean;
   /** The lowest validation loss and its epoch, counted from 1. */
   readonly best?: { readonly loss: number; readonly epoch: number };
+  /** The stage that works on the saved results, such as `writing csv`. */
+  readonly resultStage?: { readonly name: string; readonly since: Instant };
   /** The last line of the trainer's output. */
   readonly output?: string;
   /** The trainer's run time, once it has succeeded. */
@@ -207,6 +209,9 @@ function updateProgress(
 }
 
 function withOutput(given: JobProgress, text: string, now: Instant): JobProgress {
+  if (isResultTitle(text)) {
+    return { ...given, output: text, resultStage: { name: text.toLowerCase(), since: now } };
+  }
   const stage = stageOf(text);
   const view = stage === "training" ? resetForNextModel(given, now) : given;
   const isPredicting = stage === "prediction" || view.isPredicting === true;

@@ -5,12 +5,14 @@ import { count, formatLoss } from "../../base/text/amount.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import {
   foundFacts,
   foundText,
   type PredictionCount,
 } from "../../sleap/labels/prediction_summary.ts";
+import type { TrainingRecord } from "../../sleap/labels/result_contents.ts";
 import { qualityFacts } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { listedFiles } from "../../sleap/runner/result_files.ts";
@@ -21,6 +23,8 @@ export interface Measured {
   readonly missing?: MissingModels | undefined;
   /** Reasons for missing output files, and likely mistakes in the predictions. */
   readonly warnings?: readonly string[];
+  /** Set if it has trained a pair. Its own epochs and losses are those of the last model only. */
+  readonly isPair?: boolean;
   /** The quality of its predictions, if it was measured. */
   readonly quality?: readonly VideoQuality[];
 }
@@ -76,19 +80,28 @@ export function jobReport(
   const facts = [
     `${end}: ${jobId} on ${cleanText(workerName(worker))}`,
     // A prediction job has no epochs.
-    ...(epochs > 0 ? [count(epochs, "epoch"), ...lossTexts(result)] : []),
+    ...(epochs > 0 && !result.isPair ? [count(epochs, "epoch"), ...lossTexts(result)] : []),
     ...(found === undefined ? [] : [foundText(found)]),
     `results in ${folder}`,
   ];
   return facts.join(", ");
 }
 
+/** Returns the epochs and validation losses of one model of a pair. */
+export function trainingLine({ model, config, curve }: TrainingRecord): string {
+  const losses = curve.flatMap(([, , loss]) => loss ?? []);
+  const epochs = count(curve.at(-1)?.[0] ?? 0, "epoch");
+  const range = lossRange("val_loss", [losses[0], losses.at(-1)]);
+  return `${modelTypeIn(config) ?? model}: ${[epochs, ...range].join(", ")}`;
+}
+
 /** Prefers the validation loss, which says more about a model than the training loss. */
 function lossTexts({ valLosses, firstLoss, lastLoss, isDiverged }: JobResult): string[] {
   if (isDiverged === true) return ["diverged"];
-  const [name, losses] = valLosses === undefined
-    ? ["loss", [firstLoss, lastLoss]]
-    : ["val_loss", valLosses];
+  return valLosses ? lossRange("val_loss", valLosses) : lossRange("loss", [firstLoss, lastLoss]);
+}
+
+function lossRange(name: string, losses: readonly (number | undefined)[]): string[] {
   const formatted = losses.flatMap((loss) => loss === undefined ? [] : [formatLoss(loss)]);
   return formatted.length === 0 ? [] : [`${name} ${[...new Set(formatted)].join(" → ")}`];
 }

@@ -1,8 +1,7 @@
 /** Renders listed jobs as a table or as JSON. */
 
-import { basename } from "node:path";
 import { missingText } from "../../api/view/job_models.ts";
-import { type JobView, stateLabel, type TaskCounts } from "../../api/view/task_view.ts";
+import { countsText, type JobView, stateLabel } from "../../api/view/task_view.ts";
 import { count } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
@@ -10,7 +9,7 @@ import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { missingFacts } from "./job_report.ts";
 import { obstacleFacts, waitingText } from "./queue_text.ts";
-import { type Column, tableLines } from "./table.ts";
+import { type Column, fitName, tableLines } from "./table.ts";
 
 /** Returns a job's `--json` fields, with the protocol's names and ages in milliseconds. */
 export function jobFacts(job: JobView, now: number): Readonly<Record<string, unknown>> {
@@ -48,37 +47,10 @@ export function taskFacts(job: JobView): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Returns a batch's task counts, such as `3/5 done, 2 failed`. */
-export function countsText(
-  { total, succeeded, ...counts }: TaskCounts,
-  states: readonly (keyof typeof counts)[] = ["running", "queued", "failed", "cancelled"],
-): string {
-  return [
-    ...total === undefined ? [] : [`${succeeded}/${total} done`],
-    ...states.filter((state) => counts[state] > 0).map((state) => `${counts[state]} ${state}`),
-  ].join(", ");
-}
-
-/** Run names are truncated to this width, so that one long name cannot push out a column. */
-const RUN_COLUMNS = 20;
-
-const EXPIRY_COLUMN: Column<JobView> = {
-  head: "EXPIRES",
-  droppedAt: 4,
-  cell: ({ expiresAtMs }) => expiresAtMs === undefined ? "-" : localTime(expiresAtMs, "day"),
-};
-
-const KIND_COLUMN: Column<JobView> = {
-  head: "KIND",
-  droppedAt: 3,
-  cell: ({ kind }) => kind ?? "-",
-};
-
-const TASKS_COLUMN: Column<JobView> = {
-  head: "TASKS",
-  droppedAt: 1,
-  cell: ({ counts }) => counts && countsText(counts, ["failed"]) || "-",
-};
+/** The widths that cells are truncated to. */
+const NAME_COLUMNS = 20;
+const INPUT_COLUMNS = 32;
+const EPOCHS_COLUMNS = 10;
 
 /** Returns the jobs table and its footer. */
 export function jobLines(
@@ -89,34 +61,31 @@ export function jobLines(
 ): string[] {
   if (jobs.length === 0) return [`No ${noun}s`];
   const nameOf = namesAmong(jobs.flatMap(({ worker }) => worker ?? []));
+  const ifUsed = (head: string, droppedAt: number, cell: (job: JobView) => string | undefined) =>
+    jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobView) => cell(job) || "-" }] : [];
+  const width = noun === "job" ? NAME_COLUMNS : INPUT_COLUMNS;
   const columns: readonly Column<JobView>[] = [
     { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobId },
-    { head: "STATE", droppedAt: 0, cell: standingText },
-    ...(jobs.some(({ counts }) => counts !== undefined) ? [TASKS_COLUMN] : []),
-    {
-      head: "WORKER",
-      droppedAt: 1,
-      cell: ({ worker }) => worker === undefined ? "-" : nameOf(worker),
-    },
+    { head: "STATE", droppedAt: 0, cell: stateText },
+    ...ifUsed("TASKS", 1, ({ counts }) => counts && countsText(counts, ["failed"])),
+    { head: "WORKER", droppedAt: 1, cell: ({ worker }) => worker ? nameOf(worker) : "-" },
     {
       head: noun === "job" ? "RUN" : "INPUT",
       droppedAt: 2,
-      cell: ({ runName, folderName, input }) =>
-        fitText(
-          cleanText((noun === "job" ? folderName ?? runName : input && basename(input)) ?? "-"),
-          RUN_COLUMNS,
-        ),
+      cell: ({ title, input, runName }) =>
+        fitName(title ?? (noun === "task" ? input : undefined) ?? runName ?? "-", width),
     },
-    ...(noun === "job" && jobs.some(({ kind }) => kind !== undefined) ? [KIND_COLUMN] : []),
-    { head: "SINCE", droppedAt: 5, cell: (job) => formatAge(ageOf(job, now)) },
-    { head: "EPOCHS", droppedAt: 6, align: "right", cell: ({ epochs }) => String(epochs ?? "-") },
+    ...ifUsed("MODEL", 3, ({ model }) => model && fitName(model, NAME_COLUMNS)),
+    ...ifUsed("KIND", 4, ({ kind }) => noun === "job" ? kind : undefined),
+    { head: "SINCE", droppedAt: 6, cell: (job) => formatAge(ageOf(job, now)) },
+    { head: "EPOCHS", droppedAt: 7, align: "right", cell: epochsText },
     {
       head: "OWNER",
-      droppedAt: jobs.every(({ isOurs }) => isOurs) ? 6 : 2,
+      droppedAt: jobs.every(({ isOurs }) => isOurs) ? 8 : 2,
       cell: ({ isOurs, isFromElsewhere, owner }) =>
         isOurs && !isFromElsewhere ? "you" : shownOwner(owner ?? "-"),
     },
-    ...(jobs.some(({ expiresAtMs }) => expiresAtMs !== undefined) ? [EXPIRY_COLUMN] : []),
+    ...ifUsed("EXPIRES", 5, ({ expiresAtMs: at }) => at === undefined ? at : localTime(at, "day")),
   ];
   // Reasons are sentences, so they go below the table where they are not truncated.
   const reasons = jobs.flatMap((job) => reasonLines(job, now, noun));
@@ -148,7 +117,13 @@ function reasonLines(job: JobView, now: number, noun: "job" | "task"): string[] 
   return [`${jobId} is queued: ${reason}${attempt}`];
 }
 
-function standingText(job: JobView): string {
+/** A pair or sweep has a number for each model. */
+function epochsText(job: JobView): string {
+  const epochs = (job.counts ? job.tasks : [job]).flatMap(({ epochs }) => epochs || []);
+  return fitText(epochs.join(", "), EPOCHS_COLUMNS) || "-";
+}
+
+function stateText(job: JobView): string {
   const [standing, { position, missing }] = [stateLabel(job), job];
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
   return position === undefined ? standing : `${standing} (${position})`;

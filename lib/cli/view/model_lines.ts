@@ -26,8 +26,8 @@ export function liveModelLines(
 ): string[] {
   const names = models.map(({ name }) => fitText(cleanText(name), NAME_COLUMNS_MAX));
   const nameColumns = Math.max(...names.map(widthOf)) + 2;
-  // A plot is one line higher than its height, and follows two lines of text.
-  const height = Math.min(PLOT_ROWS_MAX, Math.floor(rows / models.length) - 3);
+  // A plot is two lines higher than its height, and follows two lines of text.
+  const height = Math.min(PLOT_ROWS_MAX, Math.floor(rows / models.length) - 4);
   const hasPlots = height >= PLOT_ROWS_MIN;
   const blocks = models.map((model, index) => {
     const name = names[index] ?? "";
@@ -45,7 +45,12 @@ export function liveModelLines(
     return [
       row(name, joined(progress)),
       ...trainLosses.length === 0 ? [] : [row("", joined(losses))],
-      ...plotLines([trainLosses, valLosses], { columns: columns - 1, height, isColored }),
+      ...plotLines([trainLosses, valLosses], {
+        epoch: model.epochs,
+        columns: columns - 1,
+        height,
+        isColored,
+      }),
     ];
   });
   if (models.length <= rows) return blocks.flat();

@@ -3,12 +3,17 @@
 import { dirname, relative } from "node:path";
 import type { PublicModel } from "../../api/public/contract.ts";
 import { count } from "../../base/text/amount.ts";
+import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { type Column, tableLines } from "./table.ts";
 
 const COLUMNS: readonly Column<PublicModel>[] = [
   { head: "NAME", droppedAt: 0, cell: ({ name }) => name },
-  { head: "TRAINED", droppedAt: 0, cell: ({ trainedAtMs }) => localTime(trainedAtMs, "minute") },
+  {
+    head: "TRAINED",
+    droppedAt: 0,
+    cell: ({ trainedAtMs }) => trainedAtMs ? localTime(trainedAtMs, "minute") : "-",
+  },
   { head: "TYPE", droppedAt: 1, cell: ({ type }) => type },
   {
     head: "FRAMES",
@@ -50,20 +55,32 @@ const PUBLISHED_COLUMNS: readonly Column<PublicModel>[] = [
   { head: "ID", droppedAt: 4, cell: ({ id }) => id ?? "" },
 ];
 
-/** Returns a table of the project's models and one of the published models, as far as there are any. */
+/** Returns a table of the project's models and one of the published models, without the withdrawn ones. */
 export function modelTableLines(
   models: readonly PublicModel[],
   screen: Parameters<typeof tableLines>[2],
 ): string[] {
   const { local = [], shared = [] } = Object.groupBy(
-    models,
+    models.filter(({ published }) => published?.state !== "withdrawn"),
     (one) => one.published ? "shared" : "local",
+  );
+  const problems = local.flatMap(({ name, problem }) =>
+    problem === undefined ? [] : cleanText(`${name} is not usable, because ${problem}.`)
   );
   const own = local.length === 0
     ? ["This project has no trained models."]
-    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen)];
+    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen), ...problems];
   if (shared.length === 0) return own;
-  return [...own, "", "Published in the room:", ...tableLines(shared, PUBLISHED_COLUMNS, screen)];
+  const table = tableLines(shared, PUBLISHED_COLUMNS, screen);
+  const single = shared.flatMap(({ name, published }) => published?.copies === 1 ? name : []);
+  const warning = `Only one online worker has ${single.join(", ")}. Keep your own copy.`;
+  return [
+    ...own,
+    "",
+    "Published in the room:",
+    ...table,
+    ...single.length > 0 ? ["", warning] : [],
+  ];
 }
 
 /** Returns a model as `--json` prints it. */
@@ -77,6 +94,7 @@ export function modelJson(model: PublicModel): Record<string, unknown> {
     labelledFrames,
     errorMedianPx,
     folders,
+    problem,
     published,
   } = model;
   return {
@@ -88,6 +106,7 @@ export function modelJson(model: PublicModel): Record<string, unknown> {
     labelled_frames: labelledFrames ?? null,
     error_median_px: errorMedianPx ?? null,
     folders,
+    problem: problem ?? null,
     published: published === undefined ? null : {
       by: published.by,
       at_ms: published.atMs,

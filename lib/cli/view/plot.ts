@@ -1,17 +1,16 @@
 /** Plots loss curves as text. This is the only module that imports `asciichart`. */
 
+import { stripVTControlCharacters } from "node:util";
 import asciichart from "asciichart";
 import { formatLoss } from "../../base/text/amount.ts";
+import { paint } from "../../protocol/name/terminal_text.ts";
 
 /** Width of the axis labels. */
 const SCALE_COLUMNS = 12;
 const COLUMNS_MAX = 72;
-const COLUMNS_MIN = 8;
-/**
- * Values that span more than this factor get a log scale. On a linear one, a falling loss looks
- * like an L.
- */
-const LINEAR_SPAN_MAX = 100;
+/** Fits the legend. */
+const COLUMNS_MIN = 32;
+const CURVES = [["train", "cyan"], ["validation", "yellow"]] as const;
 
 /** The space available for a plot. */
 export interface PlotSize {
@@ -22,34 +21,36 @@ export interface PlotSize {
 }
 
 /**
- * Plots curves in `height` + 1 lines, resampled to the available width: the first in cyan, the
- * second in yellow. Non-finite values are skipped, and a curve needs at least two values. The scale
- * is logarithmic if all values are positive and span more than {@linkcode LINEAR_SPAN_MAX}.
+ * Plots the losses up to `epoch` in `height` + 1 lines, followed by a legend between the first and the
+ * last epoch. Non-finite values are skipped, and a curve needs at least two values. The scale is
+ * logarithmic unless a value is not positive: on a linear one, a falling loss looks like an L.
  */
 export function plotLines(
-  curves: readonly (readonly number[])[],
-  { columns, height, isColored }: PlotSize,
+  curves: readonly [train: readonly number[], validation: readonly number[]],
+  { epoch, columns, height, isColored }: PlotSize & { readonly epoch: number },
 ): string[] {
-  const drawable = curves.map((values, index) => ({
-    values: values.filter(Number.isFinite),
-    color: index === 0 ? asciichart.cyan : asciichart.yellow,
-  })).filter(({ values }) => values.length >= 2).slice(0, isColored ? curves.length : 1);
+  const drawable = CURVES.map(([name, color], index) => (
+    { name, color, values: curves[index]?.filter(Number.isFinite) ?? [] }
+  )).filter(({ values }) => values.length >= 2).slice(0, isColored ? curves.length : 1);
   const width = Math.min(COLUMNS_MAX, columns - SCALE_COLUMNS);
   if (drawable.length === 0 || width < COLUMNS_MIN) return [];
-  const all = drawable.flatMap(({ values }) => values);
-  const least = all.reduce((one, other) => Math.min(one, other));
-  const most = all.reduce((one, other) => Math.max(one, other));
-  const isLogarithmic = least > 0 && most / least > LINEAR_SPAN_MAX;
+  const isLogarithmic = drawable.every(({ values }) => values.every((value) => value > 0));
   const drawn = drawable.map(({ values }) =>
     resampleCurve(isLogarithmic ? values.map(Math.log10) : values, width)
   );
   const text: string = asciichart.plot(drawn, {
     height,
-    ...(isColored ? { colors: drawable.map(({ color }) => color) } : {}),
+    ...(isColored ? { colors: drawable.map(({ color }) => asciichart[color]) } : {}),
     format: (value: number) =>
       formatLoss(isLogarithmic ? 10 ** value : value).padStart(SCALE_COLUMNS - 2),
   });
-  return text.split("\n").map((line) => line.trimEnd());
+  const first = `epoch ${Math.max(1, epoch + 1 - Math.max(...curves.map(({ length }) => length)))}`;
+  const legend = drawable.map(({ name, color }) => paint(`─ ${name}`, color, isColored))
+    .concat(isLogarithmic ? "log scale" : []).join("  ");
+  const space = width - `${first}${stripVTControlCharacters(legend)}${epoch}`.length;
+  const gap = " ".repeat(Math.max(0, space) / 2);
+  const axis = space < 4 ? legend : `${first}${gap}${legend}${gap}${epoch}`;
+  return [...text.split("\n").map((line) => line.trimEnd()), " ".repeat(SCALE_COLUMNS - 1) + axis];
 }
 
 /**

@@ -9,7 +9,7 @@ import {
   share,
 } from "../../base/text/amount.ts";
 import { formatDuration, type Instant, SECOND_MS } from "../../base/time.ts";
-import { finishingStatus, type JobProgress, type Progress } from "./job_progress.ts";
+import { finishingStatus, hasLosses, type JobProgress, type Progress } from "./job_progress.ts";
 
 /** Plain output reports a transfer in this many steps. */
 const PLAIN_STEPS = 4;
@@ -107,6 +107,14 @@ export function framesLines(before: Progress | undefined, after: Progress | unde
   ];
 }
 
+/** Returns a line when a stage begins that works on the saved results. */
+export function resultStageLines(before: JobProgress, after: JobProgress): string[] {
+  const { resultStage } = after;
+  if (resultStage === undefined || resultStage === before.resultStage) return [];
+  const kept = hasLosses(after) ? "" : "; `stop` would keep the predictions";
+  return [`Now ${resultStage.name}${kept}`];
+}
+
 /** Returns a line for each quarter of a transfer, or the text `nothing` if it is empty. */
 export function stepLines(
   verb: string,
@@ -130,7 +138,8 @@ export function stillWorkingLines(view: JobProgress, now: Instant): string[] {
 function finishingText(view: JobProgress, now: Instant): string {
   const finishing = finishingStatus(view);
   if (finishing === undefined) return "";
-  return `${FINISHING[finishing.what]}, for ${formatDuration(Math.max(0, now - finishing.since))}`;
+  const { name, since } = view.resultStage ?? { ...finishing, name: FINISHING[finishing.what] };
+  return `${name}, for ${formatDuration(Math.max(0, now - since))}`;
 }
 
 /** Whether a new quarter was reached. */

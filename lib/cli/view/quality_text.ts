@@ -24,12 +24,17 @@ export function qualityLines(rows: readonly VideoQuality[], file?: string): stri
   const measured = predicted.filter(({ figures }) => figures !== undefined).length;
   const flagged = flaggedRows(rows).length;
   const verdict = flagged === 0 ? "no flags" : `${flagged} of ${count(measured, "video")} flagged`;
+  const partial = rows.filter(({ figures }) => figures?.framesLeftOut !== undefined).length;
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
   return [
     ...flaggedLines(rows),
     ...[...unmeasured].map(([reason, { length }]) =>
       `Quality was not measured for ${count(length, "video")}: ${reason}.`
     ),
+    ...partial === 0 ? [] : [
+      `An older worker measured ${count(partial, "video")} without the frames that it took for ` +
+      "blank or frozen, which may only be dark or quiet. Upgrade it and track again for full figures.",
+    ],
     ...hasVerdict ? [`Quality: ${verdict}${file === undefined ? "" : `, table in ${file}`}`] : [],
   ];
 }

@@ -17,6 +17,13 @@ const GAP = 2;
 /** Minimum width that the first column is truncated to. */
 const COLUMN_WIDTH_MIN = 8;
 
+/** Truncates a name, so that a long one cannot push out a column. A path keeps its end. */
+export function fitName(name: string, columns: number): string {
+  const reverse = (text: string) => [...text].reverse().join("");
+  const text = cleanText(name);
+  return /[/\\]/.test(text) ? reverse(fitText(reverse(text), columns)) : fitText(text, columns);
+}
+
 /** Fits the rows into `columns` by dropping low-priority columns, then truncating the first one. */
 export function tableLines<Row>(
   rows: readonly Row[],

@@ -2,14 +2,20 @@
 
 import type { Explanation, TaskFailure, WhyAnswer } from "../../api/tasks/job_explanation.ts";
 import { missingText } from "../../api/view/job_models.ts";
-import { isActive, type JobView, stateLabel, type TaskView } from "../../api/view/task_view.ts";
+import {
+  countsText,
+  isActive,
+  type JobView,
+  stateLabel,
+  type TaskView,
+} from "../../api/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
-import { countsText, taskFacts } from "./job_table.ts";
+import { taskFacts } from "./job_table.ts";
 import { obstacleText, placeText, waitingFacts, waitingText } from "./queue_text.ts";
 
 /** Maximum number of tasks with the same reason to list individually. */
@@ -20,6 +26,7 @@ export function whyLines(explanation: Explanation): string[] {
   const { jobId, job, failures } = explanation;
   const { counts: tasks, missing, keepers, state, trouble, waitsFor, expiresAtMs } = job;
   const lines = placeLines(explanation);
+  if (job.model) lines.push(`  Predicts on ${job.title ?? job.runName} with ${job.model}`);
   if (tasks !== undefined) lines.push(`  Tasks: ${countsText(tasks)}`, ...taskLines(job));
   if (waitsFor !== undefined) lines.push(`  It needs the results of ${waitsFor.join(", ")}`);
   if (missing !== undefined) lines.push(`  ${missingText(missing)}`);

@@ -1,5 +1,6 @@
 /** Formats a room's workers as a table with a footer. */
 
+import { isAvailable } from "../../api/view/room_gpus.ts";
 import type { PeerId } from "../../base/id.ts";
 import { count, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
@@ -8,11 +9,11 @@ import { cleanText, paint, wrapText } from "../../protocol/name/terminal_text.ts
 import { awaitsRestart, isTryingTrainer } from "../../protocol/worker/fitness.ts";
 import { isLockedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import { holdOn } from "../../protocol/worker/hold.ts";
-import { isPool } from "../../protocol/worker/pool.ts";
+import { announcementOf, isPool, poolText } from "../../protocol/worker/pool.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
+import { timeLeftMs } from "../../protocol/worker/time_left.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
-import { poolLines } from "./pool_view.ts";
 import { trainerLines } from "./room_trainers.ts";
 import { versionColumn, versionNote } from "./room_version.ts";
 import { type Column, tableLines } from "./table.ts";
@@ -184,17 +185,6 @@ function answererOf(answered: Answered, nameOf: (peerId: PeerId) => string): str
   return answered satisfies never;
 }
 
-/**
- * Whether a worker could start a training now. An idle worker cannot if it is held or locked, or if
- * its GPU or trainer has failed.
- */
-export function isAvailable({ status, alive, metadata }: WorkerView): boolean {
-  const { gpu_fault: gpuFault, trainer_fault: trainerFault } = metadata.properties;
-  return alive && status === "available" && typeof gpuFault !== "string" &&
-    typeof trainerFault !== "string" && holdOn({ metadata }) === undefined &&
-    !isLockedByOthers(metadata.properties);
-}
-
 /** Returns a worker's status, with any problem that affects it. */
 export function statusText(view: WorkerView): string {
   if (isPool(view)) return view.alive ? "pool" : "pool (not responding)";
@@ -216,4 +206,26 @@ export function statusText(view: WorkerView): string {
 function property(view: WorkerView, name: string): string {
   const value = view.metadata.properties[name];
   return value === undefined || value === null ? "-" : String(value);
+}
+
+/** A line for each pool, and one for all workers that have a time limit. */
+function poolLines(
+  workers: readonly WorkerView[],
+  nameOf: (peerId: PeerId) => string,
+): readonly string[] {
+  const lines: string[] = [];
+  const times: string[] = [];
+  for (const worker of workers.filter(({ alive }) => alive)) {
+    const [name, pool, leftMs] = [
+      nameOf(worker.peer_id),
+      announcementOf(worker),
+      timeLeftMs(worker),
+    ];
+    if (pool !== undefined) lines.push(`${name} ${poolText(pool, Date.now())}`);
+    else if (leftMs < Infinity && worker.status !== "draining") {
+      times.push(`${name} ${formatDuration(leftMs)}`);
+    }
+  }
+  if (times.length > 0) lines.push(`Minimum time left: ${times.join(", ")}`);
+  return lines.map(cleanText);
 }

@@ -17,6 +17,8 @@ import { LiveArea } from "../terminal/live_area.ts";
 export interface JobsWatchOptions {
   readonly json: boolean;
   readonly query: JobQuery;
+  /** Adds what only workers know. */
+  complete(jobs: JobView[]): Promise<JobView[]>;
   lines(jobs: readonly JobView[]): readonly string[];
 }
 
@@ -40,20 +42,13 @@ export async function watchJobs(display: JobsWatchOptions, room: Room, io: Io): 
   };
   let printed = "";
   try {
-    for await (const jobs of room.watch({ ...display.query, unread }, note)) {
-      const state = JSON.stringify(
-        jobs.map((
-          job,
-        ) => [
-          job.jobId,
-          stateLabel(job),
-          job.worker,
-          job.position,
-          job.epochs,
-          job.counts,
-          job.keepers,
-        ]),
-      );
+    for await (const listed of room.watch({ ...display.query, unread }, note)) {
+      const jobs = await display.complete(listed);
+      const state = JSON.stringify(jobs.map((job) => {
+        const { jobId, worker, position, counts, keepers, tasks } = job;
+        const epochs = display.json ? job.epochs : tasks.map((task) => task.epochs);
+        return [jobId, stateLabel(job), worker, position, epochs, counts, keepers];
+      }));
       if (area !== undefined) {
         // The table fits the screen, but the sentences below it may need wrapping.
         shown = display.lines(jobs).flatMap((line) =>

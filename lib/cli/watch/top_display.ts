@@ -13,7 +13,7 @@ import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import { linkPathText } from "../view/link_text.ts";
 import { versionColumn } from "../view/room_version.ts";
-import { type Column, tableLines } from "../view/table.ts";
+import { type Column, fitName, tableLines } from "../view/table.ts";
 import { availableText, gpuColumn, nameColumn, statusText } from "../view/worker_table.ts";
 import type { TopProgress, TopView } from "./top_view.ts";
 
@@ -25,8 +25,8 @@ export interface TopSize {
   readonly isColored: boolean;
 }
 
-/** Run names are truncated to this width, so that one long name cannot push out a column. */
-const RUN_COLUMNS = 20;
+/** The width that run names are truncated to. */
+const RUN_COLUMNS = 26;
 
 /** Returns a peer's display name. */
 type NameOf = (peerId: PeerId) => string;
@@ -128,16 +128,24 @@ function sectionsOf(view: TopView, columns: number): readonly Section[] {
   ];
 }
 
-function workerColumns({ list, progress }: TopView, nameOf: NameOf): readonly Column<WorkerView>[] {
+function workerColumns(
+  { list, progress, reported }: TopView,
+  nameOf: NameOf,
+): readonly Column<WorkerView>[] {
   const jobOf = ({ current_job: job }: WorkerView): TopProgress | undefined =>
-    job === null ? undefined : progress.get(job.job_id);
+    job === null ? undefined : reported.get(job.job_id) ?? progress.get(job.job_id);
+  // On a narrow screen, names say more than IDs.
   return [
     nameColumn(nameOf),
     ...gpuColumn(list.workers),
     { head: "STATUS", droppedAt: 0, cell: statusText },
     { head: "MEMORY", droppedAt: 2, align: "right", cell: memoryText },
     { head: "GPU", droppedAt: 8, cell: modelText },
-    { head: "JOB", droppedAt: 1, cell: ({ current_job: job }) => job?.job_id ?? "-" },
+    {
+      head: "JOB",
+      droppedAt: reported.size > 0 ? 5 : 1,
+      cell: ({ current_job: job }) => job?.job_id ?? "-",
+    },
     {
       head: "OWNER",
       droppedAt: 7,
@@ -146,14 +154,14 @@ function workerColumns({ list, progress }: TopView, nameOf: NameOf): readonly Co
     ...versionColumn(list.workers, 6),
     {
       head: "RUN",
-      droppedAt: 5,
-      cell: (worker) => fitText(cleanText(jobOf(worker)?.runName ?? "-"), RUN_COLUMNS),
+      droppedAt: reported.size > 0 ? 1 : 5,
+      cell: (worker) => fitName(jobOf(worker)?.runName ?? "-", RUN_COLUMNS),
     },
     {
       head: "EPOCH",
       droppedAt: 3,
       align: "right",
-      cell: (worker) => String(jobOf(worker)?.epochs ?? "-"),
+      cell: (worker) => String(jobOf(worker)?.epochs || "-"),
     },
     {
       head: "LOSS",

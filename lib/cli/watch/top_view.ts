@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import type { LinkRates } from "../../client/room/link_rates.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 
-/** A job's progress, from this installation's record of it. */
+/** A job's progress. */
 export interface TopProgress {
   readonly runName: string;
   readonly epochs: number;
@@ -23,8 +23,10 @@ export interface TopView {
   readonly links: readonly LinkRates[];
   /** The server's version. Old servers do not report it. */
   readonly serverVersion: string | undefined;
-  /** The progress of jobs submitted from this computer. */
+  /** The progress of jobs submitted from this computer, which `--json` lists. */
   readonly progress: ReadonlyMap<JobId, TopProgress>;
+  /** The progress of all jobs as their workers report it, with the titles of this computer's. */
+  readonly reported: ReadonlyMap<JobId, TopProgress>;
 }
 
 /** Returns the view for `--json`, with the protocol's field names. */

@@ -1,8 +1,8 @@
 /** Watches a room for `top`, and shows it live or once, as text or JSON. */
 
-import { setTimeout as pause } from "node:timers/promises";
 import type { RoomOptions } from "../../api/connection/job_context.ts";
 import { LocalJobs } from "../../api/local_jobs.ts";
+import { videoTitle } from "../../api/view/job_names.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -10,11 +10,14 @@ import { linkRates, type LinkSample } from "../../client/room/link_rates.ts";
 import { LinkedSession } from "../../client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../client/room/room_watch.ts";
 import { systemClock } from "../../os/clock.ts";
+import { withinOr } from "../../os/deadline.ts";
+import { pause } from "../../os/pause.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { abortOnBrokenPipe } from "../terminal/reader.ts";
+import { ProgressPoll } from "./progress_poll.ts";
 import { topLines } from "./top_display.ts";
 import { TopScreen } from "./top_screen.ts";
 import { topChangeKey, topFacts, type TopProgress, type TopView } from "./top_view.ts";
@@ -24,7 +27,7 @@ export type TopMode = "screen" | "page_once" | "json" | "json_once";
 
 /** How long a one-off view waits for link measurements before it prints without them. */
 const FIRST_LINKS_MS = 2 * SECOND_MS;
-/** Interval between reads of the local job records. Higher: epoch counts lag. */
+/** Interval between reads of the jobs' progress. Higher: epoch counts lag. */
 const PROGRESS_EVERY_MS = 2 * SECOND_MS;
 
 /**
@@ -40,7 +43,8 @@ export async function showTop(mode: TopMode, options: RoomOptions, io: Io): Prom
   await using linked = await LinkedSession.open(options);
   const over = new AbortController();
   const signal = AbortSignal.any([options.signal, over.signal]);
-  const room = new TopRoom(linked, options, signal);
+  await using poll = mode.startsWith("json") ? undefined : new ProgressPoll({ ...options, signal });
+  const room = new TopRoom(linked, { ...options, signal }, poll);
   const guarded = abortOnBrokenPipe(io, over);
   try {
     switch (mode) {
@@ -104,6 +108,7 @@ class TopRoom {
   readonly #session: LinkedSession["session"];
   readonly #watch: RoomWatch;
   readonly #records: LocalJobs;
+  readonly #poll: ProgressPoll | undefined;
   readonly #over: Promise<void>;
   /** Resolves once a worker is watched, or with the reason why none can be. */
   readonly #watched = Promise.withResolvers<Failure | undefined>();
@@ -111,18 +116,18 @@ class TopRoom {
   #trouble: string | undefined;
   #before: LinkSample | undefined;
   #now: LinkSample | undefined;
-  #progress: ReadonlyMap<JobId, TopProgress> = new Map();
+  #jobs: Pick<TopView, "progress" | "reported"> = { progress: new Map(), reported: new Map() };
 
-  constructor(linked: LinkedSession, options: RoomOptions, signal: AbortSignal) {
+  constructor(linked: LinkedSession, options: RoomOptions, poll: ProgressPoll | undefined) {
+    this.#poll = poll;
     this.#session = linked.session;
     this.#records = new LocalJobs(options.jobsFolder);
     this.#watch = new RoomWatch(linked.session, linked.backend, {
       ...options,
-      signal,
       hear: (event) => this.#onEvent(event),
       measured: (measure) => this.#measure(measure),
     });
-    this.#over = this.#run(signal);
+    this.#over = this.#run(options.signal);
   }
 
   /** Resolves after the signal is aborted and the watch is closed. */
@@ -140,7 +145,7 @@ class TopRoom {
       watched: this.#watch.worker,
       trouble: this.#trouble,
       links: this.#trouble === undefined ? links : [],
-      progress: this.#progress,
+      ...this.#jobs,
     };
   }
 
@@ -153,12 +158,11 @@ class TopRoom {
     const failure = await Promise.race([this.#watched.promise, this.#over]);
     if (failure instanceof Failure) throw failure;
     signal.throwIfAborted();
-    const timeout = Promise.withResolvers<void>();
-    const timer = setTimeout(timeout.resolve, FIRST_LINKS_MS);
-    await Promise.race([this.#measured.promise, timeout.promise, this.#over]);
-    clearTimeout(timer);
+    await Promise.all([
+      withinOr(Promise.race([this.#measured.promise, this.#over]), FIRST_LINKS_MS, undefined),
+      this.#readProgress(),
+    ]);
     signal.throwIfAborted();
-    this.#progress = await this.#readProgress();
   }
 
   #onEvent(event: WatchEvent): void {
@@ -191,34 +195,38 @@ class TopRoom {
 
   async #run(signal: AbortSignal): Promise<void> {
     try {
-      await this.#followProgress(signal);
+      while (!signal.aborted) {
+        await this.#readProgress();
+        this.changed();
+        await pause(PROGRESS_EVERY_MS, signal);
+      }
     } finally {
       await this.#watch.close();
     }
   }
 
-  async #followProgress(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      this.#progress = await this.#readProgress();
-      this.changed();
-      try {
-        await pause(PROGRESS_EVERY_MS, undefined, { signal });
-      } catch (error) {
-        if (!signal.aborted) throw error;
-      }
-    }
-  }
-
   /** Reads the progress of the workers' current jobs. Only those submitted here have a record. */
-  async #readProgress(): Promise<ReadonlyMap<JobId, TopProgress>> {
-    const held = this.#watch.list({}).workers.flatMap(jobsOf).map(({ job_id }) => job_id);
-    const progress = new Map<JobId, TopProgress>();
-    for (const jobId of held) {
-      const record = await this.#records.run(jobId);
-      if (record === undefined) continue;
-      const { run_name: runName, heard: { epochs, last_loss: lastLoss } } = record;
-      progress.set(jobId, { runName, epochs, lastLoss });
+  async #readProgress(): Promise<void> {
+    const runs = this.#watch.list({}).workers.flatMap((worker) =>
+      jobsOf(worker).map(({ job_id }) => ({ runId: job_id, worker: worker.peer_id }))
+    );
+    const summaries = await this.#poll?.read(runs);
+    const [progress, reported] = [new Map<JobId, TopProgress>(), new Map<JobId, TopProgress>()];
+    for (const { runId } of runs) {
+      const [record, summary] = [await this.#records.run(runId), summaries?.get(runId)];
+      if (record !== undefined) {
+        const { run_name: runName, heard: { epochs, last_loss: lastLoss } } = record;
+        progress.set(runId, { runName, epochs, lastLoss });
+      }
+      if (summary === undefined) continue;
+      const known = this.#jobs.reported.get(runId)?.runName;
+      const video = known === undefined ? await this.#records.video(runId) : undefined;
+      reported.set(runId, {
+        runName: known ?? (video === undefined ? summary.run_name : videoTitle(video)),
+        epochs: summary.curve.at(-1)?.epoch ?? 0,
+        lastLoss: summary.curve.findLast(({ train }) => train !== null)?.train ?? null,
+      });
     }
-    return progress;
+    this.#jobs = { progress, reported };
   }
 }

@@ -2,24 +2,20 @@
 
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { optional, withDefault } from "@optique/core/modifiers";
+import { optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
-import { flag, option } from "@optique/core/primitives";
+import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { parseAddress } from "../../base/address.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { toggle } from "../terminal/toggle.ts";
 
 /** The default port of a shared dashboard. */
 export const SHARED_PORT = 8_800;
 
 export const shareOptions = object("Shared dashboard", {
-  share: withDefault(
-    flag("--share", {
-      description: message`With --web, serve a read-only page to other devices, at a lasting link`,
-    }),
-    false,
-  ),
+  share: toggle("--share", message`Serve a read-only page to other devices, at a lasting link`),
   host: optional(option("--host", string({ metavar: "ADDRESS" }), {
     description: message`Address that --share listens on (default: all)`,
   })),
@@ -32,15 +28,10 @@ export const shareOptions = object("Shared dashboard", {
   tlsKey: optional(option("--tls-key", path({ metavar: "FILE" }), {
     description: message`Private key for --tls-cert (PEM)`,
   })),
-  link: withDefault(
-    flag("--link", { description: message`Print the shared dashboard's link and exit` }),
-    false,
-  ),
-  revokeLink: withDefault(
-    flag("--revoke-link", {
-      description: message`Lock out everyone who has the link, print a new one and exit`,
-    }),
-    false,
+  link: toggle("--link", message`Print the shared dashboard's link and exit`),
+  revokeLink: toggle(
+    "--revoke-link",
+    message`Lock out everyone who has the link, print a new one and exit`,
   ),
 });
 

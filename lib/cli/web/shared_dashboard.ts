@@ -41,7 +41,11 @@ export async function shareDashboard(given: TopWebFlags & ShareFlags, io: Io): P
     // records of its own, the dashboard gets from workers only what its invite may see.
     await using room = new Room({
       ...options,
-      identity: { ...await loadIdentity(link.folder), idTokenAt: options.identity.idTokenAt },
+      identity: {
+        ...await loadIdentity(link.folder),
+        idTokenAt: options.identity.idTokenAt,
+        sponsor: options.identity,
+      },
       jobsFolder: jobsFolderIn(link.folder),
     });
     if (options.room.roomKey === undefined) io.err(OWNER_WARNING);

@@ -6,7 +6,7 @@ import type { Instant } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Resumption } from "../../protocol/job/run.ts";
 import type { Epoch, JobFromClient } from "../../protocol/link/job_message.ts";
-import type { JobRefusedAnswer, JobSuitableAnswer } from "./job_question.ts";
+import type { JobRefusedAnswer, JobSuitableAnswer } from "./job_requests.ts";
 
 /** A progress event for the job's observer. */
 export type JobProgressEvent =

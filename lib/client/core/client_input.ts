@@ -2,7 +2,7 @@
 
 import type { Failure } from "../../base/failure.ts";
 import type { Instant } from "../../base/time.ts";
-import type { WorkerJobMessage } from "./job_question.ts";
+import type { WorkerJobMessage } from "./job_requests.ts";
 
 /** An event that the driver reports. */
 export type ClientJobInput =

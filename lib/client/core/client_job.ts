@@ -18,12 +18,9 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
+import { isNotStarted } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import {
-  type JobEvent,
-  type JobFromClient,
-  NOT_STARTED_REASON,
-} from "../../protocol/link/job_message.ts";
+import type { JobEvent, JobFromClient } from "../../protocol/link/job_message.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "./client_effect.ts";
 import type { ClientJobInput } from "./client_input.ts";
 import type { ClientActivity, JobStage } from "./client_state.ts";
@@ -35,13 +32,13 @@ import {
   START_ANSWER_MS,
 } from "./client_timing.ts";
 import type { JobOperation } from "./job_operation.ts";
-import {
-  type Answer,
-  type JobRefusedAnswer,
-  type Question,
-  type WithoutIds,
-  type WorkerJobMessage,
-} from "./job_question.ts";
+import type {
+  Answer,
+  JobRefusedAnswer,
+  Question,
+  WithoutIds,
+  WorkerJobMessage,
+} from "./job_requests.ts";
 import type { JobState } from "./job_state.ts";
 import {
   followRefusalFailure,
@@ -49,7 +46,6 @@ import {
   toProgressEvent,
   unsupportedRequestFailure,
 } from "./message_translation.ts";
-import { nextRequest } from "./next_request.ts";
 
 export interface ClientJobOptions {
   readonly jobId: JobId;
@@ -189,7 +185,7 @@ export class ClientJob {
       case "job_cancel":
       case "job_stop":
         // A keeper records a run, and so tells its followers, just before it starts it.
-        if (this.#options.aim.type === "follow" && refusal.reason === NOT_STARTED_REASON) {
+        if (this.#options.aim.type === "follow" && isNotStarted(refusal)) {
           return this.#wait({ name: "early", until: now + EARLY_FOLLOW_MS });
         }
         if (this.#stage !== "starting") {
@@ -323,5 +319,55 @@ export class ClientJob {
 
   #notify(news: JobProgressEvent): void {
     this.#effects.push({ type: "tell", news });
+  }
+}
+
+/**
+ * Returns the first request for a job at `stage`, or `undefined` if the next step is to fetch the
+ * results.
+ *
+ * @param sequence The sequence number of the last event received.
+ */
+function nextRequest(
+  stage: JobStage,
+  aim: JobOperation,
+  sequence: number,
+): WithoutIds<Question> | undefined {
+  switch (stage) {
+    case "new":
+    case "reserved":
+      return firstRequest(aim, sequence);
+    case "starting":
+    case "running":
+      return { type: "job_follow", after_sequence: sequence };
+    case "done":
+      return undefined;
+    default:
+      return stage satisfies never;
+  }
+}
+
+function firstRequest(
+  aim: JobOperation,
+  after_sequence: number,
+): WithoutIds<Question> | undefined {
+  switch (aim.type) {
+    case "run":
+      return {
+        type: "job_reserve",
+        spec: aim.spec,
+        inputs: aim.inputs,
+        ...(aim.minGpuMemoryMb !== undefined && { min_gpu_memory_mb: aim.minGpuMemoryMb }),
+      };
+    case "inquire":
+      return { type: "job_inquire", spec: aim.spec, inputs: aim.inputs };
+    case "follow":
+      return { type: "job_follow", after_sequence };
+    case "end":
+      return { type: aim.how === "cancel" ? "job_cancel" : "job_stop" };
+    case "fetch":
+      return undefined;
+    default:
+      return aim satisfies never;
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../base/time.ts";
 import type { ClientJobEnd } from "./client_effect.ts";
-import type { Question } from "./job_question.ts";
+import type { Question } from "./job_requests.ts";
 
 /** The job's stage on its worker, as far as the client knows. It survives reconnects. */
 export type JobStage =

@@ -30,6 +30,17 @@ export const recordedStatusSchema = z.enum(["running", "done", "failed", "cancel
 /** A job's status, as of the last event received. */
 export type RecordedStatus = z.infer<typeof recordedStatusSchema>;
 
+/** How a training ended. `stopped_early` means on request, with a saved model. */
+export const trainingOutcomeSchema = z.enum([
+  "completed",
+  "stopped_early",
+  "diverged",
+  "failed",
+  "cancelled",
+]);
+/** How a training ended. */
+export type TrainingOutcome = z.infer<typeof trainingOutcomeSchema>;
+
 /** The progress before the first event. */
 export const NO_PROGRESS: SavedProgress = {
   sequence: 0,
@@ -60,6 +71,7 @@ export class JobState {
   #standing: RecordedStatus = "running";
   #results: Manifest | undefined;
   #trainerVersion: string | undefined;
+  #device: string | undefined;
 
   constructor(heard: SavedProgress = NO_PROGRESS) {
     this.#heard = heard;
@@ -92,6 +104,11 @@ export class JobState {
     return this.#trainerVersion;
   }
 
+  /** The device that made the results, if `job_done` has named it. */
+  get device(): string | undefined {
+    return this.#device;
+  }
+
   get outcome(): JobOutcome {
     return outcomeOf(this.#heard);
   }
@@ -112,6 +129,7 @@ export class JobState {
     if (event.type === "job_done") {
       this.#results = event.results;
       this.#trainerVersion = event.trainer_version;
+      this.#device = event.device;
       this.#heard = { ...this.#heard, done: event.stopped_early ? "stopped_early" : "whole" };
     }
     if (event.type !== "job_metric") return;

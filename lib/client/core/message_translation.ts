@@ -6,7 +6,7 @@ import type { JobEvent } from "../../protocol/link/job_message.ts";
 import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { JobProgressEvent } from "./client_effect.ts";
-import type { JobRefusedAnswer } from "./job_question.ts";
+import type { JobRefusedAnswer } from "./job_requests.ts";
 
 /** Converts a job event to a progress event, or to a failure if the job ended without results. */
 export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
@@ -34,10 +34,7 @@ export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
       return new Failure("job_cancelled", message);
     }
     case "job_lost":
-      return new LostRun(
-        `${event.job_id} was lost: ${event.reason}. Submit the job again.`,
-        event.suspect,
-      );
+      return new LostRun(`${event.job_id} was lost: ${event.reason}`, event.suspect);
     default:
       return event satisfies never;
   }
@@ -54,10 +51,7 @@ export function followRefusalFailure(
   if (code === "unknown_job") return new UnknownRun(`${job_id}: ${reason}`);
   const isLost = question === "job_follow" && code === "over";
   if (!isLost) return new Failure("job_refused", `${job_id}: ${reason}`);
-  return new Failure(
-    "job_failed",
-    `${job_id} was lost: its worker stopped before the job finished. Submit the job again.`,
-  );
+  return new LostRun(`${job_id} was lost: its worker stopped before the job finished`);
 }
 
 /** Returns the failure for a request that the worker is too old to support. */

@@ -24,7 +24,7 @@ export async function* diagnose(
 ): AsyncGenerator<Finding> {
   for await (const finding of checkServer(options)) {
     yield finding;
-    if (finding.is === "error") return;
+    if (finding.result === "error") return;
   }
   let linked: LinkedSession;
   try {
@@ -38,7 +38,7 @@ export async function* diagnose(
   const { session } = linked;
   const room = session.roomName ?? options.room.roomId;
   const says = `Joined room ${room} as ${clientName(session.peerId)}`;
-  yield { part: "room", is: "ok", says };
+  yield { part: "room", result: "ok", says };
   yield await checkUdp([...options.iceServers, ...session.iceServers]);
   const { workers } = (await session.discover({})).list;
   const present = workers.filter(({ status }) => status !== "left");
@@ -46,11 +46,11 @@ export async function* diagnose(
   if (view === undefined) {
     const next = "run `sleap-rtc worker` on a computer with a GPU";
     const says = `Room ${room} has no workers`;
-    return yield { part: "workers", is: "error", says, next, kind: "no_worker" };
+    return yield { part: "workers", result: "error", says, next, kind: "no_worker" };
   }
   if (view instanceof Failure) {
     const next = "run `sleap-rtc discover` to list the workers";
-    return yield { part: "workers", is: "error", says: view.message, next, kind: view.kind };
+    return yield { part: "workers", result: "error", says: view.message, next, kind: view.kind };
   }
   yield healthOf(view);
   if (!view.alive) return;
@@ -72,9 +72,9 @@ function joinFailure({ kind, message }: Failure, server: string): Finding {
   if (kind !== "server_unreachable") {
     const next =
       "ask the room's owner for a new invite, or create a room with `sleap-rtc create-room`";
-    return { part: "room", is: "error", says: message, next, kind };
+    return { part: "room", result: "error", says: message, next, kind };
   }
   const says = `${server} responds, but the WebSocket connection failed`;
   const next = "make sure that proxies and firewalls allow WebSockets over HTTP/1.1";
-  return { part: "server", is: "error", says, next, kind };
+  return { part: "server", result: "error", says, next, kind };
 }

@@ -28,7 +28,7 @@ interface Found {
 
 /** The result of one check. */
 export type Finding =
-  | Found & { readonly is: "ok" }
+  | Found & { readonly result: "ok" }
   /** Not fatal. `next` suggests a fix. */
-  | Found & { readonly is: "warning"; readonly next: string }
-  | Found & { readonly is: "error"; readonly next: string; readonly kind: FailureKind };
+  | Found & { readonly result: "warning"; readonly next: string }
+  | Found & { readonly result: "error"; readonly next: string; readonly kind: FailureKind };

@@ -13,7 +13,7 @@ export function checkVirtualMemory(limits: string): Finding | undefined {
   const gb = Math.floor(Number(bytes) / 2 ** 30);
   return {
     part: "memory",
-    is: "warning",
+    result: "warning",
     says: `Virtual memory is limited to ${gb} GB, so commands can abort with "out of memory"`,
     next: "run `ulimit -v unlimited`, or use a computer without this limit",
   };

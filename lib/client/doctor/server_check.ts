@@ -7,7 +7,7 @@ import { z } from "zod";
 import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import { requestServer } from "../../net/paths/server_connection.ts";
 import { type Endpoint, endpointOf, proxyOf, throughProxy } from "../../net/paths/server_proxy.ts";
-import { explainBlockedNetwork, explainConnectionError } from "../../net/paths/server_trouble.ts";
+import { explainBlockedNetwork, explainConnectionError } from "../../net/paths/connection_error.ts";
 import { systemClock } from "../../os/clock.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -70,13 +70,13 @@ export async function* checkServer(
   const says = `${server} responded in ${
     formatDuration(tookMs)
   } (version ${version}${differs})${by}`;
-  yield { part: "server", is: "ok", says };
+  yield { part: "server", result: "ok", says };
   const aheadMs = systemClock.wallMs() - Date.parse(timestamp);
   if (Math.abs(aheadMs) <= CLOCK_SKEW_MAX_MS) return;
   const differsBy = formatDuration(Math.abs(aheadMs));
   yield {
     part: "clock",
-    is: "warning",
+    result: "warning",
     says: `This computer's clock is ${differsBy} ${
       aheadMs > 0 ? "ahead of" : "behind"
     } the server's`,
@@ -125,5 +125,5 @@ async function proxyFault(proxy: Endpoint, signal: AbortSignal): Promise<Finding
 }
 
 function broken(says: string, next: string): Finding {
-  return { part: "server", is: "error", says, next, kind: "server_unreachable" };
+  return { part: "server", result: "error", says, next, kind: "server_unreachable" };
 }

@@ -20,7 +20,7 @@ export function healthOf(
     const since = silentMs === null ? "" : ` for ${formatDuration(silentMs)}`;
     const says = `${name} has not responded${since}`;
     const next = "check that its computer is on and online, then restart `sleap-rtc worker` there";
-    return { part: "worker", is: "error", says, next, kind: "no_worker" };
+    return { part: "worker", result: "error", says, next, kind: "no_worker" };
   }
   const { gpu_fault: gpu, trainer_fault: trainer, gpu_model: model } = metadata.properties;
   for (const [part, fault] of [["GPU", gpu], ["trainer", trainer]] as const) {
@@ -30,18 +30,18 @@ export function healthOf(
       ? ""
       : " (`sleap-rtc trainer install` there tests sleap-nn and reinstalls it if needed)";
     const next = `ask the worker's owner to fix it${repair}; other workers can still run jobs`;
-    return { part: "worker", is: "error", says, next, kind: "no_worker" };
+    return { part: "worker", result: "error", says, next, kind: "no_worker" };
   }
   const broken = slots.find(({ properties }) => "gpu_fault" in properties)?.properties;
   if (broken !== undefined) {
     const says = `GPU ${broken["gpu_index"]} on ${name} is out of service: ${broken["gpu_fault"]}`;
-    return { part: "worker", is: "warning", says, next: "ask the worker's owner to fix it" };
+    return { part: "worker", result: "warning", says, next: "ask the worker's owner to fix it" };
   }
   if (isLockedByOthers(metadata.properties)) {
     const says = `Another program is using the GPU on ${name} in exclusive mode`;
     return {
       part: "worker",
-      is: "warning",
+      result: "warning",
       says,
       next: "wait for it to end, or use another worker",
     };
@@ -53,7 +53,7 @@ export function healthOf(
     : `${card}${Math.floor(memory / 1_000)} GB of GPU memory`;
   const count = metadata.properties["gpu_count"];
   const of = typeof count === "number" ? ` (the largest of ${count} GPUs)` : "";
-  return { part: "worker", is: "ok", says: `${name} is ${status}: ${has}${of}` };
+  return { part: "worker", result: "ok", says: `${name} is ${status}: ${has}${of}` };
 }
 
 /** Checks the worker's free space and mounts. */
@@ -66,25 +66,25 @@ export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   if (free === 0) {
     yield {
       part: "disk",
-      is: "error",
+      result: "error",
       says: `The disk on ${name} is full`,
       next,
       kind: "no_worker",
     };
-  } else if (free < FREE_BYTES_MIN) yield { part: "disk", is: "warning", says, next, figures };
-  else yield { part: "disk", is: "ok", says, figures };
+  } else if (free < FREE_BYTES_MIN) yield { part: "disk", result: "warning", says, next, figures };
+  else yield { part: "disk", result: "ok", says, figures };
   for (const { label, fault } of mounts) {
     if (fault === null) continue;
     const next =
       "ask the worker's owner to check that disk; jobs cannot read its videos until it is fixed";
     yield {
       part: "mounts",
-      is: "warning",
+      result: "warning",
       says: `The mount \`${label}\` on ${name} ${fault}`,
       next,
     };
   }
   const read = mounts.filter(({ fault }) => fault === null).map(({ label }) => label);
   if (read.length === 0) return;
-  yield { part: "mounts", is: "ok", says: `${name} can read videos in ${read.join(", ")}` };
+  yield { part: "mounts", result: "ok", says: `${name} can read videos in ${read.join(", ")}` };
 }

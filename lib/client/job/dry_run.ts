@@ -19,7 +19,7 @@ import {
 } from "./job_request.ts";
 import { eligibleWorkers, type QueueStatus, queueStatusOf } from "./queue_status.ts";
 import { refusalReason } from "./refusal.ts";
-import { trainerObjections } from "./trainer_objection.ts";
+import { trainerRefusals } from "./trainer_refusal.ts";
 import { preferredFirst, preferredTrainerOf, withKeptTrainer } from "./trainer_preference.ts";
 import { chooseWorkers, mismatchOf, needsOf } from "./worker_choice.ts";
 
@@ -60,7 +60,7 @@ export async function dryRun(
   const preferredTrainer = await preferredTrainerOf(request);
   const kept = withKeptTrainer({ ...addressed, preferredTrainer }, list.workers);
   const constraints = { ...kept, runner: request.spec.runner };
-  const unfit = await trainerObjections(request, eligibleWorkers(list, needsOf(constraints)));
+  const unfit = await trainerRefusals(request, eligibleWorkers(list, needsOf(constraints)));
   const workers = list.workers.filter(({ peer_id }) => !unfit.has(peer_id));
   const { candidates } = chooseWorkers(workers, constraints);
   const { session, backend } = linked;

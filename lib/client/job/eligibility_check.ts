@@ -17,7 +17,7 @@ import { unfitReason } from "../../protocol/worker/fitness.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import type { JobRefusedAnswer, JobSuitableAnswer } from "../core/job_question.ts";
+import type { JobRefusedAnswer, JobSuitableAnswer } from "../core/job_requests.ts";
 import { JobState } from "../core/job_state.ts";
 import { driveJob } from "./job_driver.ts";
 import { eligibleWorkers } from "./queue_status.ts";

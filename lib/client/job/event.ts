@@ -82,3 +82,6 @@ export type SubmissionEvent =
   | { readonly type: "downloaded"; readonly bytes: number; readonly bytesMax: number }
   /** The results are in their folder, with the digests that the worker stated. */
   | { readonly type: "saved"; readonly folder: string; readonly files: readonly FileEntry[] };
+
+/** Receives progress events. */
+export type ProgressWatcher = (event: SubmissionEvent) => void;

@@ -5,11 +5,11 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
-import type { JobOutcome } from "../core/job_state.ts";
+import { type JobOutcome, type TrainingOutcome } from "../core/job_state.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
-import type { JobRecord, JobRecords } from "./job_records.ts";
+import { type JobRecord, type JobRecords, recordedOutcome } from "./job_records.ts";
 import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";
@@ -30,6 +30,8 @@ export interface FollowedJob extends DrivenJob {
   readonly log: Log;
   /** The worker that ran it, if another one serves its results. */
   readonly ranOn?: PeerId;
+  /** How the run ended, for a download that receives none of its events. */
+  readonly knownOutcome?: TrainingOutcome | undefined;
 }
 
 /**
@@ -65,7 +67,9 @@ export async function followToEnd(
       received: async ({ home, results }) => {
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
-        const run = { jobId, worker: job.ranOn ?? worker, trainerVersion: state.trainerVersion };
+        const { trainerVersion, device } = state;
+        const outcome = recordedOutcome(state) ?? job.knownOutcome;
+        const run = { jobId, worker: job.ranOn ?? worker, trainerVersion, device, outcome };
         await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log });
         await job.received?.({ home, results });
       },

@@ -215,9 +215,10 @@ class JobDriver {
 
   async #receive(results: Manifest): Promise<ClientJobInput> {
     const folder = needed(this.#parts.folder, "a folder");
-    const home = await needed(this.#session, "a connection").receive(results, folder);
-    this.#brought = { results, home };
-    await this.#parts.received?.(this.#brought);
+    await needed(this.#session, "a connection").receive(results, folder, async (home) => {
+      this.#brought = { results, home };
+      await this.#parts.received?.(this.#brought);
+    });
     return { type: "results_home" };
   }
 

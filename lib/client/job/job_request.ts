@@ -28,7 +28,7 @@ const EXPECTED_FILES = 8;
 
 /** A job as the user gave it, before its videos are packed or added to the uploads. */
 export interface OriginalJob
-  extends Pick<JobRequest, "spec" | "packagePath" | "others" | "unpacked"> {
+  extends Pick<JobRequest, "spec" | "packagePath" | "others" | "unpacked" | "madeOf"> {
   /** The training job that its models are from, if the user has named one. */
   readonly modelJob?: JobId | undefined;
   /** Set if `modelJob` is a publication. */

@@ -1,19 +1,21 @@
 /** Defines, writes and reads the record next to a job's results that says how they were made. */
 
-import { join, posix } from "node:path";
+import { basename, dirname, join, posix } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
-import { makeWhole } from "../../os/disk/whole_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
+import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import { isExportedFile, marksModelFolder } from "../../sleap/runner/result_files.ts";
+import { type TrainingOutcome, trainingOutcomeSchema } from "../core/job_state.ts";
 import type { SavedResults } from "./result_folder.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
+import { replaceText } from "./staging_file.ts";
 
 /** The record in a folder that belongs to one job. */
 export const PROVENANCE_NAME = "provenance.json";
@@ -54,17 +56,28 @@ export const requestFactsSchema = z.object({
   /** Videos that only the worker has, as the labels name them. */
   worker_videos: z.array(z.string()),
   options: z.record(z.string(), z.unknown()),
+  /** Absent if an earlier release submitted the job. It is never written to the record. */
+  records_completion: z.literal(true).exactOptional(),
 });
 /** The part of the record that is known at submission. */
-export type RequestFacts = z.infer<typeof requestFactsSchema>;
+export type RequestInfo = z.infer<typeof requestFactsSchema>;
+
+const typesSchema = z.array(z.string()).catch([]);
+
+/** Returns the model types that a training was submitted with, in order. */
+export function modelTypes(facts: RequestInfo | undefined): string[] {
+  return typesSchema.parse(facts?.options["model_types"]);
+}
 
 /** A worker's id, with its name, GPU and software versions at the time of the job. */
 export const workerFactsSchema = z.looseObject({ id: z.string() });
-type WorkerFacts = z.infer<typeof workerFactsSchema>;
+type WorkerInfo = z.infer<typeof workerFactsSchema>;
 
 const provenanceSchema = z.object({
   format: z.literal(1),
   job_id: z.string(),
+  /** Only for a training. Absent in the records of earlier releases. */
+  outcome: trainingOutcomeSchema.exactOptional(),
   request: requestFactsSchema,
   worker: workerFactsSchema,
   /** The steps that ran out of GPU memory and used a smaller batch. Absent if there are none. */
@@ -82,7 +95,7 @@ export function provenancePathOf(result: string): string {
 }
 
 /** Selects the properties of a worker that can affect results. */
-export function workerFactsOf(id: PeerId, properties: Properties): WorkerFacts {
+export function workerFactsOf(id: PeerId, properties: Properties): WorkerInfo {
   // Of several versions of sleap-nn, only the run itself can say which one it used.
   const hasSeveral = "sleap_nn_versions" in properties;
   const kept = Object.entries(properties).filter(([name]) =>
@@ -93,25 +106,31 @@ export function workerFactsOf(id: PeerId, properties: Properties): WorkerFacts {
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, trainerVersion, folder, files }: SavedResults & {
+  { jobId, worker, trainerVersion, device, outcome, folder, files }: SavedResults & {
     readonly jobId: JobId;
     readonly worker: PeerId;
     readonly trainerVersion?: string | undefined;
+    readonly device?: string | undefined;
+    /** How the run ended. The models' logs show whether it diverged. */
+    readonly outcome?: TrainingOutcome | undefined;
   },
-  known: { readonly request_facts?: RequestFacts; readonly worker_facts?: WorkerFacts },
+  known: { readonly request_facts?: RequestInfo; readonly worker_facts?: WorkerInfo },
   { isShared, log }: { readonly isShared: boolean; readonly log: Log },
 ): Promise<void> {
   // A job from an earlier release has no details to record, and downloads as it did then.
   if (known.request_facts === undefined) return;
+  const { records_completion: recordsCompletion, ...request } = known.request_facts;
   const facts = {
     format: 1,
     job_id: jobId,
-    request: known.request_facts,
+    request,
     worker: {
       ...known.worker_facts?.id === worker ? known.worker_facts : { id: worker },
       ...(trainerVersion && { sleap_nn_version: trainerVersion }),
+      ...(device && { device }),
     },
   } as const;
+  const isTraining = request.options["kind"] === "train";
   const depth = ({ path }: FileEntry) => path.split("/").length;
   const groups = isShared ? groupByRecord(files) : new Map([[PROVENANCE_NAME, files]]);
   for (const [name, group] of groups) {
@@ -123,8 +142,12 @@ export async function saveProvenance(
       // A result with the record's name keeps it, whatever it contains.
       const isResult = files.some(({ path }) => path === name);
       const reductions = reductionsIn(await readWarnings({ folder, files: group }));
+      const ending = isTraining && outcome && await withDivergence(outcome, folder, group);
+      // An earlier release's good training downloads as it did then, byte for byte.
+      const isRecorded = ending && (ending !== "completed" || recordsCompletion);
       await write(isResult ? wanted.replace(/json$/, `${jobId}.json`) : wanted, {
         ...facts,
+        ...(isRecorded && { outcome: ending }),
         ...(reductions.length > 0 && { batch_size_reductions: reductions }),
         results,
       });
@@ -132,6 +155,19 @@ export async function saveProvenance(
       log.write("warning", `The results are saved, but ${wanted} cannot be written: ${error}`);
     }
   }
+}
+
+/** A trainer exits normally even if its loss is no longer a number. */
+async function withDivergence(
+  outcome: TrainingOutcome,
+  folder: string,
+  files: readonly FileEntry[],
+): Promise<TrainingOutcome> {
+  if (outcome === "failed" || outcome === "cancelled") return outcome;
+  for (const { path } of files.filter(({ path }) => posix.basename(path) === MODEL_LOG_NAME)) {
+    if ((await readLastEpoch(join(folder, posix.dirname(path))))?.isDiverged) return "diverged";
+  }
+  return outcome;
 }
 
 /** Gives each model folder its own record, and the predictions one next to them. */
@@ -157,6 +193,14 @@ export async function readProvenance(path: string): Promise<Provenance | undefin
     if (error instanceof TextFileError) return undefined;
     throw error;
   }
+}
+
+/** Returns a model's record. With `--output`, one record above the models' folders describes them all. */
+export async function readModelProvenance(folder: string): Promise<Provenance | undefined> {
+  const own = await readProvenance(join(folder, PROVENANCE_NAME));
+  const shared = own ? undefined : await readProvenance(join(dirname(folder), PROVENANCE_NAME));
+  const isListed = shared?.results.some(({ path }) => path.startsWith(`${basename(folder)}/`));
+  return isListed ? shared : own;
 }
 
 /** Moves a record along with its results, which `rename` gives their new names. */
@@ -188,5 +232,5 @@ async function write(path: string, record: Provenance): Promise<void> {
       await Deno.readTextFile(path),
     );
   }
-  await makeWhole(path, (aside) => Deno.writeTextFile(aside, text));
+  await replaceText(path, text);
 }

@@ -5,13 +5,14 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { LinkBackend } from "../../net/link/lifecycle/link.ts";
+import { freeSlotsOf } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { RoomWatch } from "../room/room_watch.ts";
 import { Session, type SessionOptions } from "../room/session.ts";
 import type { WorkerLinkOptions } from "../room/worker_link.ts";
 import type { QueueRequest } from "../room/worker_watch.ts";
-import { holderOf, type QueueStatus, queueStatusOf } from "./queue_status.ts";
+import { eligibleWorkers, holderOf, type QueueStatus, queueStatusOf } from "./queue_status.ts";
 
 export interface QueuePlaceOptions extends WorkerLinkOptions, SessionOptions {
   readonly jobId: JobId;
@@ -137,4 +138,21 @@ export class QueuePlace implements AsyncDisposable {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers<void>();
   }
+}
+
+/**
+ * Returns a free worker to ask directly if the queue has refused a request, or else throws `error`.
+ *
+ * The queue refuses a run that has left it once, until every worker that listed it has heard of that,
+ * which a retired worker never does. A worker still prefers any queued job to a direct request.
+ */
+export function workerWithoutTurn(
+  error: unknown,
+  workers: readonly WorkerView[],
+  needs: Needs,
+): WorkerView {
+  const free = eligibleWorkers({ workers }, needs)
+    .find((worker) => freeSlotsOf(worker, needs).length >= (needs.gpus ?? 1));
+  if (error instanceof Failure && error.kind === "no_worker" && free !== undefined) return free;
+  throw error;
 }

@@ -5,15 +5,13 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
+import { mayPass } from "../../protocol/compat/sentences.ts";
 import type { MissingFile } from "../../protocol/job/mount.ts";
 import type { JobRefusal } from "../../protocol/link/job_message.ts";
-import type { JobRefusedAnswer } from "../core/job_question.ts";
+import type { JobRefusedAnswer } from "../core/job_requests.ts";
 import { groupRemarks, type WorkerRemark } from "./message_groups.ts";
 
 const LASTING_CODES: readonly JobRefusal[] = ["no_runner", "unsuitable", "too_large"];
-/** Temporary refusals of releases that did not mark them. */
-const UNMARKED_TEMPORARY =
-  /^Not enough disk space|cannot search for the job's files|failed its self-test|no longer installed/;
 
 /** The files that one worker cannot find. */
 export interface WorkerMissing {
@@ -84,8 +82,8 @@ export function refusalOfAll(failures: readonly Failure[]): Failure {
   return new Failure(allLost ? "worker_lost" : "job_refused", message);
 }
 
-function isLastingRefusal({ code, reason, is_temporary }: JobRefusedAnswer): boolean {
-  return LASTING_CODES.includes(code) && is_temporary !== true && !UNMARKED_TEMPORARY.test(reason);
+function isLastingRefusal(refusal: JobRefusedAnswer): boolean {
+  return LASTING_CODES.includes(refusal.code) && !mayPass(refusal);
 }
 
 function textOf(reasons: readonly WorkerRemark[]): string {

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
-import type { JobRefusedAnswer } from "../core/job_question.ts";
+import type { JobRefusedAnswer } from "../core/job_requests.ts";
 import { refusalFailure } from "./refusal.ts";
 
 /** Why a worker did not take a job. */

@@ -1,9 +1,12 @@
 /** Identifies a job's inputs, models and options by content, and compares them with a recorded job's. */
 
+import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { isJobId } from "../../base/id.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import { evenSample } from "../../sleap/labels/videos/resolver.ts";
@@ -16,7 +19,12 @@ import {
   type OriginalJob,
   userPathOf,
 } from "./job_request.ts";
-import { type FileGroup, LISTED_FILES_MAX, type RequestFacts } from "./provenance.ts";
+import {
+  type FileGroup,
+  LISTED_FILES_MAX,
+  readModelProvenance,
+  type RequestInfo,
+} from "./provenance.ts";
 
 /** Unlisted images that are read. Higher: jobs on long mounted sequences start later. */
 const SAMPLED_FILES_MAX = 4_000;
@@ -29,7 +37,7 @@ const NEUTRAL_OPTIONS = ["run_name", "batch_size", "maps"];
 export async function describeRequest(
   request: JobRequest,
   manifest: Manifest,
-): Promise<RequestFacts> {
+): Promise<RequestInfo> {
   const job: OriginalJob = request.original ?? request;
   const digests = new Map(
     inputFiles(request).map(({ local }, index) => [local, manifest.files[index]?.sha256]),
@@ -52,6 +60,7 @@ export async function describeRequest(
     worker_videos: (job.videos ?? []).filter(({ isNeeded, local }) => isNeeded && !local)
       .flatMap(({ files }) => files.slice(0, 1)).slice(0, LISTED_FILES_MAX),
     options: optionsOf(job.spec),
+    records_completion: true,
   };
 }
 
@@ -64,7 +73,7 @@ export function localFiles(
     ({ path }) => isModelInput(path, job.spec) ? "models" : "inputs",
   );
   return {
-    inputs: inputs.map(({ local }) => local),
+    inputs: inputs.map(({ local }) => job.madeOf?.get(local) ?? local),
     models: models.map(({ local }) => local),
     videos: job.sources ?? [],
   };
@@ -75,7 +84,7 @@ export class RequestComparison {
   readonly #digests = new Map<string, string>();
 
   /** Returns words to follow "was made", or `undefined` if `job` asks for the recorded results. */
-  async difference(recorded: RequestFacts, job: OriginalJob): Promise<string | undefined> {
+  async difference(recorded: RequestInfo, job: OriginalJob): Promise<string | undefined> {
     const files = localFiles(job);
     for (
       const [group, words] of [
@@ -88,6 +97,7 @@ export class RequestComparison {
         if (recorded.model_job === job.modelJob) continue;
         // The files of a model that was never on this computer are not recorded.
         if (recorded.models.files.length === 0) {
+          if (await areResultsOf(recorded.model_job, files.models)) continue;
           return recorded.model_job ? `with the model of ${recorded.model_job}` : "without a model";
         }
       }
@@ -126,6 +136,15 @@ export class RequestComparison {
     this.#digests.set(path, digest);
     return digest;
   }
+}
+
+/** Returns whether model files came from a job. A name that once waited for it now means these. */
+async function areResultsOf(jobId: string | undefined, paths: readonly string[]): Promise<boolean> {
+  for (const folder of new Set(paths.map((path) => dirname(path)))) {
+    const { job_id: runId = "" } = await readModelProvenance(folder) ?? {};
+    if (!isJobId(runId) || parentJobId(runId) !== jobId) return false;
+  }
+  return paths.length > 0;
 }
 
 async function describeFiles(

@@ -2,8 +2,9 @@
  * Stages a job's downloads in a hidden folder, and moves them into place once they are complete.
  *
  * The staging folder is created when the download starts, so a job that never finishes leaves
- * nothing behind. It survives an interrupted client, and the next one resumes from it. A lock
- * serializes clients that download the same job.
+ * nothing behind. It is removed last, after the results and their records are in place, so it marks
+ * a download that was interrupted at any step. The next client resumes from it. A lock serializes
+ * clients that download the same job.
  */
 
 import { existsSync } from "node:fs";
@@ -67,7 +68,8 @@ export class ResultFolder {
   static async prepare(path: string, jobId: JobId, layout?: ResultLayout): Promise<ResultFolder> {
     const folder = new ResultFolder(path, jobId, layout);
     try {
-      if (layout === undefined) await requireEmpty(folder.path);
+      const isMoved = folder.isUnfinished && !existsSync(folder.files);
+      if (layout === undefined && !isMoved) await requireEmpty(folder.path);
       await Deno.mkdir(dirname(folder.#incomplete), { recursive: true });
       await folder.#requireWritable();
     } catch (cause) {
@@ -105,6 +107,11 @@ export class ResultFolder {
     return this.#layout !== undefined;
   }
 
+  /** Whether a download has started here, and has not been finished. */
+  get isUnfinished(): boolean {
+    return existsSync(this.#incomplete);
+  }
+
   /** The staging folder for complete files. */
   get files(): string {
     return join(this.#incomplete, "files");
@@ -132,7 +139,7 @@ export class ResultFolder {
     return {
       [Symbol.asyncDispose]: async () => {
         using _held = lock;
-        await removeTemporary(this.#lock, log);
+        if (await isAt(lock.file, this.#lock)) await removeTemporary(this.#lock, log);
       },
     };
   }
@@ -168,7 +175,7 @@ export class ResultFolder {
    *
    * @throws {Failure} If a part cannot be moved. It then stays in the staging folder.
    */
-  async complete(results: Manifest, log: Log = SILENT_LOG): Promise<SavedResults> {
+  async complete(results: Manifest): Promise<SavedResults> {
     const places = new Map<Part, string>();
     try {
       for (const part of this.#partsOf(results)) {
@@ -183,8 +190,16 @@ export class ResultFolder {
         { cause },
       );
     }
-    await removeTemporary(this.#incomplete, log);
     return savedResultsOf(places, this.path);
+  }
+
+  /**
+   * Ends the download, once the results and their records are saved. The lock's file goes first, because
+   * after a crash only the staging folder brings a client back here.
+   */
+  async finish(log: Log = SILENT_LOG): Promise<void> {
+    await removeTemporary(this.#lock, log);
+    await removeTemporary(this.#incomplete, log);
   }
 
   #partsOf(results: Manifest): Part[] {

@@ -1,20 +1,27 @@
 /** Moves and saves files and folders without overwriting anything. */
 
-import { randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Failure } from "../../base/failure.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
-import { flushFile } from "../../os/platform/flushing.ts";
+import { infoIfPresent } from "../../os/folder_content.ts";
+import { flushNames, flushTree } from "../../os/platform/flushing.ts";
+import { tryHardLink } from "../../os/platform/links.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { withStagingFile } from "./staging_file.ts";
 
-/** Moves a folder or file to `to`. Returns false if that path is taken. */
+/** How long another process may take to fill a name that it has claimed. */
+const CLAIM_MS = 1_000;
+
+/** Moves a folder or file to `to` durably. Returns false if that path is taken. */
 export async function moveIfAbsent(from: string, to: string): Promise<boolean> {
-  return (await Deno.stat(from)).isDirectory
-    ? await moveFolder(from, to)
-    : await moveFile(from, to);
+  await flushTree(from);
+  const { isDirectory } = await Deno.stat(from);
+  const isMoved = isDirectory ? await moveFolder(from, to) : await moveFile(from, to);
+  if (isMoved) await flushNames(dirname(to));
+  return isMoved;
 }
 
 /**
@@ -28,9 +35,8 @@ export async function saveWithoutOverwriting(
 ): Promise<string> {
   const bytes = new TextEncoder().encode(text);
   const whole = [{ path: "", bytes: bytes.length, sha256: sha256OfBytes(bytes) }];
-  const aside = join(dirname(path), `.${randomUUID()}.incomplete`);
-  try {
-    await writeNew(aside, bytes);
+  return await withStagingFile(path, async (aside) => {
+    await Deno.writeFile(aside, bytes);
     for (let number = 0;; number++) {
       const suffix = number === 0 ? "" : number === 1 ? `.${tag}` : `.${tag}.${number}`;
       const place = path.replace(/(\.\w+)?$/, (extension) => `${suffix}${extension}`);
@@ -38,17 +44,9 @@ export async function saveWithoutOverwriting(
         if (error instanceof Deno.errors.PermissionDenied) return false;
         throw error;
       });
-      if (isSame || await moveFile(aside, place)) return place;
+      if (isSame || await moveIfAbsent(aside, place)) return place;
     }
-  } finally {
-    await removeIfPresent(aside);
-  }
-}
-
-async function writeNew(path: string, bytes: Uint8Array): Promise<void> {
-  await Deno.writeFile(path, bytes);
-  using file = await Deno.open(path, { write: true });
-  await flushFile(file);
+  });
 }
 
 async function moveFolder(from: string, to: string): Promise<boolean> {
@@ -63,13 +61,25 @@ async function moveFolder(from: string, to: string): Promise<boolean> {
   }
 }
 
-/** A rename silently overwrites, so first claim the name by creating an empty file exclusively. */
+/** A rename silently overwrites, but a new link fails if its name is taken. */
 async function moveFile(from: string, to: string): Promise<boolean> {
   try {
-    await Deno.writeFile(to, new Uint8Array(), { createNew: true });
+    if (!await tryHardLink(from, to)) return await claimAndRename(from, to);
   } catch (error) {
     if (error instanceof Deno.errors.AlreadyExists) return false;
     throw error;
+  }
+  await removePath(from);
+  return true;
+}
+
+/** For a file system without hard links: first claims the name with an empty file. */
+async function claimAndRename(from: string, to: string): Promise<boolean> {
+  try {
+    await Deno.writeFile(to, new Uint8Array(), { createNew: true });
+  } catch (error) {
+    if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+    if (!await isAbandonedClaim(to)) return false;
   }
   try {
     await renamePath(from, to);
@@ -78,6 +88,15 @@ async function moveFile(from: string, to: string): Promise<boolean> {
     await removePath(to);
     throw error;
   }
+}
+
+/** A process that is killed between its claim and its rename leaves the empty file. */
+async function isAbandonedClaim(path: string): Promise<boolean> {
+  const isEmpty = async () => {
+    const info = await infoIfPresent(path);
+    return info?.isFile === true && info.size === 0;
+  };
+  return await isEmpty() && await sleep(CLAIM_MS).then(isEmpty);
 }
 
 async function hasSomething(folder: string): Promise<boolean> {

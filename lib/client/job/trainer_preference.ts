@@ -13,7 +13,7 @@ import { hasTrainer } from "../../sleap/runner/trainer_facts.ts";
 import { type AddressedRequest, constraintsOf, type OriginalJob } from "./job_request.ts";
 import { eligibleWorkers } from "./queue_status.ts";
 import { checkpointConfigs, modelConfigs } from "./saved_configs.ts";
-import { namesInNeeds } from "./trainer_objection.ts";
+import { namesInNeeds } from "./trainer_refusal.ts";
 import { needsOf } from "./worker_choice.ts";
 
 /**

@@ -4,14 +4,14 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { delay } from "../../os/pause.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { ownerOf } from "../../protocol/worker/queue_message.ts";
-import { delay } from "../room/delay.ts";
 import type { LinkedSession } from "../room/linked_session.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
 import type { WorkerLinkOptions } from "../room/worker_link.ts";
-import { withWorker } from "../room/worker_question.ts";
+import { withWorker } from "../room/worker_request.ts";
 import { holderOf, waitingJob } from "./queue_status.ts";
 
 /** Timeout for a worker to record the removal. */

@@ -6,29 +6,43 @@
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { GATHER_BYTES_MIN } from "../../files/core/source_choice.ts";
 import type { ChunkSource } from "../../files/transfer/chunk_reuse.ts";
+import { GRANTED_BYTES_MIN, grantProof } from "../../files/transfer/file_grant.ts";
 import type { FileReceiver } from "../../files/transfer/file_receiver.ts";
 import type { FileSender } from "../../files/transfer/file_sender.ts";
 import { systemClock } from "../../os/clock.ts";
+import { delay } from "../../os/pause.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import { type FileGrant, GRANTS_MAX } from "../../protocol/link/copy_message.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import { isClientMessage } from "../../protocol/link/link_message.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
 import { ForeignResults } from "../../sleap/labels/foreign_results.ts";
-import type { WorkerJobMessage } from "../core/job_question.ts";
+import { OFFER_MS } from "../core/client_timing.ts";
+import type { WorkerJobMessage } from "../core/job_requests.ts";
 import { redactMandate } from "../core/mandate_redaction.ts";
-import { delay } from "../room/delay.ts";
+import { shortestRoundTripMs } from "../room/round_trip.ts";
 import type { Session } from "../room/session.ts";
 import { WorkerClient, type WorkerReach } from "../room/worker_client.ts";
 import type { WorkerLinkOptions } from "../room/worker_link.ts";
 import type { LinkedEvent, SubmissionEvent } from "./event.ts";
-import { grantNearbyFiles } from "./nearby_files.ts";
 import type { ResultFolder, SavedResults } from "./result_folder.ts";
 
 /** Delay before a slow connection attempt is reported. */
 const SLOW_LINK_MS = 3 * SECOND_MS;
 /** Interval between attempts to lock the results folder. */
 const LOCK_RETRY_MS = SECOND_MS / 4;
+
+/** The files of a job that a worker has leased. */
+interface LeasedFiles {
+  readonly jobId: JobId;
+  readonly manifest: Manifest;
+  readonly pathOf: (index: number) => string;
+  /** The worker that was last sent them from here. */
+  readonly hint: PeerId | undefined;
+}
 
 export interface WorkerSessionParts extends WorkerReach {
   readonly options: WorkerLinkOptions & { watch(event: SubmissionEvent): void };
@@ -171,16 +185,33 @@ export class WorkerSession {
   }
 
   /**
-   * Downloads the offered results into `folder`, unless they are already there.
+   * Downloads the offered results into `folder`, unless they are already there. The worker hears of
+   * the download only after `record`, because it then starts to forget the results.
    *
+   * @param record Saves the records of the results, once they are in place.
    * @throws {Failure} If the worker is lost, or the results are corrupt, unsafe to open, or cannot
    *   be saved (`no_place`).
    */
-  async receive(results: Manifest, folder: ResultFolder): Promise<SavedResults> {
+  async receive(
+    results: Manifest,
+    folder: ResultFolder,
+    record: (home: SavedResults) => Promise<void>,
+  ): Promise<void> {
     this.#wasOffered = true;
-    const home = await folder.find(results) ?? await this.#download(results, folder);
-    this.#options.watch({ type: "saved", ...home });
-    return home;
+    const finish = async (home: SavedResults) => {
+      this.#options.watch({ type: "saved", ...home });
+      await record(home);
+      await folder.finish(this.#options.log);
+    };
+    const found = await folder.find(results);
+    if (found !== undefined) return await finish(found);
+    const manifest = folder.arranged(results);
+    await using foreign = new ForeignResults(manifest);
+    const receiver = await this.#download(manifest, folder);
+    await receiver.confirmAfter(async () => {
+      await foreign.requireSafe(folder.files);
+      await finish(await folder.complete(results));
+    });
   }
 
   /** Leaves the link to the session's next job, unless the worker still waits to send results. */
@@ -208,16 +239,15 @@ export class WorkerSession {
     await this.#folderLock?.[Symbol.asyncDispose]();
   }
 
-  async #download(results: Manifest, folder: ResultFolder): Promise<SavedResults> {
+  async #download(manifest: Manifest, folder: ResultFolder): Promise<FileReceiver> {
     const { watch } = this.#options;
-    const manifest = folder.arranged(results);
-    await using foreign = new ForeignResults(manifest);
     const receiver = this.#open().download({
       jobId: this.#jobId,
       purpose: "results",
       manifest,
       folder: folder.files,
       partsFolder: folder.parts,
+      confirmsLater: true,
       hasChunks: true,
       chunkSource: this.#earlier,
       diskErrorContext: folder.diskErrorContext,
@@ -230,8 +260,7 @@ export class WorkerSession {
     await asFailure(receiver.done, "corrupt", "The download of the results failed");
     this.#isComplete = true;
     await receiver.closed;
-    await foreign.requireSafe(folder.files);
-    return await folder.complete(results, this.#options.log);
+    return receiver;
   }
 
   #open(): WorkerClient {
@@ -265,4 +294,41 @@ export function linkedEvent(
 ): LinkedEvent {
   const { path } = link.facts();
   return { type: "linked", backend, path: path === "host" && isNear ? "machine" : path, tookMs };
+}
+
+/**
+ * Authorizes the worker to fetch the files from other workers, and waits until it has finished.
+ *
+ * @throws {Failure} If the worker is lost.
+ * @throws {Error} If a file cannot be read.
+ */
+async function grantNearbyFiles(
+  link: WorkerClient,
+  { jobId, manifest, pathOf, hint }: LeasedFiles,
+): Promise<void> {
+  const metadata = link.link.hello?.metadata;
+  if (metadata === undefined || !isCapable(metadata, "copies")) return;
+  const { mounts } = metadata.properties;
+  const seen = Array.isArray(mounts) ? mounts : [];
+  const large = manifest.files.map((file, index) => ({ ...file, index }))
+    .filter(({ bytes, shared }) =>
+      bytes >= GRANTED_BYTES_MIN && !seen.includes(shared?.mount ?? "")
+    )
+    .toSorted((one, other) => other.bytes - one.bytes).slice(0, GRANTS_MAX);
+  if (large.reduce((sum, { bytes }) => sum + bytes, 0) < GATHER_BYTES_MIN) return;
+  const grants: FileGrant[] = [];
+  for (const { bytes, sha256, index } of large) {
+    const proof = await grantProof(pathOf(index), { jobId, grantee: link.worker, bytes });
+    grants.push({ bytes, sha256, proof });
+  }
+  const round_trip_ms = await shortestRoundTripMs(() =>
+    link.ask({ type: "job_alive" }, "job_alive", OFFER_MS)
+  );
+  link.say({ type: "files_gather", job_id: jobId, grants, round_trip_ms, ...(hint && { hint }) });
+  try {
+    await link.next("copy_done");
+  } catch (error) {
+    // The worker has logged why. The upload that follows shows what is sent instead.
+    if (!(error instanceof Failure) || error.kind !== "job_refused") throw error;
+  }
 }

@@ -18,7 +18,7 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
-import { withAnyWorker, withWorker } from "../room/worker_question.ts";
+import { withAnyWorker, withWorker } from "../room/worker_request.ts";
 import { LedgerCopy } from "./ledger_copy.ts";
 
 /** A snapshot of the ledger. */

@@ -7,7 +7,7 @@ import { PAGE_LENGTH_MAX } from "../../protocol/record/record_message.ts";
 import type { TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
-import { withWorker } from "../room/worker_question.ts";
+import { withWorker } from "../room/worker_request.ts";
 
 /** Links that are dialled at once. Higher: handshakes start to fail (docs/design/connections.md#dialing). */
 const DIALS_MAX = 3;

@@ -7,10 +7,10 @@ import type { HelloSelf } from "../../net/link/hello.ts";
 import { callPort } from "../../net/paths/direct_dial.ts";
 import type { RememberedWorker } from "../../net/room/known_room.ts";
 import type { RoomMemory } from "../../net/room/room_memory.ts";
+import { delay } from "../../os/pause.ts";
 import { newLinkId } from "../../os/random_ids.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
-import { delay } from "./delay.ts";
 import { QueryLink } from "./query_link.ts";
 
 /** Head start of each worker over the next. Lower: more workers are asked in vain. */

@@ -13,7 +13,7 @@ import { callPort } from "../../net/paths/direct_dial.ts";
 import type { RememberedWorker } from "../../net/room/known_room.ts";
 import { fetchMembers } from "../../net/room/member_api.ts";
 import type { RoomMemory } from "../../net/room/room_memory.ts";
-import type { RoomTicket } from "../../net/room/server_api_call.ts";
+import type { RoomCredentials } from "../../net/room/server_api_call.ts";
 import { newLinkId } from "../../os/random_ids.ts";
 import type { ServerReport } from "../../protocol/link/directory_message.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
@@ -34,7 +34,7 @@ const IDLE_MS = SECOND_MS / 2;
 
 /** The session that a route serves. */
 export interface DirectRouteOptions {
-  readonly ticket: RoomTicket;
+  readonly credentials: RoomCredentials;
   readonly memory: RoomMemory;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -127,10 +127,10 @@ export class DirectRoute implements AsyncDisposable {
 
   /** A removed worker would not report its own removal, so this must come from the server. */
   async #checkRemovals(): Promise<boolean> {
-    const { ticket, memory, limits } = this.#options;
+    const { credentials, memory, limits } = this.#options;
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(limits.answerMs)]);
     try {
-      if (!memory.isChecked) memory.checked(await fetchMembers(ticket, signal));
+      if (!memory.isChecked) memory.checked(await fetchMembers(credentials, signal));
     } catch (error) {
       if (!(error instanceof Failure) && !signal.aborted) throw error;
       this.#giveUp("cannot check for removed members");

@@ -3,19 +3,21 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { workerName } from "../../protocol/name/peer_name.ts";
+import { delay } from "../../os/pause.ts";
+import { workerName, workersNamed } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { type LinkedOptions, LinkedSession } from "./linked_session.ts";
 import { namedWorker } from "./named_worker.ts";
 import type { WorkerClient } from "./worker_client.ts";
-import { withAnyWorker } from "./worker_question.ts";
-import { delay } from "./delay.ts";
+import { withAnyWorker } from "./worker_request.ts";
 
 /** Interval between checks for a new admin. */
 const POLL_EVERY_MS = SECOND_MS / 2;
 /** Maximum number of checks. The election takes under a second, but must reach new workers too. */
 const POLLS_MAX = 12;
+const ALREADY_GONE = "A worker that was stopped has left the room and need not be forgotten. " +
+  "If it had the last copy of a model, publish the same files again under the same name.";
 
 /** The removed workers. */
 export interface Forgotten {
@@ -69,7 +71,10 @@ async function requestRemoval(
  */
 export function goneWorker(name: string, workers: readonly WorkerView[]): PeerId {
   const found = namedWorker(name, workers);
-  if (found instanceof Failure) throw found;
+  if (found instanceof Failure) {
+    if (workersNamed(name, workers.map(({ peer_id }) => peer_id)).length > 0) throw found;
+    throw new Failure(found.kind, `${found.message.replace(/\.?$/, ".")} ${ALREADY_GONE}`);
+  }
   const { alive, last_heard_ms } = workers.find(({ peer_id }) => peer_id === found) ?? {};
   if (alive !== true) return found;
   const since = Math.round((last_heard_ms ?? 0) / SECOND_MS);

@@ -6,7 +6,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { hostAddresses } from "../../net/link/webrtc/host_address.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
-import { INVITE_REVOKED } from "../../protocol/member/removal.ts";
+import { INVITE_REVOKED } from "../../protocol/compat/sentences.ts";
 import type { Session } from "./session.ts";
 
 /** Interval between ticks. Each tick checks the worker and sends it a ping. */

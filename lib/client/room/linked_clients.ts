@@ -19,10 +19,12 @@ export interface ConnectedPeer {
   readonly role: Role;
   /** The key of its invite. For the owner's invite, it is absent or matches no pass. */
   readonly member_key: PublicKey | undefined;
+  /** Only the server tells it. */
+  readonly machine_key?: PublicKey;
 }
 
 /** A member list with its connected peers. */
-export type Attendance = MemberList & { readonly present: readonly ConnectedPeer[] };
+export type PresentMembers = MemberList & { readonly present: readonly ConnectedPeer[] };
 
 /**
  * Adds the clients of each worker to the peers that the server lists. Warns of workers that do not
@@ -33,7 +35,7 @@ export type Attendance = MemberList & { readonly present: readonly ConnectedPeer
 export async function addLinkedClients(
   members: RoomMembers,
   options: LinkedOptions,
-): Promise<Attendance> {
+): Promise<PresentMembers> {
   const workers = members.present.filter(({ role }) => role === "worker").map((one) => one.peer_id);
   const answers = await askForClients(workers, options);
   const silent = workers.filter((_, index) => answers[index] === undefined).map(workerName);

@@ -3,10 +3,10 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { delay } from "../../os/pause.ts";
 import { namesAmong, workersNamed } from "../../protocol/name/peer_name.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { Session } from "./session.ts";
-import { delay } from "./delay.ts";
 
 /** Delay before the one retry. It lets a room whose admin has just died elect another. */
 const ASK_AGAIN_MS = SECOND_MS;

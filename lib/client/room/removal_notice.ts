@@ -3,7 +3,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { type LinkedOptions, LinkedSession } from "./linked_session.ts";
-import { withAnyWorker } from "./worker_question.ts";
+import { withAnyWorker } from "./worker_request.ts";
 
 /**
  * Sends `removals` to one worker, which forwards them to its peers. Returns that worker, or

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { RoomId } from "../../base/id.ts";
-import { post, read, type RoomTicket } from "../../net/room/server_api_call.ts";
+import { post, read, type RoomCredentials } from "../../net/room/server_api_call.ts";
 import { restorationBytes, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { roomIdSchema } from "../../protocol/name/name.ts";
 import { type Filters, type WorkerList, workerListSchema } from "../../protocol/worker/query.ts";
@@ -79,12 +79,12 @@ export async function createRoom(
 }
 
 /**
- * Creates a room again, under its ID and without an expiry. The ticket must hold the owner's token.
+ * Creates a room again, under its ID and without an expiry. The credentials must hold the owner's token.
  *
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function restoreRoom(
-  { server, roomId, token, authority }: RoomTicket,
+  { server, roomId, token, authority }: RoomCredentials,
   settings: { readonly name: string | undefined; readonly max_workers: number },
   signal: AbortSignal,
 ): Promise<void> {
@@ -113,10 +113,10 @@ export async function restoreRoom(
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function extendRoom(
-  ticket: RoomTicket,
+  credentials: RoomCredentials,
   { bySeconds, signal }: { readonly bySeconds: number; readonly signal?: AbortSignal },
 ): Promise<number | null> {
-  const { server, roomId, token, machine, authority } = ticket;
+  const { server, roomId, token, machine, authority } = credentials;
   const body = { room_id: roomId, by_seconds: bySeconds };
   const path = "/extend-room";
   const answer = await post({ server, authority, path, body, token, machine, signal });
@@ -124,12 +124,12 @@ export async function extendRoom(
 }
 
 /**
- * Deletes a room and disconnects its peers. The ticket must hold the owner's token.
+ * Deletes a room and disconnects its peers. The credentials must hold the owner's token.
  *
  * @throws {Failure} If the server does not answer, or refuses.
  */
-export async function deleteRoom(ticket: RoomTicket, signal: AbortSignal): Promise<void> {
-  const { server, roomId, token, authority } = ticket;
+export async function deleteRoom(credentials: RoomCredentials, signal: AbortSignal): Promise<void> {
+  const { server, roomId, token, authority } = credentials;
   const [path, body] = ["/delete-peers-and-room", { room_id: roomId }];
   read(await post({ server, authority, path, body, token, signal }), z.object({}), server);
 }
@@ -140,11 +140,11 @@ export async function deleteRoom(ticket: RoomTicket, signal: AbortSignal): Promi
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function fetchWorkers(
-  ticket: RoomTicket,
+  credentials: RoomCredentials,
   filters: Filters,
   { signal }: { readonly signal?: AbortSignal } = {},
 ): Promise<WorkerList> {
-  const { server, roomId, token, machine, authority } = ticket;
+  const { server, roomId, token, machine, authority } = credentials;
   const body = { room_id: roomId, filters };
   const path = "/discover-workers";
   const answer = await post({ server, authority, path, body, token, machine, signal });

@@ -28,7 +28,7 @@ import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { newRoomSecret } from "../../settings/credentials.ts";
-import type { Attendance } from "./linked_clients.ts";
+import type { PresentMembers } from "./linked_clients.ts";
 import { restoreRoom } from "./room_api.ts";
 
 /** The name, use limit, role and expiry of an invite. */
@@ -157,7 +157,7 @@ export class RoomOwner {
    */
   async revokeMembers(
     names: readonly string[],
-    addClients?: (members: RoomMembers) => Promise<Attendance>,
+    addClients?: (members: RoomMembers) => Promise<PresentMembers>,
   ): Promise<RemovalOutcome> {
     const registered = await this.members().catch((cause) => {
       if (!(cause instanceof Failure)) throw cause;
@@ -182,13 +182,19 @@ export class RoomOwner {
    * @throws {Failure} If the server does not answer, or refuses.
    */
   async rotate(): Promise<Rotation> {
-    const { passes, removals } = await this.members();
+    const members = await this.members();
+    const { passes, removals } = members;
     const staying = passes.flatMap(({ pass, machines }) =>
       machines.filter(({ key }) => !isRevoked(key, pass, removals)).map(({ key }) => key)
     );
     const at = nowSeconds();
     const stays = [...new Set(staying)];
-    const { removals: signed, failure } = await this.#remove([{ key: null, at, staying: stays }]);
+    const exempt = new Set([...stays, ...passes.flatMap((one) => sponsoredKeys(one, members))]);
+    const { removals: signed, failure } = await this.#remove([{
+      key: null,
+      at,
+      staying: [...exempt],
+    }]);
     if (failure !== undefined) throw failure;
     // The removal covers invites created up to `at`, so the new one must be later.
     const invite = await this.#invite(FOR_EVERYONE, at + 1);
@@ -216,7 +222,7 @@ export class RoomOwner {
 }
 
 /** Returns the invites for `name` that still admit any machine. */
-function invitesFor(name: string, { passes, removals }: Attendance): Attendance["passes"] {
+function invitesFor(name: string, { passes, removals }: PresentMembers): PresentMembers["passes"] {
   return passes.filter(({ pass, machines }) =>
     decodeNames(pass.name).normalize() === decodeNames(name).normalize() &&
     [pass.key, ...machines.map(({ key }) => key)].some((key) => !isRevoked(key, pass, removals))
@@ -226,7 +232,7 @@ function invitesFor(name: string, { passes, removals }: Attendance): Attendance[
 /** Returns the removals for `name`, which names either invites or a connected machine. */
 function removalsOf(
   name: string,
-  members: Attendance,
+  members: PresentMembers,
 ): readonly Pick<Removal, "key" | "staying">[] {
   const { passes, removals, present } = members;
   const invites = invitesFor(name, members);
@@ -249,9 +255,20 @@ function removalsOf(
         "Create a new room instead.",
     );
   }
-  const staying = invite.machines.map(({ key }) => key)
+  const staying = [...invite.machines.map(({ key }) => key), ...sponsoredKeys(invite, members)]
     .filter((key) => !ownsPeerId(key, machine.peer_id) && !isRevoked(key, invite.pass, removals));
   return [{ key: invite.pass.key, staying }];
+}
+
+/** Returns the connected keys that use another's place of an invite, as a shared dashboard does. */
+function sponsoredKeys(
+  { pass, machines }: PresentMembers["passes"][number],
+  { present, removals }: PresentMembers,
+): string[] {
+  const keys = present.flatMap((one) => one.member_key === pass.key ? one.machine_key ?? [] : []);
+  return [...new Set(keys)].filter((key) =>
+    !machines.some((machine) => machine.key === key) && !isRevoked(key, pass, removals)
+  );
 }
 
 function nowSeconds(): number {

@@ -3,7 +3,6 @@
  * if that link is lost. In between, queries are answered from the last replica and marked as stale.
  */
 
-import { setTimeout as pause } from "node:timers/promises";
 import { fullJitterMs } from "../../base/backoff.ts";
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
@@ -12,6 +11,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { loadAutomerge } from "../../net/room/automerge_module.ts";
 import { systemClock } from "../../os/clock.ts";
+import { pause } from "../../os/pause.ts";
 import { systemRandom } from "../../os/random_ids.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { LinkSample } from "./link_rates.ts";
@@ -106,7 +106,7 @@ export class RoomWatch {
           lastReason = "";
           // Fail over at once, but back off if links keep dropping soon after they open.
           if (watchedMs >= RETRY_BACKOFF.capMs) attempt = -1;
-          else await this.#pause(fullJitterMs(attempt, RETRY_BACKOFF, systemRandom));
+          else await pause(fullJitterMs(attempt, RETRY_BACKOFF, systemRandom), this.#signal);
         } catch (error) {
           if (this.#signal.aborted) return;
           if (!(error instanceof Failure)) throw error;
@@ -115,7 +115,7 @@ export class RoomWatch {
             this.#options.hear({ type: "waiting", reason: error.message });
           }
           lastReason = error.message;
-          await this.#pause(fullJitterMs(attempt, RETRY_BACKOFF, systemRandom));
+          await pause(fullJitterMs(attempt, RETRY_BACKOFF, systemRandom), this.#signal);
         }
       }
     } finally {
@@ -183,14 +183,6 @@ export class RoomWatch {
     const others = wanted.filter((peerId) => peerId !== former?.worker);
     const last = wanted.filter((peerId) => peerId === former?.worker);
     return [...new Set([...others, ...last])];
-  }
-
-  async #pause(delayMs: number): Promise<void> {
-    try {
-      await pause(delayMs, undefined, { signal: this.#signal });
-    } catch (error) {
-      if (!this.#signal.aborted) throw error;
-    }
   }
 }
 

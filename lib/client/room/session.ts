@@ -31,7 +31,6 @@ import { AdminQueries } from "./admin_queries.ts";
 import { type DirectAnswer, queryDirectly } from "./direct_query.ts";
 import { DIRECT_LIMITS, type DirectLimits, DirectRoute } from "./direct_route.ts";
 import { fetchWorkers } from "./room_api.ts";
-import { warnIfSlow } from "./slow_server.ts";
 
 /** Workers whose failure is quoted in an error. */
 const REASONS_MAX = 3;
@@ -39,6 +38,9 @@ const REASONS_MAX = 3;
 const LISTED_MS = 5 * SECOND_MS;
 /** For each installation, the servers that this process is bypassing and has warned about. */
 const outages = new WeakMap<PeerIdentity, Set<string>>();
+
+/** Delay before the warning. Lower: it also appears when a fallback succeeds. */
+const SLOW_SERVER_MS = 2_500;
 
 /** The room to join, and the identity to join it with. */
 export interface SessionOptions {
@@ -192,7 +194,7 @@ export class Session {
     const isBypassed = outages.get(identity)?.has(room.server) ?? false;
     if (!isBypassed && needsServer !== true && room.registry !== false) {
       this.#direct = new DirectRoute({
-        ticket: { ...room, machine: identity },
+        credentials: { ...room, machine: identity },
         memory: this.#memory,
         log,
         signal,
@@ -533,4 +535,17 @@ export class Session {
 
 function newPeerId(identity: PeerIdentity): PeerId {
   return identity.peerIdOf(`${Deno.hostname().slice(0, 24)}-${randomName(4)}`);
+}
+
+/** Logs a warning soon, unless it is disposed of first. */
+function warnIfSlow(
+  { room, log }: { readonly room: RoomAccess; readonly log: Log },
+): Disposable {
+  const text = `No response from ${room.server} yet, still trying. ` +
+    "Check your network or VPN, or run `sleap-rtc doctor`.";
+  const timer = setTimeout(
+    () => log.write("warning", text, { event: "server_slow" }),
+    SLOW_SERVER_MS,
+  );
+  return { [Symbol.dispose]: () => clearTimeout(timer) };
 }

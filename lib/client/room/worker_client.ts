@@ -26,7 +26,7 @@ import { workerName } from "../../protocol/name/peer_name.ts";
 import { type Capability, isCapable } from "../../protocol/worker/capability.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import { ANSWER_MS, OFFER_MS } from "../core/client_timing.ts";
-import type { JobRefusedAnswer } from "../core/job_question.ts";
+import type { JobRefusedAnswer } from "../core/job_requests.ts";
 import type { Session } from "./session.ts";
 import { WorkerLink, type WorkerLinkHandlers, type WorkerLinkOptions } from "./worker_link.ts";
 

@@ -11,12 +11,11 @@ import { callPort, dialPort } from "../../net/paths/direct_dial.ts";
 import { RelaySwitch } from "../../net/paths/relay_switch.ts";
 import { allowanceAt } from "../../net/room/link_pacing.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
-import { NOT_ADMITTED } from "../../net/room/room_memory.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newLinkId } from "../../os/random_ids.ts";
+import { doubtsMembership } from "../../protocol/compat/sentences.ts";
 import { type FromWorker, readFromWorker } from "../../protocol/link/link_message.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
-import { INVITE_REVOKED } from "../../protocol/member/removal.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import { Keepalive } from "./keepalive.ts";
@@ -269,9 +268,7 @@ export class WorkerLink {
         closed: (reason) => {
           stopListening();
           // Only the server can say whether this client is still a member.
-          if ([INVITE_REVOKED, NOT_ADMITTED].some((text) => reason.includes(text))) {
-            session.register();
-          }
+          if (doubtsMembership(reason)) session.register();
           abortSignal.removeEventListener("abort", abort);
           const failure = new Failure("worker_lost", `Connection to ${worker} closed: ${reason}`);
           dialled.reject(failure);

@@ -1,13 +1,35 @@
 /** Trains the demo model on a package's labels, for trying sleap-rtc without sleap-nn. */
 
-import { basename } from "node:path";
+import { rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { z } from "zod";
 import { SeededRandom, shuffle } from "../../base/random.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
+import { namesIn } from "../../os/folder_content.ts";
+import { readJsonFile } from "../../os/json_file.ts";
+import { newestCheckpoints } from "../../protocol/job/checkpoint.ts";
 import { readSamples, type Samples } from "../../sleap/labels/package_samples.ts";
 import { PackageRefused } from "../../sleap/labels/training_package.ts";
-import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { LinearPose, type Split, splitByFrame } from "./linear_pose.ts";
 import { MODEL_NAME, TrainingLog, writeModel } from "./output_folder.ts";
 import { DemoPreviews } from "./previews.ts";
+
+const numbers = z.array(z.number());
+const checkpointSchema = z.object({
+  model: z.object({ weights: numbers, means: numbers, squares: numbers, steps: z.int() }),
+  best: z.object({ epoch: z.int(), valLoss: z.number(), weights: numbers }),
+  /** The log row of each finished epoch. */
+  rows: z.array(z.object({
+    epoch: z.int(),
+    trainLoss: z.number(),
+    valLoss: z.number(),
+    learningRate: z.number(),
+    trainTimeS: z.number(),
+    valTimeS: z.number(),
+  })),
+});
+/** The complete training state between two epochs. */
+type DemoCheckpoint = z.infer<typeof checkpointSchema>;
 
 export interface DemoTrainerOptions {
   /** The training package. */
@@ -245,4 +267,23 @@ function validateOptions(options: DemoTrainerOptions): string | undefined {
 
 function isIntegerBetween(value: number, min: number, max: number): boolean {
   return Number.isSafeInteger(value) && value >= min && value <= max;
+}
+
+/** Writes `checkpoint` into `folder`, and removes the previous one. */
+async function writeCheckpoint(folder: string, checkpoint: DemoCheckpoint): Promise<void> {
+  const older = await namesIn(folder);
+  await writeWhole(join(folder, `demo.${checkpoint.rows.length}.ckpt`), JSON.stringify(checkpoint));
+  // The worker may already have moved them.
+  for (const name of newestCheckpoints(older)) await rm(join(folder, name), { force: true });
+}
+
+/**
+ * Reads the newest checkpoint in `folder`. Returns `undefined` if there is none.
+ *
+ * @throws {Error} If it is not a demo checkpoint.
+ */
+async function readCheckpoint(folder: string): Promise<DemoCheckpoint | undefined> {
+  const [name] = newestCheckpoints(await namesIn(folder));
+  if (name === undefined) return undefined;
+  return await readJsonFile(join(folder, name), checkpointSchema, `the demo checkpoint ${name}`);
 }

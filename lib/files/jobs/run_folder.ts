@@ -27,6 +27,8 @@ export const runPlanSchema = z.object({
   started_at_ms: z.number(),
   /** The memory in use on its fullest GPU before it started. Absent if unknown. */
   gpu_memory_used_mb: z.number().min(0).optional(),
+  /** Files that the supervisor locks, shared, to keep the trainer's installation from being removed. */
+  locks: z.array(z.string()).optional(),
   /** The warm process, in whose session the trainer's programs run. */
   warm_pid: z.int().min(1).optional(),
 });
@@ -47,7 +49,7 @@ const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
 const UNFLUSHED_NAMES = ["plan.json", "supervisor.json", "trainer.json"];
 
 /** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
-export type RunMark = "gpu_unneeded" | "on_cpu";
+export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | `device_${string}`;
 
 /** What an ended run had left behind when it was last checked. */
 const leftoverSchema = z.object({ reason: z.string() });
@@ -156,6 +158,12 @@ export class RunFolder {
   /** A mark is not flushed, because a power cut ends the run anyway. */
   writeMark(mark: RunMark): void {
     Deno.writeTextFileSync(join(this.path, mark), "");
+  }
+
+  /** The types of device that the trainer has named, in alphabetical order. */
+  devices(): string[] {
+    const names = [...Deno.readDirSync(this.path)].map(({ name }) => name);
+    return names.flatMap((name) => /^device_(.+)/.exec(name)?.[1] ?? []).toSorted();
   }
 
   /** Describes what the ended run has left behind, or `undefined` if nothing. */

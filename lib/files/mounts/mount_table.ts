@@ -131,15 +131,6 @@ export class MountTable {
     return decoded.ok ? decoded.value : undefined;
   }
 
-  /** Finds the relative path `tail` under each mount. */
-  async findTail(tail: string): Promise<MountedFile[]> {
-    const found = await Promise.all(
-      this.#mounts.map(({ root }) => this.#confined(join(root, tail))),
-    );
-    const files = found.filter((file) => file !== undefined);
-    return files.filter(({ path }, at) => files.findIndex((file) => file.path === path) === at);
-  }
-
   /**
    * Searches the mounts by file name, without following links. It is bounded in depth, entries and
    * time, so the result may be incomplete.

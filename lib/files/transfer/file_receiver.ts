@@ -4,7 +4,7 @@
  * This file handles the messages, and `ReceivedFiles` the disk.
  */
 
-import { Failure } from "../../base/failure.ts";
+import { DiskFailure, Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
@@ -44,6 +44,8 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly unfinished?: (part: PartFile) => void;
   /** Called for a problem that does not end the transfer. */
   readonly onWarning?: (complaint: string) => void;
+  /** Whether only {@linkcode FileReceiver.confirmAfter} tells the sender that the files arrived. */
+  readonly confirmsLater?: boolean;
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }
@@ -164,6 +166,14 @@ export class FileReceiver {
     this.#fail(new Error(reason));
   }
 
+  /** Keeps the sender waiting during `save`, and confirms the complete transfer if that succeeds. */
+  async confirmAfter<Saved>(save: () => Promise<Saved>): Promise<Saved> {
+    const beats = setInterval(() => this.#sendCredit(true), BEAT_EVERY_MS);
+    const saved = await save().finally(() => clearInterval(beats));
+    this.#confirm();
+    return saved;
+  }
+
   async #begin(): Promise<void> {
     await this.#watch.suspendDuring(this.#options.turn);
     await this.#options.ready;
@@ -256,17 +266,23 @@ export class FileReceiver {
   }
 
   #credit(isDue: boolean): void {
-    const received_bytes = this.#isEnded
-      ? undefined
-      : this.#account.credit(isDue, performance.now());
+    if (!this.#isEnded) this.#sendCredit(isDue);
+  }
+
+  #sendCredit(isDue: boolean): void {
+    const received_bytes = this.#account.credit(isDue, performance.now());
     if (received_bytes === undefined) return;
     sendToPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
   }
 
   #finishIfComplete(): void {
     if (this.#isEnded || !this.#state.isComplete) return;
-    sendToPeer(this.#link, { type: "transfer_done", ...this.#transfer });
+    if (!this.#options.confirmsLater) this.#confirm();
     this.#settle(() => this.#outcome.resolve());
+  }
+
+  #confirm(): void {
+    sendToPeer(this.#link, { type: "transfer_done", ...this.#transfer });
   }
 
   async #guarded(work: () => Promise<void>): Promise<void> {
@@ -282,7 +298,8 @@ export class FileReceiver {
     if (this.#isEnded) return;
     const message = error instanceof Error ? error.message : String(error);
     const reason = message.slice(0, 1_000);
-    sendToPeer(this.#link, { type: "transfer_failed", ...this.#transfer, reason });
+    const cause = { reason, is_disk_fault: error instanceof DiskFailure };
+    sendToPeer(this.#link, { type: "transfer_failed", ...this.#transfer, ...cause });
     if (error instanceof Failure) return this.end(error);
     this.end(new Error(`Cannot receive the files: ${message}`, { cause: error }));
   }

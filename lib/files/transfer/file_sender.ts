@@ -7,6 +7,7 @@ import type { JobId } from "../../base/id.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import { readParts } from "../../os/file_bytes.ts";
+import { isDiskFault } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type {
   BlockRun,
@@ -41,6 +42,9 @@ export interface SendOptions {
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }
+
+/** The receiver's disk is full, or cannot be written to. */
+export class ReceiverDiskFault extends Error {}
 
 /** The sending side of one transfer. */
 export class FileSender {
@@ -117,8 +121,10 @@ export class FileSender {
         return this.#onWindowOpen?.();
       case "transfer_done":
         return this.#end(() => this.#outcome.resolve());
-      case "transfer_failed":
-        return this.end(new Error(`The receiver stopped the transfer: ${message.reason}`));
+      case "transfer_failed": {
+        const reason = `The receiver stopped the transfer: ${message.reason}`;
+        return this.end(isDiskFault(message) ? new ReceiverDiskFault(reason) : new Error(reason));
+      }
       case "transfer_offer":
       case "transfer_chunks":
       case "transfer_block":

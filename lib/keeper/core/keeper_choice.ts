@@ -5,6 +5,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type TaskInfo } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
+import { isLeaving } from "../../protocol/worker/leaving.ts";
 import { isPool, poolOf } from "../../protocol/worker/pool.ts";
 import type { SeenWorker } from "./presence.ts";
 
@@ -12,7 +13,7 @@ import type { SeenWorker } from "./presence.ts";
 export const KEEPERS_WANTED = 2;
 
 /** What the choice depends on. */
-export interface KeeperFacts {
+export interface KeeperInfo {
   readonly info: Pick<TaskInfo, "id" | "after" | "needs" | "runs_max"> & {
     readonly owner?: TaskInfo["owner"];
   };
@@ -37,13 +38,13 @@ export function isTemporary({ metadata }: Pick<SeenWorker, "metadata">): boolean
  * The first keeper is a worker that could run the task, and so may see its files anyway. A task with
  * dependencies goes to one of their holders, which are the only ones not excluded. Further keepers
  * must have the room's key, or an invite with the name of this worker's or the owner's. Every member may
- * read a published model, so any worker may keep one.
+ * read a published model, so any worker may keep one. A drained worker is the last resort.
  *
  * @param workers The living workers.
  */
 export function chooseKeeper(
   workers: readonly SeenWorker[],
-  { info, self, keepers, isExcluded }: KeeperFacts,
+  { info, self, keepers, isExcluded }: KeeperInfo,
 ): PeerId | undefined {
   const byId = new Map(workers.map((worker) => [worker.peer_id, worker]));
   const machineOf = (id: PeerId) => byId.get(id)?.metadata.properties["machine"] ?? id;
@@ -72,6 +73,7 @@ export function chooseKeeper(
   // A job's tasks get the same keepers, so that they share files. Different jobs are spread out.
   const lot = ({ peer_id }: SeenWorker) => hash(`${parentJobId(info.id)} ${peer_id}`);
   return candidates.toSorted((one, other) =>
+    Number(isLeaving(one)) - Number(isLeaving(other)) ||
     Number(isApart(other)) - Number(isApart(one)) ||
     Number(isPool(other)) - Number(isPool(one)) || lot(one) - lot(other)
   )[0]?.peer_id;

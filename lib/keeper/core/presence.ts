@@ -5,6 +5,7 @@ import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
+import { isLeaving } from "../../protocol/worker/leaving.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
@@ -21,6 +22,8 @@ export interface SeenWorker extends WorkerEntry {
 const ASK_AGAIN_MS = 10 * SECOND_MS;
 /** How long a keeper waits for a silent worker's records. Lower: finished tasks may run again. */
 export const SYNC_PATIENCE_MS = 30 * SECOND_MS;
+/** How long a leaving worker waits to hear whether another stays. Higher: a hung one delays restarts. */
+const INTENT_PATIENCE_MS = 5 * SECOND_MS;
 
 interface Sync {
   readonly firstAskedAt: Instant;
@@ -28,6 +31,8 @@ interface Sync {
   /** The queries that an answer may refer to. Earlier ones predate the current link. */
   readonly firstQuery: number;
   isAnswered: boolean;
+  /** The first query since this keeper began to leave, and whether the worker has answered that it stays. */
+  intent?: { readonly query: number; readonly askedAt: Instant; stays?: boolean } | undefined;
 }
 
 /** One keeper's knowledge of its room since it last lost sight of it. */
@@ -71,9 +76,10 @@ export class RoomPresence {
     }
     const before = this.#workers;
     this.#workers = new Map(workers.map((worker) => [worker.peer_id, worker]));
-    for (const worker of this.#syncs.keys()) {
-      const isRestarted = before.get(worker)?.incarnation !== this.get(worker)?.incarnation;
-      if (isRestarted || !this.isAlive(worker)) this.#syncs.delete(worker);
+    for (const [worker, sync] of this.#syncs) {
+      const [was, is] = [before.get(worker), this.get(worker)];
+      if (was?.incarnation !== is?.incarnation || !is?.alive) this.#syncs.delete(worker);
+      else if (was !== undefined && isLeaving(was) && !isLeaving(is)) sync.intent = undefined;
     }
     const living = this.workers;
     const listed = new Set(
@@ -152,29 +158,43 @@ export class RoomPresence {
     this.#syncs.delete(worker);
   }
 
-  /** Returns the number of a query to send to `worker` now, if one is due. */
-  takeQuery(worker: PeerId, now: Instant): number | undefined {
-    const sync = this.#syncs.get(worker);
-    if (sync !== undefined && (sync.isAnswered || now < sync.askedAt + ASK_AGAIN_MS)) {
+  /**
+   * Returns the number of a query to send to `worker` now, if one is due.
+   *
+   * @param needsIntent Whether this keeper is leaving, and must hear whether the worker stays.
+   */
+  takeQuery(worker: PeerId, now: Instant, needsIntent = false): number | undefined {
+    const known = this.#syncs.get(worker);
+    const asksIntent = needsIntent && known?.intent === undefined;
+    if (!asksIntent && known && (known.isAnswered || now < known.askedAt + ASK_AGAIN_MS)) {
       return undefined;
     }
     const query = ++this.#queries;
-    if (sync !== undefined) sync.askedAt = now;
-    else {
-      this.#syncs.set(worker, {
-        firstAskedAt: now,
-        askedAt: now,
-        firstQuery: query,
-        isAnswered: false,
-      });
-    }
+    const sync = known ?? { firstAskedAt: now, askedAt: now, firstQuery: query, isAnswered: false };
+    sync.askedAt = now;
+    if (asksIntent) sync.intent = { query, askedAt: now };
+    this.#syncs.set(worker, sync);
     return query;
   }
 
+  /** Discards what workers have said about staying, so that they are asked again. */
+  forgetIntents(): void {
+    for (const sync of this.#syncs.values()) sync.intent = undefined;
+  }
+
+  /** Returns whether a worker has answered that it stays, and when to stop waiting for that answer. */
+  intentOf(worker: PeerId): { stays: boolean | undefined; silentAt: Instant } {
+    const { stays, askedAt = Infinity } = this.#syncs.get(worker)?.intent ?? {};
+    return { stays, silentAt: askedAt + INTENT_PATIENCE_MS };
+  }
+
   /** A worker has answered a query. Returns whether that is news. */
-  answered(worker: PeerId, query: number): boolean {
+  answered(worker: PeerId, query: number, stays: boolean): boolean {
     const sync = this.#syncs.get(worker);
-    if (sync === undefined || sync.isAnswered || query < sync.firstQuery) return false;
+    if (sync === undefined || query < sync.firstQuery) return false;
+    const { intent } = sync;
+    if (intent && intent.stays === undefined && query >= intent.query) intent.stays = stays;
+    else if (sync.isAnswered) return false;
     sync.isAnswered = true;
     this.#everSynced.add(worker);
     return true;
@@ -206,6 +226,7 @@ function listing(runId: JobId, { peer_id: worker }: SeenWorker): string {
 }
 
 /** The facts about a worker that any task's decisions may depend on. */
-function summarize({ peer_id, incarnation, alive, status, invite }: SeenWorker): unknown {
-  return [peer_id, incarnation, alive, { invite }, status === "draining"];
+function summarize(worker: SeenWorker): unknown {
+  const { peer_id, incarnation, alive, status, invite } = worker;
+  return [peer_id, incarnation, alive, { invite }, status === "draining", isLeaving(worker)];
 }

@@ -2,7 +2,8 @@
  * Decides where a published model is copied, and which names are taken.
  *
  * Invariants
- * 1. Two lasting workers have the files, until the model is withdrawn.
+ * 1. Two lasting workers have the files, until the model is withdrawn. One that leaves hands them
+ *    over first.
  * 2. The other lasting workers have the record, so the name stays taken while those two are away.
  * 3. Records never expire, so a withdrawn name stays taken too.
  * 4. There is no consensus, so two contents can get one name at once. Both then spread like any
@@ -13,9 +14,10 @@ import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import { HOLDERS_MAX, type TaskInfo } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
+import { Handover } from "./handover.ts";
 import { chooseKeeper, takesModels } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
-import type { DecisionFacts, KeptTask, NextSteps } from "./task_decision.ts";
+import type { DecisionInfo, KeptTask, NextSteps } from "./task_decision.ts";
 import { isClosedTask, keepersOf, type Task } from "./task_record.ts";
 
 /** Publications of one person, withdrawn ones included. Higher: one person can fill every worker's memory. */
@@ -25,18 +27,22 @@ export const PUBLICATIONS_PER_PERSON = 500;
 const RECORD_HOLDERS_MAX = HOLDERS_MAX / 2;
 
 /** Returns what a keeper should do about a publication. A client only mirrors the record. */
-export function decidePublication(task: KeptTask, facts: DecisionFacts): NextSteps {
-  const { self, presence, now } = facts;
+export function decidePublication(task: KeptTask, facts: DecisionInfo): NextSteps {
+  const { self, presence, now, departure } = facts;
   const { info, record, hasInputs, passedOver } = task;
   const isReleased = isClosedTask(task);
   let wakeAt: Instant = Infinity;
-  if (self === undefined || !presence.isWatching) {
-    return { operations: [], isReleased, peers: [], wakeAt };
-  }
+  if (self === undefined) return { operations: [], isReleased, peers: [], wakeAt };
   const isPast = (at: Instant) => {
     if (now < at) wakeAt = Math.min(wakeAt, at);
     return now >= at;
   };
+  const handover = departure === undefined || isReleased
+    ? undefined
+    : new Handover(task, { self, presence, departure, isPast });
+  if (!presence.isWatching) {
+    return { operations: [], isReleased, peers: [], wakeAt, handover: handover?.state([]) };
+  }
   const isPassedOver = (worker: PeerId) => !isPast(passedOver.get(worker) ?? -Infinity);
   // A worker that has returned with an earlier release neither serves the model nor copies it.
   const isPresent = (worker: PeerId) => worker === self || presence.keepsModels(worker);
@@ -46,23 +52,24 @@ export function decidePublication(task: KeptTask, facts: DecisionFacts): NextSte
   );
   const holders = record.holders.flatMap(({ worker, has }) => has === "nothing" ? [] : worker);
   const operations: TaskOperation[] = [];
-  if ([...keepers, ...holders].find(isPresent) === self) {
-    const isFull = record.holders.length >= HOLDERS_MAX;
-    const isExcluded = (worker: PeerId) =>
-      isPassedOver(worker) || (isFull && !record.holders.some((one) => one.worker === worker));
-    const next = hasInputs && !isReleased
-      ? chooseKeeper(presence.workers, { info, self, keepers, isExcluded })
-      : undefined;
-    const unaware = presence.workers.filter(takesModels).map(({ peer_id }) => peer_id)
+  const isLeader = [...keepers, ...holders].find(isPresent) === self;
+  const isFull = record.holders.length >= HOLDERS_MAX;
+  const isExcluded = (worker: PeerId) =>
+    isPassedOver(worker) || handover?.mayStay(worker) === false ||
+    (isFull && !record.holders.some((one) => one.worker === worker));
+  const choice = { info, self, keepers: handover?.keepers ?? keepers, isExcluded };
+  const next = hasInputs && !isReleased && (handover?.isWanted ?? isLeader)
+    ? chooseKeeper(presence.workers, choice)
+    : undefined;
+  if (next !== undefined) operations.push({ type: "replicate", task: info.id, to: next });
+  if (isLeader && record.holders.length < RECORD_HOLDERS_MAX) {
+    const to = presence.workers.filter(takesModels).map(({ peer_id }) => peer_id)
       .find((worker) => worker !== next && !holders.includes(worker) && !isExcluded(worker));
-    if (next !== undefined) operations.push({ type: "replicate", task: info.id, to: next });
-    if (unaware !== undefined && record.holders.length < RECORD_HOLDERS_MAX) {
-      operations.push({ type: "replicate", task: info.id, to: unaware, isRecordOnly: true });
-    }
+    if (to) operations.push({ type: "replicate", task: info.id, to, isRecordOnly: true });
   }
   const peers = presence.workers.map(({ peer_id }) => peer_id)
     .filter((worker) => worker !== self && presence.keepsModels(worker));
-  return { operations, isReleased, peers, wakeAt };
+  return { operations, isReleased, peers, handover: handover?.state(operations), wakeAt };
 }
 
 /** Returns why a new publication cannot join the known ones, or `undefined` if it can. */

@@ -17,6 +17,7 @@
  * 5. Results that were not downloaded are deleted only when they expire.
  * 6. Queued tasks count toward fair share and pool demand under their owner's name.
  * 7. Losing inputs prevents new runs, but ends no run and deletes no checkpoint.
+ * 8. A worker that leaves copies its tasks to workers that stay, or reports them (`handover.ts`).
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
@@ -25,6 +26,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type Run, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
+import type { Departure, HandoverState } from "./handover.ts";
 import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
 import {
   type OperationEffect,
@@ -75,7 +77,10 @@ export type SchedulerInput =
     readonly worker: PeerId;
     readonly query: number;
     readonly unknown: readonly JobId[];
+    readonly isLeaving?: boolean | undefined;
   }
+  /** This worker has begun to leave, or stays after all. */
+  | { readonly type: "leaving"; readonly departure: Departure | undefined }
   /** A `start` has uploaded the inputs. It may start the run if {@linkcode TaskScheduler.isCommitted}. */
   | { readonly type: "starting"; readonly id: number; readonly run: Run }
   /** An operation has ended. */
@@ -172,6 +177,10 @@ export class TaskScheduler {
   /** Changed tasks, with the workers that know the change. */
   readonly #changed = new Map<Entry, Set<PeerId>>();
   readonly #effects: SchedulerEffect[] = [];
+  readonly #handovers = new Map<Entry, HandoverState>();
+  #departure: Departure | undefined;
+  /** All tasks of the jobs that were open when this worker began to leave. */
+  #ofOpenJobs = new Set<Entry>();
   /** Set if a client has taken on tasks that its last queries did not ask about. */
   #hasUnaskedTasks = false;
   /** New tasks that a worker has yet to ask about; undefined if it may ask at once. */
@@ -187,6 +196,20 @@ export class TaskScheduler {
   /** Whether time and the room can change nothing. */
   get isIdle(): boolean {
     return this.#open.size === 0 && this.#operations.isIdle;
+  }
+
+  /** Whether this worker is drained or shutting down. */
+  get isLeaving(): boolean {
+    return this.#departure !== undefined;
+  }
+
+  /** The tasks that this leaving worker is still copying, or that no worker that stays has. */
+  get handovers(): (HandoverState & { readonly task: Task })[] {
+    return Array.from(this.#handovers, ([task, { isLastCopy, isPending }]) => ({
+      task,
+      isLastCopy,
+      isPending: isPending && !this.isHeldBack(task.info.id),
+    }));
   }
 
   /** All tasks, in the order of their arrival. */
@@ -239,7 +262,7 @@ export class TaskScheduler {
   /** Takes in one input, and returns what to do about it. */
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
     if (now - (this.#steppedAt ?? now) > STEP_GAP_MS_MAX) {
-      this.#loseSight();
+      this.#resetPresence();
     }
     this.#steppedAt = now;
     this.#take(input, now);
@@ -260,7 +283,7 @@ export class TaskScheduler {
   #take(input: SchedulerInput, now: Instant): void {
     switch (input.type) {
       case "room":
-        if (input.workers === undefined) return this.#loseSight();
+        if (input.workers === undefined) return this.#resetPresence();
         return this.#touch(this.presence.see(input.workers, now));
       case "task":
         return this.#add(input, now);
@@ -274,8 +297,17 @@ export class TaskScheduler {
         this.presence.heard(input.worker, now);
         return this.#touch("all");
       case "synced":
-        if (!this.presence.answered(input.worker, input.query)) return;
+        if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
         for (const id of input.unknown) this.#dropHolder(id, input.worker, now);
+        return this.#touch("all");
+      case "leaving":
+        this.#departure = input.departure;
+        this.presence.forgetIntents();
+        // This is the last chance, so workers that have refused a task are asked again.
+        for (const entry of this.#open) entry.passedOver.clear();
+        // The tasks of an earlier departure must drop their offers.
+        this.#touch("all");
+        this.#ofOpenJobs = new Set(this.isLeaving ? this.#tasksOfOpenJobs() : []);
         return this.#touch("all");
       case "starting":
         return this.#commit(input, now);
@@ -304,7 +336,14 @@ export class TaskScheduler {
     }
   }
 
-  #loseSight(): void {
+  #tasksOfOpenJobs(): Iterable<Entry> {
+    const jobs = new Set(this.#open.values().map(({ info }) => parentJobId(info.id)));
+    return this.#tasks.values().filter(({ info }) =>
+      info.count > 1 && jobs.has(parentJobId(info.id))
+    );
+  }
+
+  #resetPresence(): void {
     if (!this.presence.isWatching) return;
     this.presence.reset();
     for (const entry of this.#open) entry.wasAway = true;
@@ -331,6 +370,11 @@ export class TaskScheduler {
     this.#dirty.add(entry);
     if (isNew) this.#changed.set(entry, new Set());
     if (known === undefined) this.#askAbout(info.id);
+    if (known === undefined && this.isLeaving && record.runs.at(-1)?.worker === this.#self) {
+      // The handover of its own run's result must wait until the task's keepers have answered.
+      this.presence.forgetIntents();
+      this.#touch("all");
+    }
     for (const id of info.after) setMember(this.#dependents, id, info.id, true);
     this.#noteAwaiting(entry);
     this.#touch([...info.after, ...this.#dependents.get(info.id) ?? []]);
@@ -503,7 +547,9 @@ export class TaskScheduler {
     }
     this.#noteRefusal(entry, false);
     this.#touch([...entry.info.after, ...this.#dependents.get(id) ?? []]);
-    for (const list of [this.#open, this.#dirty, this.#wakeAt]) list.delete(entry);
+    for (const list of [this.#open, this.#dirty, this.#wakeAt, this.#handovers, this.#ofOpenJobs]) {
+      list.delete(entry);
+    }
   }
 
   #reconcile(entry: Entry, now: Instant): void {
@@ -518,6 +564,8 @@ export class TaskScheduler {
         dependencies: this.dependenciesOf(entry),
         isAwaited,
         isKeptByOldWorker: this.#keptByOldWorkers.has(id),
+        departure: this.#departure,
+        isOfOpenJob: this.#ofOpenJobs.has(entry),
       });
     const isOpen = isOpenTask(entry, { self: this.#self, isAwaited });
     if (isOpen) this.#open.add(entry);
@@ -529,6 +577,8 @@ export class TaskScheduler {
     if (decision.isReleased && (entry.hasInputs || entry.inputLoss)) this.#release(entry);
     if (decision.wakeAt === Infinity) this.#wakeAt.delete(entry);
     else this.#wakeAt.set(entry, decision.wakeAt);
+    if (decision.handover === undefined) this.#handovers.delete(entry);
+    else this.#handovers.set(entry, decision.handover);
     const wanted = decision.operations.map((operation) => ({
       operation,
       lanes: lanesOf(operation, entry.info),
@@ -559,7 +609,7 @@ export class TaskScheduler {
   #query(workers: readonly PeerId[], now: Instant): boolean {
     const before = this.#effects.length;
     for (const worker of workers) {
-      const query = this.presence.takeQuery(worker, now);
+      const query = this.presence.takeQuery(worker, now, this.isLeaving);
       if (query === undefined) continue;
       const ids = [...new Set([...this.#open, ...this.#dirty])].map(({ info }) => info.id);
       this.#effects.push({ type: "query", worker, query, ids });
@@ -574,7 +624,10 @@ export class TaskScheduler {
   }
 
   #touch(ids: readonly JobId[] | "all"): void {
-    for (const entry of ids === "all" ? this.#open : ids.map((id) => this.#tasks.get(id))) {
+    const entries = ids === "all"
+      ? [...this.#open, ...this.#ofOpenJobs]
+      : ids.map((id) => this.#tasks.get(id));
+    for (const entry of entries) {
       if (entry !== undefined) this.#dirty.add(entry);
     }
   }
@@ -599,6 +652,9 @@ function needsLane({ owner, needs }: TaskInfo): string {
   return `start ${personOf(owner)} ${JSON.stringify(needs)}`;
 }
 
+/** One keeper's requests in the room's queue: in all, of one person, and of those with equal needs. */
+const [QUEUED_MAX, QUEUED_PER_PERSON_MAX, QUEUED_PER_NEEDS_MAX] = [48, 16, 8];
+
 /**
  * A job has one request in the room's queue at a time, so others wait for one task of a batch and not
  * for all. Jobs with the same needs leave some of their owner's requests to jobs with other needs.
@@ -607,7 +663,12 @@ function lanesOf({ type }: TaskOperation, info: TaskInfo): Wanted["lanes"] {
   const job = jobLane(type, parentJobId(info.id));
   switch (type) {
     case "start":
-      return [[job, 1], [needsLane(info), 8], [`start ${personOf(info.owner)}`, 16], [type, 48]];
+      return [
+        [job, 1],
+        [needsLane(info), QUEUED_PER_NEEDS_MAX],
+        [`start ${personOf(info.owner)}`, QUEUED_PER_PERSON_MAX],
+        [type, QUEUED_MAX],
+      ];
     case "replicate":
       return [[job, 1], [type, 4]];
     case "collect":

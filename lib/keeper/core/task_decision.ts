@@ -2,6 +2,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { isPresumedEnd, OFFLINE } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
   HOLDERS_MAX,
@@ -10,6 +11,7 @@ import {
   type TaskRecord,
   type TaskState,
 } from "../../protocol/job/task.ts";
+import { type Departure, Handover, type HandoverState } from "./handover.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
@@ -19,7 +21,6 @@ import {
   isClosedTask,
   keepersOf,
   newestRun,
-  OFFLINE,
   resultRuns,
   runChange,
   runKey,
@@ -51,7 +52,7 @@ export interface KeptTask extends Task {
 }
 
 /** What a decision depends on besides the task. */
-export interface DecisionFacts {
+export interface DecisionInfo {
   /** This worker; undefined on the owner's computer, which acts only if no worker does. */
   readonly self: PeerId | undefined;
   readonly presence: RoomPresence;
@@ -62,6 +63,10 @@ export interface DecisionFacts {
   readonly isAwaited: boolean;
   /** Whether a worker of an earlier release keeps a copy, and restarts the task by itself. */
   readonly isKeptByOldWorker: boolean;
+  /** Set while this worker is leaving. */
+  readonly departure?: Departure | undefined;
+  /** Whether its job had an open task when this worker began to leave. */
+  readonly isOfOpenJob?: boolean;
 }
 
 /** What a keeper should do about a task. */
@@ -75,6 +80,8 @@ export interface NextSteps {
   readonly peers: readonly PeerId[];
   /** When time alone may change the decision. */
   readonly wakeAt: Instant;
+  /** Set if this worker is leaving, and the task lacks copies on the workers that stay. */
+  readonly handover?: HandoverState | undefined;
 }
 
 /**
@@ -97,7 +104,7 @@ export function copyKey(run: Run, worker: PeerId): string {
   return `${runKey(run)} ${worker}`;
 }
 
-export function decideTask(task: KeptTask, facts: DecisionFacts): NextSteps {
+export function decideTask(task: KeptTask, facts: DecisionInfo): NextSteps {
   return new TaskDecision(task, facts).decide();
 }
 
@@ -107,7 +114,7 @@ export function decideTask(task: KeptTask, facts: DecisionFacts): NextSteps {
  */
 export function isOpenTask(
   task: Task,
-  { self, isAwaited }: Pick<DecisionFacts, "self" | "isAwaited">,
+  { self, isAwaited }: Pick<DecisionInfo, "self" | "isAwaited">,
 ): boolean {
   const { runs, holders } = task.record;
   if (isPublicationId(task.info.id)) return self !== undefined;
@@ -165,22 +172,26 @@ function workersWith({ missingCopies }: KeptTask, run: Run): PeerId[] {
 
 /** The results of a task that were not made from other results than those its owner downloaded. */
 export function validResults(task: Task, dependencies: readonly (Task | undefined)[]): Run[] {
+  return resultRuns(task.record).filter((run) => !isOutdated(run, dependencies));
+}
+
+/** Returns whether a run has read other results than those that its owner has downloaded. */
+export function isOutdated(run: Run, dependencies: readonly (Task | undefined)[]): boolean {
   const settled = dependencies.map((one) => one && fetchedRun(one.record)?.end?.digest);
-  return resultRuns(task.record).filter(({ origins, is_fetched }) =>
-    is_fetched || settled.every((digest, at) => digest === undefined || digest === origins?.[at])
-  );
+  return !run.is_fetched &&
+    settled.some((digest, at) => digest !== undefined && digest !== run.origins?.[at]);
 }
 
 class TaskDecision {
   readonly #task: KeptTask;
-  readonly #facts: DecisionFacts;
+  readonly #facts: DecisionInfo;
   readonly #state: TaskState;
   readonly #newest: Run | undefined;
   readonly #results: readonly Run[];
   readonly #isClosed: boolean;
   #wakeAt: Instant = Infinity;
 
-  constructor(task: KeptTask, facts: DecisionFacts) {
+  constructor(task: KeptTask, facts: DecisionInfo) {
     this.#task = task;
     this.#facts = facts;
     this.#state = taskState(task);
@@ -191,23 +202,54 @@ class TaskDecision {
 
   decide(): NextSteps {
     const isReleased = this.#isReleased();
-    if (!this.#facts.presence.isWatching) {
-      return { operations: [], isReleased, peers: [], wakeAt: Infinity };
-    }
     const isActive = !this.#isClosed || this.#facts.isAwaited;
+    const handover = isActive ? this.#handover() : undefined;
+    if (!this.#facts.presence.isWatching) {
+      const state = handover?.state([]);
+      return { operations: [], isReleased, peers: [], wakeAt: Infinity, handover: state };
+    }
     const peers = isOpenTask(this.#task, this.#facts) ? this.#peers() : [];
     const isInformed = this.#isInformed(peers);
     const operations = [...this.#endings(), ...this.#collection(isActive), ...this.#mirroring()];
     const change = isActive && isInformed ? this.#conclusion() : undefined;
+    // A handover cannot wait to be informed. The next keeper asks everybody before it starts a run.
+    if (handover?.isWanted) operations.push(...this.#offers(handover.keepers, handover));
     if (isActive && isInformed && change === undefined) {
-      const replication = this.#replication();
+      const replication = handover === undefined ? this.#replication() : [];
       operations.push(...replication);
       // The owner's computer starts a run only if no worker takes the task.
       if (this.#facts.self !== undefined || replication.length === 0) {
         operations.push(...this.#start());
       }
     }
-    return { operations, isReleased, peers, wakeAt: this.#wakeAt, ...(change && { change }) };
+    // The outcome of its own run is not in the record yet.
+    const isCollecting = handover !== undefined &&
+      operations.some((one) => one.type === "collect" && one.run.worker === this.#facts.self);
+    const recordOffers = isActive ? [] : this.#recordOffers();
+    operations.push(...recordOffers);
+    const state = isCollecting || recordOffers.length > 0
+      ? { isLastCopy: isCollecting, isPending: true }
+      : handover?.state(operations);
+    const wakeAt = this.#wakeAt;
+    return { operations, isReleased, peers, wakeAt, handover: state, ...(change && { change }) };
+  }
+
+  /** A worker that stays needs the record of a closed task, or nobody sees the rest of its job end. */
+  #recordOffers(): TaskOperation[] {
+    const handover = this.#facts.isOfOpenJob ? this.#handover() : undefined;
+    const isKnown = this.#task.record.holders.some(({ worker }) => handover?.mayStay(worker));
+    return handover === undefined || isKnown ? [] : this.#offers([], handover);
+  }
+
+  #handover(): Handover | undefined {
+    const { self, presence, departure, isKeptByOldWorker } = this.#facts;
+    if (self === undefined || departure === undefined || isKeptByOldWorker) return undefined;
+    return new Handover(this.#task, {
+      self,
+      presence,
+      departure,
+      isPast: (at) => this.#isPast(at),
+    });
   }
 
   /** A task keeps its inputs until the download if a dependency may run again, since it then must too. */
@@ -353,7 +395,7 @@ class TaskDecision {
         !this.#isReachable(dependency, resultRuns(dependency.record));
       const state = isWithdrawn ? "cancelled" : taskState(dependency);
       if (state !== "failed" && state !== "cancelled") continue;
-      if (state === "failed" && newestRun(dependency.record)?.end?.reason === OFFLINE) continue;
+      if (state === "failed" && isPresumedEnd(newestRun(dependency.record)?.end)) continue;
       const what = state === "failed" ? "has failed" : "was cancelled";
       return { failure: `It needs the results of ${id}, which ${what}` };
     }
@@ -376,7 +418,7 @@ class TaskDecision {
   }
 
   #replication(): TaskOperation[] {
-    const { self, presence, dependencies } = this.#facts;
+    const { self } = this.#facts;
     const { info, hasInputs, runSeenAt, record } = this.#task;
     const keepers = keepersOf(this.#task).filter((worker) => !this.#isGone(worker));
     const run = this.#newest;
@@ -386,20 +428,31 @@ class TaskDecision {
       const needsKeeper = hasInputs && !isRunning && this.#needsRun() && keepers.length === 0;
       if (!needsKeeper && !this.#isUnreportedFailure()) return [];
     } else {
-      if (keepers[0] !== self || record.holders.length >= HOLDERS_MAX) return [];
+      if (keepers[0] !== self) return [];
       const isJustStarted = isRunning && run.number === 1 && record.holders.length === 1;
       if (isJustStarted && info.count === 1 && !this.#isPast(runSeenAt + COPY_AFTER_MS)) return [];
     }
-    if (this.#facts.isKeptByOldWorker) return [];
+    return this.#facts.isKeptByOldWorker ? [] : this.#offers(keepers);
+  }
+
+  /** Offers the task to one more worker if `keepers` are too few, after any dependency that it lacks. */
+  #offers(keepers: readonly PeerId[], handover?: Handover): TaskOperation[] {
+    const { self, presence, dependencies } = this.#facts;
+    const { info, hasInputs, record } = this.#task;
+    const run = this.#newest;
+    if (self !== undefined && record.holders.length >= HOLDERS_MAX) return [];
     const choose = (isExcluded: (worker: PeerId) => boolean) =>
       chooseKeeper(presence.workers, {
         info: run === undefined ? info : { ...info, needs: { ...info.needs, worker: null } },
         self,
         keepers,
-        isExcluded: (worker) => this.#isPassedOver(this.#task, worker) || isExcluded(worker),
+        isExcluded: (worker) =>
+          this.#isPassedOver(this.#task, worker) || handover?.mayStay(worker) === false ||
+          isExcluded(worker),
       });
-    // The record of a failure needs no model, which may be the very thing that is gone.
-    const needed = this.#state === "failed"
+    // The record of a failure needs no model, which may be the very thing that is gone. Nor does a
+    // result that is handed over without inputs.
+    const needed = this.#state === "failed" || (handover !== undefined && !hasInputs)
       ? dependencies.filter((one) => one !== undefined && this.#isPart(one.info.id))
       : dependencies;
     const lackedBy = (worker: PeerId) =>

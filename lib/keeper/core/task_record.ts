@@ -4,6 +4,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
+import { isPresumedEnd, isUnkept } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
   type Holder,
@@ -24,12 +25,6 @@ export interface Task {
 
 /** The record of a task that was just submitted. */
 export const EMPTY_RECORD: TaskRecord = { holders: [], runs: [] };
-
-/** The reason of an end that a keeper has presumed. The report of the run's worker replaces it. */
-export const OFFLINE = "its worker is offline";
-
-/** The start of a trouble that ends when a worker keeps the task. */
-export const UNKEPT = "No worker can store it now. ";
 
 const END_STATES: readonly RunOutcome["state"][] = ["lost", "cancelled", "failed", "succeeded"];
 const HOLDINGS: readonly Holder["has"][] = ["nothing", "record", "inputs"];
@@ -80,7 +75,7 @@ export function runKey({ number, worker }: Pick<Run, "number" | "worker">): stri
 
 /** Returns whether a run is known to have ended, and not only presumed lost. */
 export function hasRunEnded({ end }: Run): boolean {
-  return end !== undefined && end.reason !== OFFLINE;
+  return end !== undefined && !isPresumedEnd(end);
 }
 
 /** The run that replaces all others. Of two with one number, every keeper picks the same. */
@@ -148,20 +143,22 @@ export function currentTrouble(task: Task): string | undefined {
   if (trouble === undefined || trouble.at_ms < (newestRun(task.record)?.at_ms ?? 0)) {
     return undefined;
   }
-  return trouble.reason.startsWith(UNKEPT) && keepersOf(task).length > 0
-    ? undefined
-    : trouble.reason;
+  return isUnkept(trouble) && keepersOf(task).length > 0 ? undefined : trouble.reason;
 }
 
 /** The holders that could finish the task or serve its result on their own. */
 export function keepersOf(task: Task): PeerId[] {
-  const { record } = task;
-  const state = taskState(task);
-  const served = state === "failed" ? record.runs.slice(-1) : resultRuns(record);
-  const copies = served.flatMap((run) => run.copies);
-  return record.holders.filter(({ worker, has }) =>
+  const copies = resultHolders(task);
+  return task.record.holders.filter(({ worker, has }) =>
     has === "inputs" || (has === "record" && copies.includes(worker))
   ).map(({ worker }) => worker);
+}
+
+/** The workers that have stored the task's result, or the files of its failed run. */
+export function resultHolders(task: Task): PeerId[] {
+  const { record } = task;
+  const served = taskState(task) === "failed" ? record.runs.slice(-1) : resultRuns(record);
+  return served.flatMap((run) => run.copies);
 }
 
 function mergeRuns(one: Run, other: Run): Run {
@@ -170,7 +167,7 @@ function mergeRuns(one: Run, other: Run): Run {
   const origins = String(first) === String(second) ? first : [];
   const end = greatest([one.end, other.end], (end) => [
     END_STATES.indexOf(end.state),
-    Number(end.reason !== OFFLINE),
+    Number(!isPresumedEnd(end)),
     end.suspect ?? "",
     -end.at_ms,
     end.reason === undefined ? "" : ` ${end.reason}`,

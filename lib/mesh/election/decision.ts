@@ -1,7 +1,9 @@
 /** The input and the outputs of `Election.reconcile`. */
 
 import type { PeerId } from "../../base/id.ts";
+import type { ServerRecord } from "../step/server_record.ts";
 import type { Candidate } from "./candidate.ts";
+import type { Quorum } from "./quorum.ts";
 
 /** The facts that one reconciliation uses. */
 export interface Situation {
@@ -11,8 +13,8 @@ export interface Situation {
   readonly linked: Pick<ReadonlySet<PeerId>, "has">;
   /** Workers that are dead or were never heard, but still count toward the quorum. */
   readonly inGrace: ReadonlySet<PeerId>;
-  /** The server's view of the admin, or `undefined` if it is not fresh enough to break a tie. */
-  readonly server: { readonly adminPeerId: PeerId | undefined } | undefined;
+  /** The server's record of the room, or `undefined` if it is not fresh. */
+  readonly server: ServerRecord | undefined;
 }
 
 /** An action for `AdminDuties` to carry out. */
@@ -32,10 +34,11 @@ export type Decision =
   }
   /** This worker is no longer the admin. */
   | { readonly type: "demote"; readonly term: number }
-  /** The quorum was lost or regained. */
+  /** The quorum changed. */
   | {
-    readonly type: "partition";
-    readonly partitioned: boolean;
+    readonly type: "quorum";
+    readonly before: Quorum;
+    readonly quorum: Quorum;
     readonly living: number;
     readonly agreed: number;
     /** The voters that are unreachable. */

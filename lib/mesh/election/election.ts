@@ -1,8 +1,9 @@
 /**
  * Elects the room's admin. There are no ballots: every worker ranks the live workers in the same
  * way (`candidate.ts`). The winner claims the next term (`term.ts`), and the others verify that it
- * responds (`verification.ts`) and follow it. Only a partition with a quorum may do either
- * (`majority.ts`).
+ * responds (`verification.ts`) and follow it. Only a group with a quorum may do either
+ * (`quorum.ts`). The quorum is recomputed on every step, so it never lags behind what this worker
+ * reports.
  *
  * Invariants:
  * 1. The term never decreases, unless it is too far above the server's for any claim to be granted.
@@ -13,21 +14,27 @@
  *    about a dead worker.
  * 4. One worker's claims are at least `checkMs` apart. Otherwise two workers that cannot hear each
  *    other would outbid each other endlessly through the server's announcements.
+ * 5. Without a majority, a worker leads only in a term that the server has granted to it, and only
+ *    while its record of the server is fresh. The server grants each term once.
+ * 6. A group with only the server as its witness removes no voter that the server lists, and no
+ *    other before `forgetMs`. Otherwise a short partition would leave two majorities behind.
  */
 
 import type { PeerId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
 import type { Instant } from "../../base/time.ts";
+import type { ServerRecord } from "../step/server_record.ts";
 import type { MeshTiming } from "../step/timing.ts";
 import { compareCandidates, electAdmin } from "./candidate.ts";
 import type { Decision, Situation } from "./decision.ts";
 import { Term } from "./term.ts";
 import { Majority } from "./majority.ts";
+import { hasWitness, type Quorum, YIELD_MS } from "./quorum.ts";
 import { Verification } from "./verification.ts";
 import type { Noted } from "./voter_set.ts";
 
 export class Election {
-  /** Decides whether the reachable workers form a quorum. */
+  /** Decides whether the reachable workers are a majority. */
   readonly majority: Majority;
   readonly #self: PeerId;
   readonly #timing: MeshTiming;
@@ -40,6 +47,11 @@ export class Election {
   #following: { readonly peerId: PeerId; readonly term: number } | undefined;
   readonly #term = new Term();
   #leaderlessSince: Instant | undefined;
+  #quorum: Quorum = "majority";
+  #quorumSince: Instant = -Infinity;
+  #server: ServerRecord | undefined;
+  /** Workers that have no majority, and cannot or will not ask the server to be their witness. */
+  readonly #ineligible = new Set<PeerId>();
 
   constructor(self: PeerId, timing: MeshTiming) {
     this.#self = self;
@@ -53,9 +65,30 @@ export class Election {
     return this.#following?.peerId;
   }
 
-  /** Whether this worker is the admin of the current term and has a quorum. */
+  /** What entitles this worker's group to an admin. */
+  get quorum(): Quorum {
+    return this.#quorum;
+  }
+
+  /** Since when this worker has had no quorum, or `undefined` if it has one. */
+  get partitionedSince(): Instant | undefined {
+    return this.#quorum === "none" ? this.#quorumSince : undefined;
+  }
+
+  /** Whether this worker has no majority, but could claim the admin role at the server. */
+  get seeksWitness(): boolean {
+    return this.#quorum !== "majority" && this.#server !== undefined;
+  }
+
+  /** Whether this worker has won the current term in a group with a quorum. */
+  get claims(): boolean {
+    return this.#holdsTerm && this.#quorum !== "none";
+  }
+
+  /** Whether this worker is the admin (invariant 5). */
   get leads(): boolean {
-    return this.#holdsTerm && this.majority.partitionedSince === undefined;
+    const isGranted = this.#server?.adminPeerId === this.#self && this.#server.term === this.term;
+    return this.claims && (this.#quorum === "majority" || isGranted);
   }
 
   /** The highest term seen. */
@@ -67,6 +100,7 @@ export class Election {
   reset(): void {
     this.#following = undefined;
     this.#leaderlessSince = undefined;
+    this.#quorum = "majority";
     this.#verification.clear();
     this.majority.reset();
   }
@@ -84,6 +118,7 @@ export class Election {
   dismiss(peerId: PeerId): void {
     this.majority.dismiss(peerId);
     this.#verification.dismiss(peerId);
+    this.#ineligible.delete(peerId);
     if (this.#following?.peerId === peerId) this.#following = undefined;
   }
 
@@ -122,11 +157,15 @@ export class Election {
       adminPeerId: PeerId | undefined;
       term: number;
       agreedTerm: number;
+      /** Whether the sender has no majority. */
       partitioned: boolean;
+      seeksWitness: boolean;
       /** All members that the sender knows of. */
       noted: Noted;
     },
   ): void {
+    if (report.partitioned && !report.seeksWitness) this.#ineligible.add(from);
+    else this.#ineligible.delete(from);
     const isPartitioned = report.partitioned && this.#term.isCredible(report.agreedTerm);
     // A partitioned worker will replace its voter set when it rejoins, so its acknowledgements do
     // not count.
@@ -158,18 +197,18 @@ export class Election {
   /** Checks the quorum, then claims or follows. Idempotent. */
   reconcile(situation: Situation, now: Instant): Decision[] {
     const { living, best } = this.#ranking(situation.living);
-    const isFollowing = this.#following !== undefined;
-    const decisions = this.majority.evaluate(living, situation.server, isFollowing, now);
-    if (decisions === undefined) return [];
+    this.#server = situation.server;
+    const quorum = this.#evaluate(living, situation, now);
+    if (quorum === undefined) return [];
+    const decisions = this.#setQuorum(quorum, living, now);
     if (this.#following !== undefined && !living.has(this.#following.peerId)) {
       this.#leaderlessSince ??= now;
     }
     this.#verification.keep(living);
-    if (this.majority.partitionedSince !== undefined) {
-      this.#verification.clear();
-      return decisions;
-    }
+    if (quorum !== "majority") this.#verification.clear();
+    if (quorum === "none") return decisions;
     this.#leaderlessSince ??= this.#following === undefined ? now : undefined;
+    if (quorum === "witness") return [...decisions, ...this.#electWithWitness(situation, now)];
     if (best === this.#self) decisions.push(...this.#lead(now));
     else if (best !== undefined) decisions.push(...this.#follow(best, situation, now));
     if (this.#following !== undefined && living.has(this.#following.peerId)) {
@@ -181,13 +220,69 @@ export class Election {
   /** When {@linkcode Election.reconcile} must run next even without an input. */
   nextAt(now: Instant): Instant {
     const claimAt = this.#claimedAt + this.#timing.checkMs;
-    const dueAts = [claimAt, this.majority.arrivingUntil, ...this.#verification.dueAts];
+    const yieldsUntil = this.#quorum === "none"
+      ? (this.#server?.changedAt ?? -Infinity) + YIELD_MS
+      : -Infinity;
+    const dueAts = [
+      claimAt,
+      yieldsUntil,
+      this.majority.arrivingUntil,
+      ...this.#verification.dueAts,
+    ];
     // Overdue deadlines wait for an input, since a minority verifies nobody.
     return Math.min(Infinity, ...dueAts.filter((dueAt) => dueAt > now));
   }
 
   get #holdsTerm(): boolean {
     return this.#following?.peerId === this.#self && this.#following.term === this.#term.held;
+  }
+
+  /** Returns the quorum, or `undefined` if this worker is still joining and cannot tell yet. */
+  #evaluate(
+    living: ReadonlySet<PeerId>,
+    { server, inGrace }: Situation,
+    now: Instant,
+  ): Quorum | undefined {
+    const { majority } = this;
+    if (server !== undefined) majority.bootstrap(living, now);
+    const isWitnessed = hasWitness(server, living, now);
+    const isLasting = this.#quorum === "witness" &&
+      now - this.#quorumSince >= this.#timing.forgetMs;
+    if (isWitnessed && isLasting) {
+      // Invariant 6.
+      for (const peerId of majority.counted(living).difference(living).difference(inGrace)) {
+        if (!server?.workers.has(peerId)) majority.dismiss(peerId);
+      }
+    }
+    if (majority.holds(living)) return "majority";
+    // A newcomer waits for its links, unless the workers that it has met lack a majority too.
+    const isArriving = this.#following === undefined && now < majority.arrivingUntil;
+    if (isArriving && !(isWitnessed && majority.cutOff.length > 0)) return undefined;
+    return isWitnessed ? "witness" : "none";
+  }
+
+  #setQuorum(quorum: Quorum, living: ReadonlySet<PeerId>, now: Instant): Decision[] {
+    const before = this.#quorum;
+    if (quorum === before) return [];
+    this.#quorum = quorum;
+    this.#quorumSince = now;
+    const counted = this.majority.counted(living);
+    const missing = [...counted.difference(living)];
+    return [{ type: "quorum", before, quorum, living: living.size, agreed: counted.size, missing }];
+  }
+
+  /**
+   * Elects without a majority: the best eligible worker claims the role, and the others follow the
+   * admin that the server names. Its grant replaces verification.
+   */
+  #electWithWitness({ living, linked, server }: Situation, now: Instant): Decision[] {
+    // A report counts only while its link is open, since no later one could correct it.
+    const eligible = living.filter(({ peerId }) =>
+      !this.#ineligible.has(peerId) || !linked.has(peerId)
+    );
+    if (electAdmin(eligible) === this.#self) return this.#lead(now);
+    const admin = server?.adminPeerId;
+    return admin === undefined || admin === this.#self ? [] : this.#adopt(admin, now);
   }
 
   /** Invalidates our own claim, if any, so that we must claim again to lead. */
@@ -206,26 +301,10 @@ export class Election {
   }
 
   #follow(best: PeerId, { living, linked }: Situation, now: Instant): Decision[] {
-    if (this.#following?.peerId === best) {
-      this.#following = { peerId: best, term: this.#term.held };
-      this.#verification.clear();
-      return [];
+    if (this.#following?.peerId === best || this.#verification.hasAnswered(best)) {
+      return this.#adopt(best, now);
     }
     const decisions: Decision[] = [];
-    if (this.#verification.hasAnswered(best)) {
-      if (this.#following?.peerId === this.#self) {
-        decisions.push({ type: "demote", term: this.#term.held });
-      }
-      this.#following = { peerId: best, term: this.#term.held };
-      this.#verification.clear();
-      decisions.push({
-        type: "follow",
-        peerId: best,
-        term: this.#term.held,
-        tookMs: this.#elapsedMs(now),
-      });
-      return decisions;
-    }
     for (const peerId of this.#verification.takeSilent(now)) {
       decisions.push({ type: "doubt", peerId });
     }
@@ -239,6 +318,16 @@ export class Election {
     for (const peerId of unasked) this.#verification.ask(peerId, now);
     if (unasked.length > 0) decisions.push({ type: "verify", peerIds: unasked });
     return decisions;
+  }
+
+  /** Follows `peerId` in the current term. */
+  #adopt(peerId: PeerId, now: Instant): Decision[] {
+    const { admin: before, term } = this;
+    this.#following = { peerId, term };
+    this.#verification.clear();
+    if (before === peerId) return [];
+    const follow = { type: "follow", peerId, term, tookMs: this.#elapsedMs(now) } as const;
+    return before === this.#self ? [{ type: "demote", term }, follow] : [follow];
   }
 
   #elapsedMs(now: Instant): number {

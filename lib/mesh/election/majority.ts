@@ -1,30 +1,23 @@
 /**
- * Decides whether this worker is in a partition that has a quorum. `voter_set.ts` tracks who
- * counts, and `quorum.ts` has the arithmetic.
- *
- * The partition state is recomputed from the live workers on every step, so it never lags behind
- * what this worker reports.
+ * Decides whether the workers that this one can reach are a majority of the room. `voter_set.ts`
+ * tracks who counts, and `quorum.ts` has the arithmetic.
  */
 
 import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
-import type { Decision, Situation } from "./decision.ts";
-import { isHalf, isMajority } from "./quorum.ts";
+import { isMajority } from "./quorum.ts";
 import { type Noted, VoterSet } from "./voter_set.ts";
 
 export class Majority {
   readonly #voters: VoterSet;
   readonly #arrivalMs: number;
   #hasNewMember = false;
-  /** The last term in which this worker had a quorum and an admin, or 0 for a newcomer. */
+  /** The last term in which this worker had a majority and an admin, or 0 for a newcomer. */
   #agreedTerm = 0;
-  /** Workers that report being partitioned, and the last term in which each had a quorum. */
+  /** Workers that report having no majority, and the last term in which each had one. */
   readonly #cutOff = new Map<PeerId, number>();
-  #tied = false;
-  #mayBootstrap = false;
   /** Until when a newcomer without an admin counts as joining rather than partitioned. */
   #arrivingUntil: Instant = -Infinity;
-  #partitionedSince: Instant | undefined;
 
   /** @param arrivalMs How long a newcomer has to connect to the others. */
   constructor(self: PeerId, arrivalMs: number) {
@@ -32,27 +25,12 @@ export class Majority {
     this.#arrivalMs = arrivalMs;
   }
 
-  /** When the quorum was lost, or `undefined` while it holds. */
-  get partitionedSince(): Instant | undefined {
-    return this.#partitionedSince;
-  }
-
-  /** Whether exactly half of the voters are reachable, so that the server breaks the tie. */
-  get tied(): boolean {
-    return this.#tied;
-  }
-
-  /** Whether the reachable workers would bootstrap the room if the server reported no admin. */
-  get mayBootstrap(): boolean {
-    return this.#mayBootstrap;
-  }
-
   /** The settled voters. */
   get agreed(): ReadonlySet<PeerId> {
     return this.#voters.settled;
   }
 
-  /** The last term in which this worker had a quorum and an admin. */
+  /** The last term in which this worker had a majority and an admin. */
   get agreedTerm(): number {
     return this.#agreedTerm;
   }
@@ -67,7 +45,7 @@ export class Majority {
     return this.#voters.isNewcomer;
   }
 
-  /** The workers that report being partitioned. */
+  /** The workers that report having no majority. */
   get cutOff(): PeerId[] {
     return [...this.#cutOff.keys()];
   }
@@ -94,9 +72,7 @@ export class Majority {
 
   /** Resets the room to this worker alone. */
   reset(): void {
-    this.#partitionedSince = undefined;
     this.#arrivingUntil = -Infinity;
-    this.#tied = false;
     this.#cutOff.clear();
     this.#voters.reset();
   }
@@ -129,8 +105,8 @@ export class Majority {
   }
 
   /**
-   * Records the members that `from` acknowledges. `cutOffTerm` is its last term with a quorum if it
-   * is partitioned, and `undefined` otherwise.
+   * Records the members that `from` acknowledges. `cutOffTerm` is its last term with a majority if
+   * it has none now, and `undefined` otherwise.
    */
   onReport(from: PeerId, noted: Noted, cutOffTerm: number | undefined): void {
     if (cutOffTerm === undefined) this.#cutOff.delete(from);
@@ -139,7 +115,7 @@ export class Majority {
   }
 
   /**
-   * Adopts the voter set of a worker in the majority, unless we know of a later term with a quorum.
+   * Adopts the voter set of a worker in the majority, unless we know of a later term with one.
    * That check is needed because a newcomer that has met nobody is a majority of one.
    */
   rejoin(agreed: readonly PeerId[], joining: readonly PeerId[], agreedTerm: number): void {
@@ -148,34 +124,17 @@ export class Majority {
     this.#voters.adopt(agreed, joining);
   }
 
-  /**
-   * Recomputes the partition state, and returns a decision if it changed. Returns `undefined` if it
-   * is too early to tell, because this worker is still joining.
-   */
-  evaluate(
-    living: ReadonlySet<PeerId>,
-    server: Situation["server"],
-    isFollowing: boolean,
-    now: Instant,
-  ): Decision[] | undefined {
-    const founders = this.#founders(living, isFollowing, now);
-    if (founders !== undefined && server !== undefined && server.adminPeerId === undefined) {
-      this.#voters.bootstrap(founders);
-    }
+  /** Returns the workers of which a majority is needed. */
+  counted(living: ReadonlySet<PeerId>): ReadonlySet<PeerId> {
     // Unreachable newcomers count too, since the other side may have made them voters.
-    const counted = this.#voters.counted(living);
-    const inMajority = isMajority({ agreed: counted, living, server });
-    this.#tied = isHalf(counted, living);
-    this.#mayBootstrap = founders !== undefined;
-    // A reachable worker that had a quorum in a later term proves that our voter set is outdated.
-    const partitioned = !inMajority || this.#cutOffTerm(living) > this.#agreedTerm;
-    // A newcomer that is still connecting is not partitioned yet.
-    if (partitioned && !isFollowing && now < this.#arrivingUntil) return undefined;
-    if (partitioned === (this.#partitionedSince !== undefined)) return [];
-    this.#partitionedSince = partitioned ? now : undefined;
-    const missing = [...counted.difference(living)];
-    const facts = { living: living.size, agreed: counted.size, missing };
-    return [{ type: "partition", partitioned, ...facts }];
+    return this.#voters.counted(living);
+  }
+
+  /** Whether the live workers are a majority. */
+  holds(living: ReadonlySet<PeerId>): boolean {
+    // A reachable worker that had a majority in a later term proves that our voter set is outdated.
+    const isOutdated = this.#cutOffTerm(living) > this.#agreedTerm;
+    return !isOutdated && isMajority(this.counted(living), living);
   }
 
   /** Records that the live workers have an admin in `term`, and updates the voter set. */
@@ -185,24 +144,17 @@ export class Majority {
   }
 
   /**
-   * Returns the voters with which to bootstrap a room that seems to have no admin, or `undefined`.
-   * Otherwise an unreachable first worker would block the room forever. It requires that our grace
-   * period is over, that no reachable worker ever had an admin, and that at least half of all known
-   * workers are reachable. The caller also requires that the server has no admin, as it would for a
-   * room that is merely unreachable.
+   * Makes all known workers voters if the reachable ones are a majority of them, our grace period is
+   * over, and none of them was ever in a majority. Otherwise a first worker that nobody can reach
+   * would remain the only voter forever.
    */
-  #founders(
-    living: ReadonlySet<PeerId>,
-    isFollowing: boolean,
-    now: Instant,
-  ): ReadonlySet<PeerId> | undefined {
-    const wasLed = this.#agreedTerm > 0 || isFollowing;
-    if (wasLed || now < this.#arrivingUntil || this.#cutOffTerm(living) > 0) return undefined;
+  bootstrap(living: ReadonlySet<PeerId>, now: Instant): void {
+    if (this.#agreedTerm > 0 || now < this.#arrivingUntil || this.#cutOffTerm(living) > 0) return;
     const founders = this.#voters.union(living);
-    return living.size * 2 < founders.size ? undefined : founders;
+    if (isMajority(founders, living)) this.#voters.bootstrap(founders);
   }
 
-  /** Returns the latest term in which a reachable, partitioned worker had a quorum, or 0. */
+  /** Returns the latest term in which a reachable worker without a majority had one, or 0. */
   #cutOffTerm(living: ReadonlySet<PeerId>): number {
     let latest = 0;
     for (const [peerId, term] of this.#cutOff) {

@@ -1,35 +1,39 @@
 /** Quorum arithmetic (docs/design/mesh.md#partitions). */
 
 import type { PeerId } from "../../base/id.ts";
+import type { Instant } from "../../base/time.ts";
+import type { ServerRecord } from "../step/server_record.ts";
 
-/** The inputs of a quorum check. */
-export interface Quorum {
-  /** The workers that count toward the quorum. */
-  readonly agreed: ReadonlySet<PeerId>;
-  /** The workers that are alive or suspected, including this one. */
-  readonly living: ReadonlySet<PeerId>;
-  /** The server's view of the admin, or `undefined` if it is not fresh. */
-  readonly server: { readonly adminPeerId: PeerId | undefined } | undefined;
-}
+/**
+ * What entitles a group of workers to an admin: a `majority` of the voters, or else the signaling
+ * server as its `witness`. A group with `none` is partitioned.
+ */
+export type Quorum = "majority" | "witness" | "none";
 
-/** Whether exactly half of the voters are alive. */
-export function isHalf(agreed: ReadonlySet<PeerId>, living: ReadonlySet<PeerId>): boolean {
-  return countOf(agreed, living) * 2 === agreed.size;
+/**
+ * How long a group with less than half of the server's workers leaves a vacancy to the others.
+ * Lower: one unreachable worker takes the role while the rest still confirm the admin's death;
+ * higher: later failover if the rest are frozen.
+ */
+export const YIELD_MS = 2_000;
+
+/** Whether more than half of the voters are alive. */
+export function isMajority(voters: ReadonlySet<PeerId>, living: ReadonlySet<PeerId>): boolean {
+  return voters.isSubsetOf(living) || voters.intersection(living).size * 2 > voters.size;
 }
 
 /**
- * Whether the live workers are a quorum: more than half of the voters, or exactly half with the
- * server's tie-break. The server favours the half that contains its admin; if it has none, it
- * grants the first claim. Without a fresh view from the server, half is never enough, because the
- * other half may have one. If the server has no admin, both halves may claim the role, and
- * the one whose claim it refuses steps down.
+ * Whether the server supports the live workers: its admin is one of them, or it has none. In the
+ * second case several groups may claim the role, and all but one then learn of an admin outside
+ * their group. A stale record supports nobody, because another group may have a fresh one.
  */
-export function isMajority({ agreed, living, server }: Quorum): boolean {
-  if (!isHalf(agreed, living)) return countOf(agreed, living) * 2 > agreed.size;
+export function hasWitness(
+  server: ServerRecord | undefined,
+  living: ReadonlySet<PeerId>,
+  now: Instant,
+): boolean {
   if (server === undefined) return false;
-  return server.adminPeerId === undefined || living.has(server.adminPeerId);
-}
-
-function countOf(agreed: ReadonlySet<PeerId>, living: ReadonlySet<PeerId>): number {
-  return agreed.isSubsetOf(living) ? agreed.size : agreed.intersection(living).size;
+  if (server.adminPeerId !== undefined) return living.has(server.adminPeerId);
+  const isOutnumbered = server.workers.difference(living).size > living.size;
+  return !isOutnumbered || now >= server.changedAt + YIELD_MS;
 }

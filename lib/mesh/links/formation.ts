@@ -31,7 +31,7 @@ export class Formation {
 
   /**
    * Logs each new link while some are missing, and logs once each time the mesh becomes complete or
-   * gains a worker. `isKnown` is false without an admin or in a minority: the membership is then
+   * gains a worker. `isKnown` is false without an admin or a quorum: the membership is then
    * uncertain, so the mesh is not reported as complete.
    */
   report(isKnown: boolean, now: Instant): void {

@@ -45,9 +45,17 @@ export class Roster {
   readonly #successors = new Map<PeerId, PeerInfo>();
   /** Workers that a client declared permanently gone, and when. */
   readonly #declaredGone = new Map<PeerId, Instant>();
+  /** Whether a suspicion can be tested: by a probe on any link, or against the server's list. */
+  readonly #canCheck = (peerId: PeerId): boolean =>
+    !this.#parts.links.isEmpty || this.#parts.server.lacks(peerId);
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
+  }
+
+  /** When {@linkcode Roster.detectFailures} next has work to do. */
+  get nextAt(): Instant {
+    return this.#parts.membership.nextAt(this.#canCheck);
   }
 
   /**
@@ -136,7 +144,7 @@ export class Roster {
    */
   detectFailures(now: Instant): void {
     const { election, failureDetector, links, membership, outbox, server } = this.#parts;
-    const { suspected, died } = membership.advance(now, links.isEmpty);
+    const { suspected, died } = membership.advance(now, this.#canCheck);
     for (const { peerId } of suspected) failureDetector.probe(peerId);
     for (const { peerId, evidenceAt } of died) {
       const facts = { peer_id: peerId, silent_ms: Math.round(now - (evidenceAt ?? now)) };
@@ -147,12 +155,11 @@ export class Roster {
     // Forget a worker only if the server confirms its absence. Otherwise it may just be
     // unreachable.
     if (!server.reachable) return;
-    const isPartitioned = election.majority.partitionedSince !== undefined;
     for (const { peerId, deadAt } of membership.forgettable(now)) {
       // A minority cannot rely even on that: the missing majority may be running without us and the
       // server.
-      if (isPartitioned && deadAt !== undefined) continue;
-      if (!server.has(peerId) && links.to(peerId) === undefined) this.forget(peerId);
+      if (election.quorum !== "majority" && deadAt !== undefined) continue;
+      if (server.lacks(peerId) && links.to(peerId) === undefined) this.forget(peerId);
     }
   }
 

@@ -165,6 +165,12 @@ export class Membership {
       : "alive";
   }
 
+  /** Whether a worker is a member that is alive and not suspected. */
+  isAlive(peerId: PeerId, now: Instant): boolean {
+    const member = this.#members.get(peerId);
+    return member !== undefined && this.livenessOf(member, now) === "alive";
+  }
+
   /** Returns the members that have been dead, gone or unheard for `forgetMs`. */
   forgettable(now: Instant): KnownWorker[] {
     if (this.living(now).length === this.#members.size) return [];
@@ -202,12 +208,12 @@ export class Membership {
   }
 
   /**
-   * Suspects silent members and declares those past their deadline dead. A worker that is `alone`,
-   * without any link, cannot probe, so it waits for the full silence timeout even after a hint.
+   * Suspects silent members and declares those past their deadline dead. A suspicion that this
+   * worker cannot check waits for the full silence timeout, even after a hint.
    */
   advance(
     now: Instant,
-    alone: boolean,
+    canCheck: (peerId: PeerId) => boolean,
   ): { readonly suspected: KnownWorker[]; readonly died: KnownWorker[] } {
     const suspected: KnownWorker[] = [];
     const died: KnownWorker[] = [];
@@ -215,7 +221,7 @@ export class Membership {
       if (this.livenessOf(member, now) === "alive" && now >= this.#suspectAt(member)) {
         this.suspect(member.peerId, now);
         suspected.push(member);
-      } else if (now >= this.#deadlineAt(member, alone)) {
+      } else if (now >= this.#deadlineAt(member, canCheck)) {
         member.suspicion = undefined;
         member.deadAt = now;
         this.#living = undefined;
@@ -226,13 +232,13 @@ export class Membership {
   }
 
   /** When {@linkcode Membership.advance} next has work to do. */
-  nextAt(alone: boolean): Instant {
+  nextAt(canCheck: (peerId: PeerId) => boolean): Instant {
     let nextAt = Infinity;
     for (const member of this.#members.values()) {
       if (member.leftAt !== undefined || member.deadAt !== undefined) continue;
       const at = member.suspicion === undefined
         ? this.#suspectAt(member)
-        : this.#deadlineAt(member, alone);
+        : this.#deadlineAt(member, canCheck);
       nextAt = Math.min(nextAt, at);
     }
     return nextAt;
@@ -287,12 +293,12 @@ export class Membership {
     return member.evidenceAt === undefined ? Infinity : member.evidenceAt + this.#timing.quietMs;
   }
 
-  #deadlineAt(member: KnownWorker, alone: boolean): Instant {
+  #deadlineAt(member: KnownWorker, canCheck: (peerId: PeerId) => boolean): Instant {
     if (member.suspicion === undefined) return Infinity;
     const deadlineAt = Math.max(member.suspicion.deadlineAt, this.#noDeathsBefore);
-    return alone
-      ? Math.max(deadlineAt, this.#suspectAt(member) + this.#timing.checkMs)
-      : deadlineAt;
+    return canCheck(member.peerId)
+      ? deadlineAt
+      : Math.max(deadlineAt, this.#suspectAt(member) + this.#timing.checkMs);
   }
 
   #recordEvidence(member: KnownWorker, at: Instant): void {

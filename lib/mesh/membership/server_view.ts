@@ -1,11 +1,12 @@
 /**
  * Caches the signaling server's view of the room. The workers elect the admin; the server records
- * the result and breaks ties.
+ * the result, and is the witness for workers that have no majority.
  */
 
 import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
+import type { ServerRecord } from "../step/server_record.ts";
 
 /** Freshness limits for the server's view. */
 export interface ServerTiming {
@@ -20,8 +21,10 @@ export class ServerView {
   #reachable = false;
   #heardAt: Instant = -Infinity;
   #pingedAt: Instant = -Infinity;
+  #checkedAt: Instant = -Infinity;
   #adminPeerId: PeerId | undefined;
   #term = 0;
+  #changedAt: Instant = -Infinity;
   /** The term of our outstanding claim, until the server answers it. */
   #claimedTerm: number | undefined;
   readonly #peers = new Set<PeerId>();
@@ -49,11 +52,6 @@ export class ServerView {
     return this.#adminPeerId;
   }
 
-  /** The server's latest term. */
-  get term(): number {
-    return this.#term;
-  }
-
   /**
    * Records any message from the server. Messages arrive in order, so each confirms the cached
    * admin.
@@ -62,36 +60,40 @@ export class ServerView {
     this.#heardAt = now;
   }
 
-  /** Whether a ping is due. */
-  isPingDue(now: Instant): boolean {
-    return this.#reachable && now - Math.max(this.#heardAt, this.#pingedAt) >= this.#timing.pingMs;
-  }
-
-  /** Records that a ping was sent. */
-  pingSent(now: Instant): void {
+  /**
+   * Whether to send a ping now. Any message from the server postpones one that only keeps the record
+   * fresh, but not one that asks it to check the admin.
+   */
+  takePing(checksAdmin: boolean, now: Instant): boolean {
+    const lastAt = checksAdmin ? this.#checkedAt : Math.max(this.#heardAt, this.#pingedAt);
+    if (!this.#reachable || now - lastAt < this.#timing.pingMs) return false;
     this.#pingedAt = now;
+    if (checksAdmin) this.#checkedAt = now;
+    return true;
   }
 
   /**
-   * Returns the server's view of the admin if it may break a tie, or `undefined` otherwise. A stale
-   * view does not count, because an update may be stuck in a dead socket. Neither does that of a
-   * server whose term is below `term`: it has forgotten the room, so its lack of an admin, or a
-   * newcomer that it has accepted since, proves nothing.
+   * Returns the server's record, or `undefined` if it is stale: an update may be stuck in a dead
+   * socket.
    */
-  tieBreaker(
-    term: number,
-    now: Instant,
-  ): { readonly adminPeerId: PeerId | undefined } | undefined {
-    if (now - this.#heardAt > this.#timing.freshMs) return undefined;
-    // While our own claim is in flight, we are one term ahead of what the server can know.
-    const knowable = this.#claimedTerm === term ? term - 1 : term;
-    const hasForgotten = this.#term < knowable;
-    return !this.#reachable || hasForgotten ? undefined : { adminPeerId: this.#adminPeerId };
+  freshRecord(now: Instant): ServerRecord | undefined {
+    if (!this.#reachable || now - this.#heardAt > this.#timing.freshMs) return undefined;
+    return {
+      adminPeerId: this.#adminPeerId,
+      term: this.#term,
+      changedAt: this.#changedAt,
+      workers: this.#peers,
+    };
   }
 
   /** Whether the worker is currently connected to the server. */
   has(peerId: PeerId): boolean {
     return this.#reachable && this.#peers.has(peerId);
+  }
+
+  /** Whether the server confirms that the worker is not connected to it. */
+  lacks(peerId: PeerId): boolean {
+    return this.#reachable && !this.#peers.has(peerId);
   }
 
   /** The number of workers connected to the server, including this one. */
@@ -137,17 +139,15 @@ export class ServerView {
     return this.#sentPresence !== before;
   }
 
-  /** Records a granted claim, or that the admin's socket closed. */
+  /** Records a granted claim, or that the role is vacant. */
   adminChanged(adminPeerId: PeerId | null, term: number): void {
     this.#adminPeerId = adminPeerId ?? undefined;
     this.#term = term;
+    this.#changedAt = this.#heardAt;
     this.#claimedTerm = undefined;
   }
 
-  /**
-   * Whether `self` must send a claim for `term`. Each claim is sent once, and counts for nothing
-   * until the server answers. Otherwise half of a room could grant itself the tie-break.
-   */
+  /** Whether `self` must send a claim for `term`. Each claim is sent once. */
   needsClaim(self: PeerId, term: number): boolean {
     if (!this.#reachable || this.#claimedTerm === term) return false;
     return this.#adminPeerId !== self || this.#term < term;
@@ -156,12 +156,6 @@ export class ServerView {
   /** Records that a claim was sent. */
   claimSent(term: number): void {
     this.#claimedTerm = term;
-  }
-
-  /** Records that a resignation was sent. */
-  resigned(): void {
-    this.#adminPeerId = undefined;
-    this.#claimedTerm = undefined;
   }
 
   joined(peerId: PeerId): void {

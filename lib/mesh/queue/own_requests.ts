@@ -23,7 +23,7 @@ import {
   type QueueRow,
   ROW_LENGTH_MAX,
 } from "../../protocol/worker/queue_message.ts";
-import { type AuthoredRow, nextTicket, type QueuedRequest, ROWS_MAX } from "./waiting_list.ts";
+import { type AuthoredRow, nextQueueNumber, type QueuedRequest, ROWS_MAX } from "./waiting_list.ts";
 
 /**
  * Maximum queued requests per machine key. Higher: one person can fill the queue; lower: scripts
@@ -149,7 +149,7 @@ export class OwnRequests {
     for (const jobId of this.#awaySince.keys()) {
       if (!facts.requests.some(({ job_id }) => job_id === jobId)) this.#awaySince.delete(jobId);
     }
-    let ticket = nextTicket(facts.requests);
+    let ticket = nextQueueNumber(facts.requests);
     for (const { client, pass, jobId, needs, wallMs } of this.#waiters.values()) {
       if (facts.requests.some((request) => isOf(request, jobId, client))) continue;
       const handedOver = facts.requests

@@ -37,7 +37,7 @@ export const HOLD_MS = 15 * SECOND_MS;
  */
 export const SKIP_MS = 30 * SECOND_MS;
 
-export interface HoldFacts {
+export interface HoldInfo {
   /** This worker's entry, without its holds. */
   readonly self: WorkerEntry;
   /** The entries of the other live workers. */
@@ -61,7 +61,7 @@ interface Hold {
  * Returns the requests that this worker could take now, in queue order: still open, with a
  * connected client, fitting this worker, and not served by any worker.
  */
-export function eligibleRequests({ self, others, requests }: HoldFacts): readonly QueuedRequest[] {
+export function eligibleRequests({ self, others, requests }: HoldInfo): readonly QueuedRequest[] {
   return requests.filter((request) =>
     !request.isOver && request.is_present && couldTake(self, request) &&
     ![self, ...others].some((entry) => serves(entry, request))
@@ -93,7 +93,7 @@ export class SlotHold {
   }
 
   /** Updates the holds from `facts`. Idempotent. */
-  reconcile(facts: HoldFacts, now: Instant): readonly HoldChange[] {
+  reconcile(facts: HoldInfo, now: Instant): readonly HoldChange[] {
     const jobs = jobsOf(facts.self);
     const late = this.#holds.flatMap(({ job, until }) => now >= until ? [job] : []);
     // Skip jobs that gave up a lease without starting, and jobs whose hold expired.
@@ -113,7 +113,7 @@ export class SlotHold {
   }
 
   /** Returns why this job may not take the free `slot` now, or `undefined` if it may. */
-  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
+  refusalOf(client: PeerId, jobId: JobId, slot: number): string | undefined {
     const isIt = (job: CurrentJob) => isSame(job, { job_id: jobId, client_id: client });
     const own = this.#holds.find(({ job }) => isIt(job));
     if (own !== undefined) {
@@ -133,7 +133,7 @@ export class SlotHold {
   }
 
   /** Holds or saves for `request` the slots that earlier requests have left. */
-  #serve(request: QueuedRequest, { self, others }: HoldFacts, now: Instant): readonly HoldChange[] {
+  #serve(request: QueuedRequest, { self, others }: HoldInfo, now: Instant): readonly HoldChange[] {
     if (this.#holds.some(({ job }) => isSame(request, job))) return [];
     const { job_id, client_id, pass, needs, needs: { gpus = 1 } } = request;
     const { held } = this;
@@ -151,7 +151,7 @@ export class SlotHold {
     return [{ type: "held", job }];
   }
 
-  #keeps({ job, slots }: Hold, { others, requests, self }: HoldFacts): boolean {
+  #keeps({ job, slots }: Hold, { others, requests, self }: HoldInfo): boolean {
     const request = requests.find((one) => isSame(one, job));
     if (request === undefined || request.isOver || !request.is_present) return false;
     if (!couldTake(self, request)) return false;
@@ -163,7 +163,7 @@ export class SlotHold {
   }
 
   /** Skips a request that missed its turn, unless it has been withdrawn or started meanwhile. */
-  #passOver(job: CurrentJob, { requests }: HoldFacts, now: Instant): readonly HoldChange[] {
+  #passOver(job: CurrentJob, { requests }: HoldInfo, now: Instant): readonly HoldChange[] {
     if (!requests.some((request) => isJobOfRequest(job, request) && !request.isOver)) return [];
     this.#passedOver = [...this.#passedOver, { job, until: now + SKIP_MS }];
     return [{ type: "passed_over", jobId: job.job_id }];

@@ -11,8 +11,8 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import {
   ownerOf,
+  QUEUE_NUMBER_MAX,
   type QueueRow,
-  TICKET_MAX,
   type Waiting,
 } from "../../protocol/worker/queue_message.ts";
 import type { Shares } from "../../protocol/worker/shares.ts";
@@ -42,7 +42,7 @@ export interface QueuedRequest extends Waiting {
   readonly isOver: boolean;
 }
 
-export interface QueueFacts {
+export interface QueueInfo {
   readonly rows: QueueRows;
   readonly entries: ReadonlyMap<PeerId, WorkerEntry>;
   /** Per-person usage. Without it, as on an earlier release, tickets alone decide. */
@@ -52,16 +52,16 @@ export interface QueueFacts {
 }
 
 /** Returns the open requests in queue order, followed by those that are over. */
-export function requestsIn(facts: QueueFacts): readonly QueuedRequest[] {
+export function requestsIn(facts: QueueInfo): readonly QueuedRequest[] {
   const { entries, isLiving, shares } = facts;
-  const requests = byTicket(facts);
+  const requests = byArrival(facts);
   if (shares === undefined) return requests;
   const living = [...entries.values()].filter(({ peer_id }) => isLiving(peer_id));
   const open = requests.filter(({ isOver }) => !isOver);
   return [...fairOrder(open, living, shares), ...requests.filter(({ isOver }) => isOver)];
 }
 
-function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedRequest[] {
+function byArrival({ rows, entries, isLiving }: QueueInfo): readonly QueuedRequest[] {
   const started = [...entries.values()].flatMap(jobsOf).filter(({ isStarted }) => isStarted);
   const byJob = new Map<JobId, { jobId: JobId; rows: AuthoredRow[] }[]>();
   for (const [author, written] of rows) {
@@ -108,16 +108,16 @@ function byTicket({ rows, entries, isLiving }: QueueFacts): readonly QueuedReque
 }
 
 /** Returns the open requests as queries report them. */
-export function waitingIn(facts: QueueFacts): readonly Waiting[] {
+export function waitingIn(facts: QueueInfo): readonly Waiting[] {
   return requestsIn(facts).filter(({ isOver }) => !isOver).map(
     ({ rows: _rows, isOver: _isOver, ...waiting }) => waiting,
   );
 }
 
 /** Returns a ticket behind all existing ones. */
-export function nextTicket(requests: readonly QueuedRequest[]): number {
+export function nextQueueNumber(requests: readonly QueuedRequest[]): number {
   const last = requests.reduce((highest, { ticket }) => Math.max(highest, ticket), 0);
-  return Math.min(last + 1, TICKET_MAX);
+  return Math.min(last + 1, QUEUE_NUMBER_MAX);
 }
 
 /** Returns an author's earliest `ROWS_MAX` rows. Any others are ignored. */

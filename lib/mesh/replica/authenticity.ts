@@ -3,7 +3,7 @@
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import { type Author, changeBytes } from "./author.ts";
 import { decodeChange } from "./automerge.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 
 /**
  * Maximum size of a change. Higher: a member can cost the others more memory; lower: large entries
@@ -18,7 +18,7 @@ export const CHANGE_BYTES_MAX = 32 * 1024;
 export function verifyChange(
   change: SignedChange,
   { roomId, signer, decode = decodeChange }: Author,
-): ChangeFacts | string {
+): ChangeInfo | string {
   if (change.change.length > (CHANGE_BYTES_MAX * 4) / 3 + 4) {
     return `a change of at most ${CHANGE_BYTES_MAX} bytes`;
   }

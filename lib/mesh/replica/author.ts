@@ -2,7 +2,7 @@
 
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 import type { Signer } from "./signer.ts";
 
 /** The peer that owns a replica. */
@@ -12,7 +12,7 @@ export interface Author {
   readonly incarnation: number;
   readonly signer: Signer;
   /** Replaces `decodeChange`, so that many replicas in one process can share a cache. */
-  readonly decode?: (text: string) => ChangeFacts | undefined;
+  readonly decode?: (text: string) => ChangeInfo | undefined;
 }
 
 const domainOf = memoizeLast((roomId: RoomId) =>

@@ -7,7 +7,7 @@
  */
 
 import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeFacts, type Operation, versionName } from "./change_facts.ts";
+import { type ChangeInfo, type Operation, versionName } from "./change_facts.ts";
 import { queueKey } from "./row_key.ts";
 
 /** One generation of one author's document. */
@@ -29,7 +29,7 @@ export class AuthorDocument {
   #changes = 0;
 
   /** Creates an empty document for the generation that `first` starts. */
-  constructor(first: Pick<ChangeFacts, "generation" | "operations">) {
+  constructor(first: Pick<ChangeInfo, "generation" | "operations">) {
     this.generation = first.generation ?? 0;
     this.#incarnation = Number(first.operations.find(({ key }) => key === "incarnation")?.value);
   }
@@ -51,14 +51,14 @@ export class AuthorDocument {
   }
 
   /** Whether a change by that incarnation belongs to history that has been compacted away. */
-  supersedes({ generation }: ChangeFacts, incarnation: number): boolean {
+  supersedes({ generation }: ChangeInfo, incarnation: number): boolean {
     // A downgraded worker knows nothing of generations, and continues the one that it finds.
     if (generation === undefined && incarnation > this.#incarnation) return false;
     return (generation ?? 0) < this.generation;
   }
 
   /** Applies a change. Its dependencies must have been applied already. */
-  apply({ deps, hash, operations }: ChangeFacts): void {
+  apply({ deps, hash, operations }: ChangeInfo): void {
     for (const operation of operations) {
       const { action, id, object, pred } = operation;
       this.#changed(object);

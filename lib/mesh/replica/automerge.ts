@@ -5,7 +5,7 @@
 
 import * as automerge from "@automerge/automerge/slim";
 import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/worker.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 import { queueKey } from "./row_key.ts";
 import { changedSlotFields } from "./slot_fields.ts";
 
@@ -39,7 +39,7 @@ export function initializeAutomerge(wasm: Uint8Array): Promise<void> {
 }
 
 /** Decodes a change. Returns `undefined` unless `chunk` is a valid, uncompressed change. */
-export function readChange(chunk: Uint8Array): ChangeFacts | undefined {
+export function readChange(chunk: Uint8Array): ChangeInfo | undefined {
   // A compressed chunk (type 2 at byte 8) can inflate a thousandfold, so accept only type 1.
   if (chunk.length < 16 || chunk[8] !== 1) return undefined;
   try {
@@ -67,7 +67,7 @@ export function readChange(chunk: Uint8Array): ChangeFacts | undefined {
 }
 
 /** Like {@linkcode readChange}, for the base64 form that peers send. */
-export function decodeChange(text: string): ChangeFacts | undefined {
+export function decodeChange(text: string): ChangeInfo | undefined {
   return readChange(Uint8Array.fromBase64(text));
 }
 

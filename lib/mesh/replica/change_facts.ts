@@ -23,7 +23,7 @@ export function versionName(hash: string): string {
 }
 
 /** A decoded change. */
-export interface ChangeFacts {
+export interface ChangeInfo {
   readonly actor: string;
   readonly seq: number;
   readonly hash: string;

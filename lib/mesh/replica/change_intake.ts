@@ -7,7 +7,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
 import { ROOT_OBJECT } from "./automerge.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
 import { structureError } from "./change_structure.ts";
@@ -68,7 +68,7 @@ export class ChangeIntake {
    * Applies an already validated change. The first change of a generation replaces its author's
    * history.
    */
-  add(change: SignedChange, facts: ChangeFacts): void {
+  add(change: SignedChange, facts: ChangeInfo): void {
     const { author } = change;
     if (this.#beginsGeneration(author, facts)) this.drop(author, facts.generation);
     this.#log.add(change, facts);
@@ -132,14 +132,14 @@ export class ChangeIntake {
    * Lets the writer build on a change by another incarnation of ours. Returns the failed
    * requirement if it cannot.
    */
-  #adopt(change: SignedChange, facts: ChangeFacts): string | undefined {
+  #adopt(change: SignedChange, facts: ChangeInfo): string | undefined {
     if (change.author !== this.#reader.peerId || this.#writer.adopt(change, facts)) {
       return undefined;
     }
     return "a change that Automerge can apply";
   }
 
-  #beginsGeneration(author: PeerId, { generation = 0 }: ChangeFacts): boolean {
+  #beginsGeneration(author: PeerId, { generation = 0 }: ChangeInfo): boolean {
     return generation > this.#documents.of(author).generation;
   }
 

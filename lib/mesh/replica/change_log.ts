@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { HELD_ACTORS_MAX, type SignedChange } from "../../protocol/link/mesh_message.ts";
 import { GENESIS_HASH, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeFacts, versionName } from "./change_facts.ts";
+import { type ChangeInfo, versionName } from "./change_facts.ts";
 
 /** Maximum buffered changes. Higher: a member can cost us more memory. */
 const WAITING_MAX = 256;
@@ -15,7 +15,7 @@ const GENESIS_REACH = 1;
 
 interface Held {
   readonly change: SignedChange;
-  readonly facts: ChangeFacts;
+  readonly facts: ChangeInfo;
 }
 
 interface Placed extends Held {
@@ -80,7 +80,7 @@ export class ChangeLog {
   /**
    * Whether the actor's previous change is stored, and this one's operation counters come after it.
    */
-  isNext({ actor, seq, startOp }: ChangeFacts): boolean {
+  isNext({ actor, seq, startOp }: ChangeInfo): boolean {
     const before = seq === 1 ? GENESIS_HASH : this.#sequences.get(actor)?.get(seq - 1);
     return before !== undefined && startOp > this.reachOf(before);
   }
@@ -106,7 +106,7 @@ export class ChangeLog {
   }
 
   /** Stores a validated change. All its ancestors must be stored. */
-  add(change: SignedChange, facts: ChangeFacts): void {
+  add(change: SignedChange, facts: ChangeInfo): void {
     const { deps, operations, startOp } = facts;
     const last = startOp + operations.length - 1;
     const reach = Math.max(last, ...deps.map((hash) => this.reachOf(hash)));
@@ -152,7 +152,7 @@ export class ChangeLog {
   }
 
   /** Buffers a change until its dependencies arrive. A full buffer evicts the oldest. */
-  buffer(change: SignedChange, facts: ChangeFacts): void {
+  buffer(change: SignedChange, facts: ChangeInfo): void {
     if (this.#waiting.size >= WAITING_MAX) {
       const [oldest] = this.#waiting.keys();
       if (oldest !== undefined) this.#waiting.delete(oldest);

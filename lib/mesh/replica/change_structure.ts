@@ -3,7 +3,7 @@
  * far more than a worker needs, and some of that can crash other replicas.
  */
 
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 import type { ChangeLog } from "./change_log.ts";
 
 /** Levels below `workers`: the entry, its metadata, the properties, and a list among those. */
@@ -17,7 +17,7 @@ const ACTIONS: ReadonlySet<string> = new Set(["set", "del", "makeMap", "makeList
  * agrees.
  */
 export function structureError(
-  facts: ChangeFacts,
+  facts: ChangeInfo,
   author: string,
   log: ChangeLog,
 ): string | undefined {
@@ -48,7 +48,7 @@ export function structureError(
   return undefined;
 }
 
-function isOwn(replaced: string, author: string, facts: ChangeFacts, log: ChangeLog): boolean {
+function isOwn(replaced: string, author: string, facts: ChangeInfo, log: ChangeLog): boolean {
   const actor = replaced.split("@")[1] ?? "";
   return actor === facts.actor || log.authorOf(actor) === author;
 }

@@ -10,13 +10,13 @@ import type { Author } from "./author.ts";
 import { verifyChange } from "./authenticity.ts";
 import type { AuthorDocument } from "./author_document.ts";
 import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import type { ChangeFacts, Operation } from "./change_facts.ts";
+import type { ChangeInfo, Operation } from "./change_facts.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
 
 /** The outcome of the first stage. */
 export type ChangeValidation =
-  | { readonly verdict: "fitting"; readonly facts: ChangeFacts }
+  | { readonly verdict: "fitting"; readonly facts: ChangeInfo }
   /** Already stored, or compacted away. */
   | { readonly verdict: "known" }
   /** Equivocation: the author also signed `twin`, with the same actor and sequence number. */
@@ -58,7 +58,7 @@ export function validateChange(
  * Invariant 2 of `RoomState`. An object belongs to the author if one of the author's actors created
  * it.
  */
-function isOwn(operation: Operation, author: string, log: ChangeLog, facts: ChangeFacts): boolean {
+function isOwn(operation: Operation, author: string, log: ChangeLog, facts: ChangeInfo): boolean {
   if (operation.object === ROOT_OBJECT) {
     return isOwnRow(operation, author) || isTerm(operation);
   }

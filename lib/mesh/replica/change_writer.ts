@@ -5,7 +5,7 @@
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import { type Author, changeBytes } from "./author.ts";
 import { OwnDocument, type RoomDraft } from "./automerge.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 
 /** The writer of one incarnation. Its generation never decreases, so it never reuses an actor. */
 export class ChangeWriter {
@@ -39,7 +39,7 @@ export class ChangeWriter {
    * Applies a change by another incarnation of this worker, to build on it. Returns whether it
    * succeeded.
    */
-  adopt({ change }: SignedChange, { generation = 0, hash }: ChangeFacts): boolean {
+  adopt({ change }: SignedChange, { generation = 0, hash }: ChangeInfo): boolean {
     return this.#documentOf(generation).apply(Uint8Array.fromBase64(change), hash);
   }
 

@@ -24,7 +24,7 @@ const SHOWN_FIRST: readonly WorkerStatus[] = [
 ];
 
 /** A worker's identity and description. */
-export interface OwnFacts {
+export interface OwnInfo {
   readonly peerId: PeerId;
   readonly incarnation: number;
   readonly metadata: Metadata;
@@ -33,13 +33,13 @@ export interface OwnFacts {
 }
 
 export class OwnEntry {
-  #facts: OwnFacts;
+  #facts: OwnInfo;
   /** The actual state of each slot. The entry also shows the queue's holds on free slots. */
   #work: readonly SlotWork[];
   #held: ReadonlyMap<number, CurrentJob> = new Map();
   #entry: WorkerEntry;
 
-  constructor(facts: OwnFacts) {
+  constructor(facts: OwnInfo) {
     this.#facts = facts;
     this.#work = facts.gpus?.map(() => FREE_SLOT) ?? [FREE_SLOT];
     this.#entry = this.#compose();
@@ -83,7 +83,7 @@ export class OwnEntry {
   }
 
   /** Replaces the metadata. */
-  setMetadata(metadata: Metadata, gpus: OwnFacts["gpus"]): void {
+  setMetadata(metadata: Metadata, gpus: OwnInfo["gpus"]): void {
     this.#facts = { ...this.#facts, metadata, gpus };
     this.#entry = this.#compose();
   }

@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { HEADS_MAX } from "../../protocol/link/heartbeat.ts";
 import { AuthorDocument } from "./author_document.ts";
-import type { ChangeFacts } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_facts.ts";
 
 /**
  * Maximum heads advertised per author. An honest author has one, or one per concurrent incarnation.
@@ -64,7 +64,7 @@ export class RoomDocuments {
   }
 
   /** Applies a change. Its dependencies must have been applied already. */
-  apply(author: PeerId, facts: ChangeFacts): void {
+  apply(author: PeerId, facts: ChangeInfo): void {
     const document = this.#written.get(author) ?? new AuthorDocument(facts);
     document.apply(facts);
     this.#written.delete(author);

@@ -8,7 +8,7 @@ import type { Election } from "../election/election.ts";
 import type { KnownWorker } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Sharing } from "../queue/sharing.ts";
-import { type QueueFacts, waitingIn } from "../queue/waiting_list.ts";
+import { type QueueInfo, waitingIn } from "../queue/waiting_list.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { Life, RoomStatus } from "./directory.ts";
 
@@ -26,9 +26,9 @@ export class RoomView {
     new Set([this.#parts.self, ...others.map(({ peerId }) => peerId)])
   );
   readonly #waiting = memoizeLast((
-    rows: QueueFacts["rows"],
-    entries: QueueFacts["entries"],
-    shares: QueueFacts["shares"],
+    rows: QueueInfo["rows"],
+    entries: QueueInfo["entries"],
+    shares: QueueInfo["shares"],
     living: ReadonlySet<PeerId>,
   ) => waitingIn({ rows, entries, shares, isLiving: (peerId) => living.has(peerId) }));
 
@@ -42,7 +42,7 @@ export class RoomView {
    */
   status(now: Instant): RoomStatus {
     const { election, state } = this.#parts;
-    const { admin, term, majority: { partitionedSince } } = election;
+    const { admin, term, partitionedSince } = election;
     const lives = new Map<PeerId, Life>();
     for (const { peer_id: peerId, status } of state.entries.values()) {
       const life = status === "left" ? undefined : this.#lifeOf(peerId, now);

@@ -5,6 +5,7 @@ import type { Instant } from "../../base/time.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { CurrentJob, WorkerEntry } from "../../protocol/worker/worker.ts";
 import type { Election } from "../election/election.ts";
+import type { Quorum } from "../election/quorum.ts";
 import type { DialTable, Retry } from "../links/dial_table.ts";
 import type { LinkTable } from "../links/link_table.ts";
 import type { Liveness } from "../membership/member.ts";
@@ -34,6 +35,8 @@ export interface MeshView {
   readonly term: number;
   /** Whether another process has taken over this identity, which makes this node inert. */
   readonly superseded: boolean;
+  readonly quorum: Quorum;
+  /** Whether it has no quorum. */
   readonly partitioned: boolean;
   /** Whether it is registered with the signaling server. */
   readonly hasServer: boolean;
@@ -59,7 +62,7 @@ export interface MeshView {
 /** Takes a snapshot at `now`. */
 export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant): MeshView {
   const { self, dials, election, links, membership, queue, roomView, state } = parts;
-  const { partitionedSince } = election.majority;
+  const { partitionedSince } = election;
   const liveness = [...membership.members].map((member) =>
     [member.peerId, membership.livenessOf(member, now)] as const
   );
@@ -69,6 +72,7 @@ export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant):
     leads: election.leads,
     term: election.term,
     superseded,
+    quorum: election.quorum,
     partitioned: partitionedSince !== undefined,
     hasServer: parts.server.reachable,
     staleMs: now - (partitionedSince ?? now),

@@ -11,7 +11,7 @@ import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import { decodeBye, encodeBye, FrameError, isBye } from "./framing.ts";
 import { Handshake, type ProvenPeer } from "./handshake.ts";
 import { HelloError, type HelloSelf } from "./hello.ts";
-import type { BackendName, Link, LinkBackend, LinkFacts, LinkOptions } from "./lifecycle/link.ts";
+import type { BackendName, Link, LinkBackend, LinkInfo, LinkOptions } from "./lifecycle/link.ts";
 import { reasonOf } from "./lifecycle/link_lifecycle.ts";
 import type { Timers } from "./lifecycle/timers.ts";
 import { NoiseError } from "./noise.ts";
@@ -139,7 +139,7 @@ export class Path {
   }
 
   /** Returns the transport's statistics. */
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     return this.#link.facts();
   }
 

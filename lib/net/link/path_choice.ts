@@ -20,7 +20,7 @@ export class PathChoice {
   #isAnswered = false;
 
   /** Paths on which the peer has sent LAST. */
-  get finished(): Iterable<Path> {
+  get finished(): ReadonlySet<Path> {
     return this.#finished;
   }
 

@@ -6,7 +6,7 @@
  * first selection with ON. Every later switch is symmetric: each side sends LAST as its final frame
  * on the old path, answers the peer's LAST with ON on the new path, and buffers its own frames
  * until it receives ON. So neither side ever has to order frames from two paths. If the active path
- * fails, the link closes.
+ * fails, or the old one before the peer's LAST has arrived, the link closes.
  */
 
 import { SECOND_MS } from "../../base/time.ts";
@@ -17,7 +17,7 @@ import {
   type BackendName,
   isWebRtc,
   type LinkBackend,
-  type LinkFacts,
+  type LinkInfo,
   outranks,
 } from "./lifecycle/link.ts";
 import { Path, type PathOptions } from "./path.ts";
@@ -89,6 +89,8 @@ export class PathSet {
   /** The path that carries our frames, once one is selected. */
   #current: Path | undefined;
   #move: PathMove | undefined;
+  /** The path that the latest switch leaves. The peer may use it after our side has switched. */
+  #previous: Path | undefined;
   readonly #choice = new PathChoice();
   #hello: Hello | undefined;
   /** Our reason for closing, once `close` has been called. */
@@ -187,7 +189,7 @@ export class PathSet {
   }
 
   /** Returns the current path's statistics, with byte counts over all paths. */
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const facts = this.#newest.facts();
     let { sent, received } = this.#past;
     for (const path of this.#paths) {
@@ -303,6 +305,7 @@ export class PathSet {
     }
     const limitMs = this.#isOnBusyRelay ? BUSY_RELAY_TIMEOUT_MS : MOVE_TIMEOUT_MS;
     this.#move = new PathMove(path, { timers, limitMs }, (reason) => this.close(reason));
+    this.#previous = this.#current;
     this.#current.trySend(encodeTurn("last"));
   }
 
@@ -357,6 +360,7 @@ export class PathSet {
     const { bytesSent, bytesReceived } = path.facts();
     this.#past.sent += bytesSent;
     this.#past.received += bytesReceived;
+    const isCutShort = path === this.#previous && !this.#choice.finished.has(path);
     this.#paths.delete(path);
     this.#choice.forget(path);
     if (this.#isClosed) return;
@@ -367,8 +371,10 @@ export class PathSet {
       if (isDeliberate || (this.#paths.size === 0 && !mayWait())) this.#end(reason);
       return;
     }
-    // Losing the old path during a switch is not fatal: the peer may have read it all, and then
-    // sends ON.
+    // Frames may be lost, and without LAST we never send the ON that completes the peer's switch.
+    if (isCutShort) return this.#end(reason);
+    // After LAST, losing the old path during a switch is not fatal: the peer may have read it all,
+    // and then sends ON.
     const isOldPath = this.#move !== undefined && path === this.#current && !isDeliberate;
     if (!isOldPath && (path === this.#current || path === this.#move?.to)) return this.#end(reason);
     this.#choose();

@@ -3,8 +3,8 @@
 import type { LinkId, PeerId } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { INVITE_REVOKED } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
-import { INVITE_REVOKED } from "../../protocol/member/removal.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import { dataBytesIn, encodeData, encodeMessage, FrameReader } from "./framing.ts";
 import type { HelloSelf } from "./hello.ts";
@@ -12,7 +12,7 @@ import type {
   BackendName,
   IceServer,
   LinkBackend,
-  LinkFacts,
+  LinkInfo,
   LinkOptions,
 } from "./lifecycle/link.ts";
 import type { Timers } from "./lifecycle/timers.ts";
@@ -201,7 +201,7 @@ export class PeerLink {
   }
 
   /** Returns the link's statistics. */
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     return this.#paths.facts();
   }
 

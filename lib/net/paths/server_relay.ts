@@ -8,7 +8,7 @@ import type { LinkId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { ToServer } from "../../protocol/signal/signal_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
-import type { Link, LinkBackend, LinkFacts, LinkOptions } from "../link/lifecycle/link.ts";
+import type { Link, LinkBackend, LinkInfo, LinkOptions } from "../link/lifecycle/link.ts";
 import { LinkLifecycle } from "../link/lifecycle/link_lifecycle.ts";
 import { FrameBuffers } from "./frame_buffers.ts";
 import { openServerSocket, type ServerSocket, type SocketOptions } from "./server_socket.ts";
@@ -77,7 +77,7 @@ class RelayedLink implements Link {
     return this.#life.drainedTo(bytes);
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.#life;
     const path = phase === "open" ? "relay" : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

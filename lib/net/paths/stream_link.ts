@@ -11,7 +11,7 @@ import type {
   Certificates,
   Link,
   LinkBackend,
-  LinkFacts,
+  LinkInfo,
   LinkOptions,
   LinkPath,
 } from "../link/lifecycle/link.ts";
@@ -121,7 +121,7 @@ class StreamLink implements Link {
     return this.#life.drainedTo(bytes);
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.#life;
     const path = phase === "open" ? this.#stream.path : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

@@ -7,7 +7,7 @@ import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RelayMessage } from "../../protocol/link/path_message.ts";
-import type { Link, LinkBackend, LinkFacts, LinkOptions } from "../link/lifecycle/link.ts";
+import type { Link, LinkBackend, LinkInfo, LinkOptions } from "../link/lifecycle/link.ts";
 import { LinkLifecycle, reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { type CarrierPorts, LinkCarrier } from "./link_carrier.ts";
@@ -77,7 +77,7 @@ class RelayedLink implements Link {
     return this.#life.drainedTo(bytes);
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.#life;
     const path = phase === "open" ? "relay" : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

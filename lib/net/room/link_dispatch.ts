@@ -1,8 +1,11 @@
 /** Routes each message on a worker's links to the component that handles it. */
 
+import type { LinkId } from "../../base/id.ts";
+import type { Input } from "../../mesh/step/input.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import {
+  type FromClient,
   isClientMessage,
   isCopyMessage,
   isPathMessage,
@@ -11,6 +14,7 @@ import {
   readBetweenWorkers,
   readFromClient,
 } from "../../protocol/link/link_message.ts";
+import { shownPass } from "../../protocol/member/pass.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import type { LinkHub } from "./link_hub.ts";
@@ -19,15 +23,35 @@ import { sendToPeer } from "./link_sending.ts";
 import { LinkStats } from "./link_stats.ts";
 import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import type { MeshRunner } from "./mesh_runner.ts";
-import { inputOf } from "./node_input.ts";
-import type { ServerStanding } from "./server_standing.ts";
+import type { ServerStatus } from "./server_status.ts";
+
+/** The sender of a request, and its link. */
+interface Sender {
+  readonly linkId: LinkId;
+  readonly hello: Hello;
+}
+
+/** The client messages that concern the room. */
+type RoomRequest = Extract<
+  FromClient,
+  {
+    type:
+      | "query_workers"
+      | "query_room"
+      | "forget_workers"
+      | "watch"
+      | "unwatch"
+      | "queue_join"
+      | "queue_leave";
+  }
+>;
 
 export interface LinkDispatchParts {
   readonly reader: LinkReader;
   readonly hub: LinkHub;
   readonly runner: MeshRunner;
   readonly handlers: MeshPeerHandlers;
-  readonly standing: ServerStanding;
+  readonly standing: ServerStatus;
   /** Handles removals that a peer has forwarded. */
   learn(removals: readonly Removal[]): void;
 }
@@ -73,5 +97,34 @@ export class LinkDispatch {
     const report = message.type === "query_room" ? this.#parts.standing.report : undefined;
     if (report !== undefined) sendToPeer(link, report);
     runner.push(inputOf(message, { linkId: link.id, hello }, systemClock.wallMs()));
+  }
+}
+
+/**
+ * Converts a client's request into an input of the mesh node.
+ *
+ * @param wallMs When it arrived, in milliseconds since 1970.
+ */
+function inputOf(message: RoomRequest, { linkId, hello }: Sender, wallMs: number): Input {
+  const { peer_id: peerId } = hello;
+  const pass = hello.pass && shownPass(hello.pass);
+  switch (message.type) {
+    case "query_room":
+    case "query_workers": {
+      const { request_id: requestId, filters } = message;
+      return { type: "asked", asker: { by: "link", peerId, linkId }, requestId, filters };
+    }
+    case "forget_workers":
+      return { type: "forget_asked", peerIds: message.peer_ids };
+    case "watch":
+      return { type: "watched", linkId, peerId, heads: message.heads };
+    case "unwatch":
+      return { type: "unwatched", linkId };
+    case "queue_join": {
+      const { job_id: jobId, needs } = message;
+      return { type: "queue_joined", linkId, peerId, pass, jobId, needs, wallMs };
+    }
+    case "queue_leave":
+      return { type: "queue_left", linkId, peerId, pass, jobId: message.job_id };
   }
 }

@@ -9,6 +9,7 @@ import { type Instant, SECOND_MS } from "../../base/time.ts";
 import type { RelayRoute } from "../../mesh/links/signal_router.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newLinkId } from "../../os/random_ids.ts";
+import { NOT_ADMITTED } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { PathMessage } from "../../protocol/link/path_message.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
@@ -29,7 +30,6 @@ import type { ServerRelay } from "../paths/server_relay.ts";
 import { WorkerRelay } from "../paths/worker_relay.ts";
 import { allowanceAt } from "./link_pacing.ts";
 import { sendToPeer } from "./link_sending.ts";
-import { NOT_ADMITTED } from "./room_memory.ts";
 
 /**
  * How long a worker still counts as busy after a client's last data frame. Lower: pauses in an

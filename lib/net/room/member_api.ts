@@ -16,7 +16,7 @@ import {
 import type { Pass } from "../../protocol/member/pass.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { peerIdSchema } from "../../protocol/name/name.ts";
-import { post, read, type RoomTicket } from "./server_api_call.ts";
+import { post, read, type RoomCredentials } from "./server_api_call.ts";
 
 /** The server accepts 64 KiB in a request. An invite with the most machines needs 38 KB. */
 const BATCH_BYTES_MAX = 48 * 1024;
@@ -26,8 +26,12 @@ const BATCH_BYTES_MAX = 48 * 1024;
  *
  * @throws {Failure} If the server does not answer, or refuses.
  */
-export async function addPass(ticket: RoomTicket, pass: Pass, signal?: AbortSignal): Promise<void> {
-  const { server, token, authority } = ticket;
+export async function addPass(
+  credentials: RoomCredentials,
+  pass: Pass,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { server, token, authority } = credentials;
   const { role, expires_at } = termsOf(pass);
   // A server that does not know roles would never let such an invite expire.
   const body = { pass, ...(role === "user" && expires_at !== null && { needs_roles: true }) };
@@ -47,8 +51,11 @@ export async function addPass(ticket: RoomTicket, pass: Pass, signal?: AbortSign
  *
  * @throws {Failure} If the server does not answer, or refuses.
  */
-export async function fetchMembers(ticket: RoomTicket, signal?: AbortSignal): Promise<RoomMembers> {
-  const { server, roomId, token, machine, authority } = ticket;
+export async function fetchMembers(
+  credentials: RoomCredentials,
+  signal?: AbortSignal,
+): Promise<RoomMembers> {
+  const { server, roomId, token, machine, authority } = credentials;
   const body = { room_id: roomId };
   const path = "/members";
   const answer = await post({ server, authority, path, body, token, machine, signal });
@@ -61,11 +68,11 @@ export async function fetchMembers(ticket: RoomTicket, signal?: AbortSignal): Pr
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function removeMembers(
-  ticket: RoomTicket,
+  credentials: RoomCredentials,
   removal: Removal,
   signal?: AbortSignal,
 ): Promise<readonly PeerId[]> {
-  const { server, token, authority } = ticket;
+  const { server, token, authority } = credentials;
   const body = { removal };
   const answer = await post({ server, authority, path: "/remove-members", body, token, signal });
   return read(answer, z.object({ removed: z.array(peerIdSchema) }), server).removed;
@@ -79,11 +86,11 @@ export async function removeMembers(
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function sendMembers(
-  ticket: RoomTicket,
+  credentials: RoomCredentials,
   { copy, pass }: { readonly copy: MemberList; readonly pass?: Pass | undefined },
   signal: AbortSignal,
 ): Promise<void> {
-  const { server, roomId: room_id, token, machine, authority } = ticket;
+  const { server, roomId: room_id, token, machine, authority } = credentials;
   const parts = [
     ...batches(copy.removals).map((removals) => ({ passes: [], removals })),
     ...batches(copy.passes).map((passes) => ({ passes, removals: [] })),

@@ -7,14 +7,14 @@ import { missingMembers } from "../../protocol/member/member_list.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { fetchMembers, sendMembers } from "./member_api.ts";
 import type { RoomMemory } from "./room_memory.ts";
-import type { RoomTicket } from "./server_api_call.ts";
+import type { RoomCredentials } from "./server_api_call.ts";
 
 /** Machines that cause no further request. Higher: more memory. */
 const SEEN_MAX = 1_000;
 
 /** One worker's requests for the member list, one at a time. */
 export class MemberSync {
-  readonly #ticket: RoomTicket;
+  readonly #credentials: RoomCredentials;
   readonly #memory: RoomMemory;
   readonly #log: Log;
   readonly #stopped = new AbortController();
@@ -23,8 +23,8 @@ export class MemberSync {
   #isQueued = false;
   #isMissing = false;
 
-  constructor(ticket: RoomTicket, memory: RoomMemory, log: Log) {
-    this.#ticket = ticket;
+  constructor(credentials: RoomCredentials, memory: RoomMemory, log: Log) {
+    this.#credentials = credentials;
     this.#memory = memory;
     this.#log = log;
   }
@@ -60,10 +60,10 @@ export class MemberSync {
     if (signal.aborted) return;
     try {
       const memory = this.#memory;
-      const theirs = this.#isMissing ? undefined : await fetchMembers(this.#ticket, signal);
+      const theirs = this.#isMissing ? undefined : await fetchMembers(this.#credentials, signal);
       if (theirs !== undefined) memory.addMembers(theirs);
       const copy = theirs === undefined ? memory.members : missingMembers(theirs, memory.members);
-      await sendMembers(this.#ticket, { copy, pass: memory.membership.pass }, signal);
+      await sendMembers(this.#credentials, { copy, pass: memory.membership.pass }, signal);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       this.#seen.clear();

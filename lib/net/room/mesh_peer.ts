@@ -10,6 +10,7 @@ import { MeshNode } from "../../mesh/node.ts";
 import type { MeshView } from "../../mesh/view/view.ts";
 import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
+import { INVITE_REVOKED } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import { roleOf, USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
@@ -34,10 +35,9 @@ import type { MeshPeerHandlers } from "./mesh_peer_handlers.ts";
 import { MeshRunner, type MeshTraffic } from "./mesh_runner.ts";
 import { nodeSigner } from "./node_signer.ts";
 import { outageFailure, registrationFailure } from "./registration.ts";
-import { propagateRemovals } from "./removal_propagation.ts";
 import type { RoomMembership } from "./room_membership.ts";
 import { RoomMemory } from "./room_memory.ts";
-import { ServerStanding } from "./server_standing.ts";
+import { ServerStatus } from "./server_status.ts";
 import { SignalClient } from "./signal_client.ts";
 import { redialWorkers } from "./worker_redial.ts";
 
@@ -156,7 +156,7 @@ export class MeshPeer {
       superseded: (message) => this.#superseded(message),
       stepped: () => options.handlers.stepped?.(),
     });
-    const standing = new ServerStanding(peerId, () => this.#signaling.isRegistered);
+    const standing = new ServerStatus(() => this.#signaling.isRegistered, () => this.view);
     this.#dispatch = new LinkDispatch({
       standing,
       reader: this.#reader,
@@ -183,6 +183,8 @@ export class MeshPeer {
           memory.hear(message);
           standing.hear(message);
           if (message.type === "peer_joined") this.#memberSync.joined(message.peer.peer_id);
+          // A server that names a time to retry is not down, so a first start keeps waiting for it.
+          if (message.type === "server_draining" && !memory.wasAdmitted) this.#failedAttempts = 0;
           if (message.type === "members_removed") return this.#learn(message.removals);
           if (message.type === "link_relayed") {
             return this.#hub.relayed(message.link_id, message.ticket);
@@ -256,8 +258,8 @@ export class MeshPeer {
   }
 
   /** Returns why the queue denies this job a free slot, or `undefined` if the job may take it. */
-  objectionTo(client: PeerId, jobId: JobId, slot: number): string | undefined {
-    return this.#node.objectionTo(client, jobId, slot);
+  refusalOf(client: PeerId, jobId: JobId, slot: number): string | undefined {
+    return this.#node.refusalOf(client, jobId, slot);
   }
 
   /** Publishes the state of this worker's slots. */
@@ -412,4 +414,25 @@ export class MeshPeer {
 function withPort(metadata: Metadata, port: DirectPort | undefined): Metadata {
   if (port === undefined) return metadata;
   return { ...metadata, properties: { ...metadata.properties, ...portProperties(port.address) } };
+}
+
+/**
+ * Closes the links of revoked peers, and forwards `removals` on the others. Returns the workers
+ * that were disconnected.
+ */
+function propagateRemovals(
+  links: Iterable<PeerLink>,
+  membership: Pick<RoomMembership, "isRevoked">,
+  removals: readonly Removal[],
+): readonly PeerId[] {
+  const revoked: PeerId[] = [];
+  for (const link of [...links]) {
+    const { hello } = link;
+    if (hello === undefined) continue;
+    if (membership.isRevoked(hello)) {
+      if (hello.role === "worker") revoked.push(hello.peer_id);
+      link.close(INVITE_REVOKED);
+    } else sendToPeer(link, { type: "members_removed", removals: [...removals] });
+  }
+  return revoked;
 }

@@ -52,6 +52,7 @@ export class SignedRegistration {
   answer(nonce: string, resumes = false): ToServer {
     const { roomId: room_id, peerId: peer_id, role, incarnation, identity } = this.#registrant;
     const claim = registrationBytes({ nonce, room_id, peer_id, role, incarnation });
+    const { sponsor } = identity;
     const idToken = identity.idTokenAt(this.#registrant.server, systemClock.wallMs());
     this.#idToken = idToken === this.#refusedIdToken ? undefined : idToken;
     return {
@@ -63,12 +64,15 @@ export class SignedRegistration {
       protocol: PROTOCOL_VERSION,
       public_key: identity.publicKey,
       signature: identity.sign(claim),
+      ...(sponsor &&
+        { sponsor: { public_key: sponsor.publicKey, signature: sponsor.sign(claim) } }),
       member_key: this.#memberKey.publicKey,
       member_signature: this.#memberKey.sign(claim),
       room_key: this.#registrant.pinnedKey?.(),
       token_proof: tokenProof(this.#registrant.token),
       metadata: this.#registrant.metadata(),
       can_move: true,
+      ...(role === "worker" ? { can_wait: true } : {}),
       ...(this.#registrant.registry === false ? { registry: false } : {}),
       ...(resumes ? { resumes } : {}),
       ...(this.#idToken === undefined ? {} : { id_token: this.#idToken }),

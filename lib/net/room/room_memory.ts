@@ -35,9 +35,6 @@ const SKIP_MS = [30 * SECOND_MS, 5 * MINUTE_MS] as const;
  */
 const CHECK_MINUTES = 10;
 const LOOPBACK = "127.0.0.1";
-/** Why a worker closes a call that {@linkcode RoomMemory.admitsCaller} rejects. */
-export const NOT_ADMITTED =
-  "This worker has no record that the server admitted this computer with its invite";
 
 type Welcome = Extract<FromServer, { type: "registered_auth" }>;
 

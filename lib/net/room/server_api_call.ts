@@ -12,7 +12,7 @@ import { TOKEN_PROOF_HEADER, tokenProof } from "../../protocol/member/token_proo
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { requestServer } from "../paths/server_connection.ts";
 import { throughProxy } from "../paths/server_proxy.ts";
-import { explainConnectionError } from "../paths/server_trouble.ts";
+import { explainConnectionError } from "../paths/connection_error.ts";
 
 /** The response timeout. Higher: slow networks work; lower: a dead server is reported sooner. */
 const ANSWER_MS_MAX = 10 * SECOND_MS;
@@ -24,7 +24,7 @@ const errorSchema = z.object({
 });
 
 /** The room credentials used with the server, which exclude the room secret. */
-export interface RoomTicket {
+export interface RoomCredentials {
   readonly server: string;
   readonly roomId: RoomId;
   readonly token: string;

@@ -10,8 +10,10 @@
 import { fullJitterMs } from "../../base/backoff.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
+import { MOVE_CODE, MOVE_MS } from "../../protocol/signal/move.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import {
   type FromServer,
@@ -19,9 +21,9 @@ import {
   type ToServer,
 } from "../../protocol/signal/signal_message.ts";
 import { openServerSocket, type ServerSocket } from "../paths/server_socket.ts";
-import { explainConnectionError, type ServerTrouble } from "../paths/server_trouble.ts";
+import { type ConnectionProblem, explainConnectionError } from "../paths/connection_error.ts";
 import { isFinal, type Registrant, SignedRegistration } from "./registration.ts";
-import { ServerMove } from "./server_move.ts";
+import { SilenceTimer } from "./silence_timer.ts";
 
 /** The registration timeout. Higher: a dead server is noticed later. */
 const REGISTER_MS = 8 * SECOND_MS;
@@ -34,7 +36,7 @@ const CLOSE_MS = SECOND_MS;
  * restart.
  */
 const RECONNECT = { baseMs: 1_000, capMs: 10 * SECOND_MS, floorMs: 500 } as const;
-/** The cap on the retry delay that a draining server requests. */
+/** The cap on the retry delay that a stopping or overloaded server requests. */
 const RETRY_AFTER_MS_MAX = 60 * SECOND_MS;
 /** The largest frame that the server may send: a full room's peers with maximum metadata. */
 const FRAME_BYTES_MAX = 2 * 1024 * 1024;
@@ -49,6 +51,9 @@ const NEXT_STEP =
 const REGISTRY_IGNORED =
   "ENABLE_ROOM_REGISTRY=false has no effect with this server's version. Upgrade the server, or set " +
   "the variable there.";
+
+/** The backoff of a move. A load balancer may still route to the stopping server. */
+const MOVE_RETRY = { baseMs: 50, capMs: 1_000, floorMs: 10 } as const;
 
 /** A registration and the handlers of its events. */
 export interface SignalClientOptions extends Registrant {
@@ -83,11 +88,16 @@ export class SignalClient {
   /** Whether a registration has ever succeeded. */
   #wasRegistered = false;
   #attempts = 0;
-  /** The delay that a draining server requested before we reconnect. */
+  /** The delay that a stopping or overloaded server requested before we reconnect. */
   #retryAfterMs = 0;
   #frames = 0;
   #silenceMs: number = REGISTER_MS;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  /** Abandons a silent socket, since a half-open TCP connection reports no error. */
+  readonly #silence = new SilenceTimer((silenceMs) => {
+    const reason = `the server did not respond for ${silenceMs} ms`;
+    if (this.#socket !== undefined) this.#lose(this.#socket, reason);
+  });
+  #reconnectTimer: ReturnType<typeof setTimeout> | undefined;
   #stopped = false;
   readonly #leaving = new AbortController();
   #ended: Promise<void> | undefined;
@@ -130,9 +140,8 @@ export class SignalClient {
    * answer.
    */
   doubt(): void {
-    const socket = this.#socket;
-    if (socket === undefined || this.#move !== undefined) return;
-    if (this.send({ type: "ping" })) this.#watch(socket, PROBE_MS);
+    if (this.#move !== undefined) return;
+    if (this.send({ type: "ping" })) this.#silence.restart(PROBE_MS);
   }
 
   /** Disconnects permanently. Resolves when the socket is closed. */
@@ -143,7 +152,7 @@ export class SignalClient {
   #end(): Promise<void> {
     this.#stopped = true;
     this.#leaving.abort();
-    clearTimeout(this.#timer);
+    this.#stopTimers();
     const socket = this.#socket;
     if (socket === undefined || socket.readyState === socket.CLOSED) return Promise.resolve();
     return new Promise((resolve) => {
@@ -161,14 +170,14 @@ export class SignalClient {
     const at = { server, authority, roomId, path: "/ws" } as const;
     const socket = openServerSocket({ ...at, frameBytesMax: FRAME_BYTES_MAX });
     this.#socket = socket;
-    this.#watch(socket, REGISTER_MS);
+    this.#silence.restart(REGISTER_MS);
     socket.onmessage = (event) => {
       if (this.#socket === socket && !this.#stopped) this.#receive(socket, event.data);
     };
     let failure: { readonly message: string; readonly error: unknown } | undefined;
     let wasOpen = false;
     socket.onopen = () => void (wasOpen = true);
-    const end = ({ reason, next }: ServerTrouble) => {
+    const end = ({ reason, next }: ConnectionProblem) => {
       this.#lose(socket, reason, next);
       if (this.#stopped) this.#closed();
     };
@@ -206,11 +215,11 @@ export class SignalClient {
       case "move":
         this.send({ type: "moving" });
         this.#move ??= new ServerMove();
-        return this.#watch(socket, REGISTER_MS);
+        return this.#silence.restart(REGISTER_MS);
       case "resumed":
         for (const frame of this.#move?.held ?? []) socket.send(frame);
         this.#move = undefined;
-        return this.#watch(socket, this.#silenceMs);
+        return this.#silence.restart(this.#silenceMs);
       case "registered_auth":
         if (this.#move !== undefined) {
           return this.#lose(socket, "the next server is not part of a cluster");
@@ -240,7 +249,7 @@ export class SignalClient {
       default:
         break;
     }
-    this.#watch(socket, this.#registered && !this.#move ? this.#silenceMs : REGISTER_MS);
+    this.#silence.restart(this.#registered && !this.#move ? this.#silenceMs : REGISTER_MS);
     this.#options.handlers.received(message);
   }
 
@@ -259,27 +268,16 @@ export class SignalClient {
     this.#options.log.write("warning", text);
     this.#registration.withdrawSignIn();
     this.#socket = undefined;
-    clearTimeout(this.#timer);
+    this.#stopTimers();
     socket.terminate();
     this.#open();
   }
 
   #refuse(socket: ServerSocket, refusal: Extract<FromServer, { type: "error" }>): void {
     this.#stopped = true;
-    clearTimeout(this.#timer);
+    this.#stopTimers();
     socket.close(1000);
     this.#options.handlers.refused(refusal.code, refusal.message);
-  }
-
-  /**
-   * Abandons the socket after this much silence, since a half-open TCP connection reports no error.
-   */
-  #watch(socket: ServerSocket, silenceMs: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(
-      () => this.#lose(socket, `the server did not respond for ${silenceMs} ms`),
-      silenceMs,
-    );
   }
 
   #lose(socket: ServerSocket, reason: string, next = NEXT_STEP, isMissing = false): void {
@@ -287,7 +285,7 @@ export class SignalClient {
     this.#socket = undefined;
     this.#registered = false;
     this.#move = undefined;
-    clearTimeout(this.#timer);
+    this.#stopTimers();
     // Skip the closing handshake: the server may be unresponsive.
     socket.terminate();
     if (this.#stopped) return;
@@ -298,7 +296,40 @@ export class SignalClient {
   }
 
   #openIn(waitMs: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#open(), waitMs);
+    this.#stopTimers();
+    this.#reconnectTimer = setTimeout(() => this.#open(), waitMs);
+  }
+
+  #stopTimers(): void {
+    this.#silence.stop();
+    clearTimeout(this.#reconnectTimer);
+  }
+}
+
+/** A move to another server of a cluster, and the frames that are buffered meanwhile. */
+class ServerMove {
+  /** Frames for the next server. */
+  readonly held: string[] = [];
+  readonly #endsAt = systemClock.now() + MOVE_MS;
+  #heldBytes = 0;
+  #closes = 0;
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  hold(frame: string): void {
+    this.held.push(frame);
+    this.#heldBytes += frame.length;
+  }
+
+  /**
+   * Returns the delay before reconnecting after a socket closed with `code`, or `undefined` if the
+   * move has failed.
+   */
+  retryMs(code: number): number | undefined {
+    if (this.#closes++ === 0) return code === MOVE_CODE.seatKept ? 0 : undefined;
+    if (code === MOVE_CODE.seatLost || systemClock.now() >= this.#endsAt) return undefined;
+    return fullJitterMs(this.#closes - 2, MOVE_RETRY, systemRandom);
   }
 }

@@ -3,6 +3,7 @@
  * Their files are as durable as they can be, so that is not an error.
  */
 
+import { join } from "node:path";
 import { isSystemError, PLATFORM } from "./platform.ts";
 
 /** Waits until the data of `file` is on the disk. @throws {Error} If the disk is full or fails. */
@@ -15,6 +16,23 @@ export async function flushFile(
   } catch (error) {
     if (!isSystemError(error, "no_flush", platform)) throw error;
   }
+}
+
+/** Flushes a file, or a folder with everything in it. */
+export async function flushTree(path: string, platform = PLATFORM): Promise<void> {
+  if ((await Deno.stat(path)).isDirectory) {
+    for await (const { name } of Deno.readDir(path)) await flushTree(join(path, name), platform);
+    return await flushNames(path, platform);
+  }
+  using file = await Deno.open(path, { read: true, write: platform.syncNeedsWriting });
+  await flushFile(file, platform);
+}
+
+/** Makes the renames into a folder survive a power cut. Windows cannot flush a folder. */
+export async function flushNames(folder: string, platform = PLATFORM): Promise<void> {
+  if (platform.syncNeedsWriting) return;
+  using opened = await Deno.open(folder);
+  await flushFile(opened, platform);
 }
 
 /** The synchronous form of {@linkcode flushFile}. */

@@ -18,7 +18,6 @@ import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import type { Allocation } from "./allocation.ts";
 import { AllocationTable } from "./allocation_table.ts";
 import { type RoomSnapshot, type RoomWorker, workersNeeded } from "./demand.ts";
-import { poolStatusOf } from "./pool_status.ts";
 import type { PoolEffect, PoolInput } from "./pool_step.ts";
 import { StartBreaker } from "./start_breaker.ts";
 
@@ -44,6 +43,27 @@ const SURPLUS_MS = 30 * SECOND_MS;
  * of the user's other jobs is noticed later. Lower: more refused submissions.
  */
 const LIMITED_MS = 2 * MINUTE_MS;
+
+/** Maximum characters per text, so that it fits into a property. */
+const TEXT_LENGTH_MAX = 400;
+
+/** The state from which the status is derived. */
+interface PoolInfo {
+  readonly scheduler: string;
+  readonly workersMax: number;
+  /** Allocations that have not ended. */
+  readonly allocations: number;
+  /** The allocations whose workers have not joined yet. */
+  readonly awaited: readonly Allocation[];
+  readonly isRoomFull: boolean;
+  readonly pauseReason: string | undefined;
+  /** Whether the scheduler takes no more jobs from this user for now. */
+  readonly isLimited: boolean;
+  /** Why the scheduler is unreachable. */
+  readonly outage: string | undefined;
+}
+
+type Status = Pick<PoolAnnouncement, "pool_status" | "pool_start_at_ms" | "pool_reason">;
 
 export interface PoolSettings {
   readonly self: PeerId;
@@ -240,4 +260,36 @@ export class Pool {
   #log(level: "info" | "warning", event: string, message: string): void {
     this.#effects.push({ type: "log", level, event: `pool_${event}`, message });
   }
+}
+
+/** Returns the status that matters most to someone whose job is waiting. */
+function poolStatusOf(facts: PoolInfo): Status {
+  const { scheduler, workersMax, allocations, awaited, pauseReason, outage } = facts;
+  if (outage !== undefined) return status(`cannot reach ${scheduler}: ${outage}`);
+  if (pauseReason !== undefined) return status(`is paused: ${pauseReason}`);
+  const pending = awaited.filter(({ state }) => state === "pending");
+  const starting = awaited.length - pending.length;
+  if (starting > 0) return status(`is starting ${workers(starting)}`);
+  if (pending.length > 0) {
+    const soonestMs = Math.min(...pending.map(({ startAtMs }) => startAtMs ?? Infinity));
+    const next = pending.find(({ startAtMs }) => (startAtMs ?? Infinity) === soonestMs);
+    return status(`has ${workers(pending.length)} pending in ${scheduler}`, next);
+  }
+  if (allocations >= workersMax) return status(`is at its limit of ${workers(workersMax)}`);
+  if (facts.isLimited) return status(`is waiting: its user is at ${scheduler}'s job limit`);
+  if (facts.isRoomFull) return status("cannot start a worker: the room is full");
+  return status(`can start ${workers(workersMax - allocations)} in ${scheduler}`);
+}
+
+function status(text: string, next?: Allocation): Status {
+  const atMs = next?.startAtMs;
+  return {
+    pool_status: text.slice(0, TEXT_LENGTH_MAX),
+    pool_start_at_ms: atMs === undefined ? null : Math.ceil(atMs / MINUTE_MS) * MINUTE_MS,
+    pool_reason: next?.reason?.slice(0, TEXT_LENGTH_MAX) ?? null,
+  };
+}
+
+function workers(count: number): string {
+  return count === 1 ? "1 worker" : `${count} workers`;
 }

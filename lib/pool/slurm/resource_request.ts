@@ -38,7 +38,7 @@ export function parsePlacement(message: string): SlurmPlacement | undefined {
 }
 
 /** What the user asks for, and what the site would provide. */
-export interface ResourceFacts {
+export interface ResourceInfo {
   readonly options: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly gpus: number;
@@ -55,7 +55,7 @@ export interface ResourceFacts {
  * Returns the `sbatch` options to add. They never lower a default, and never exceed the share of
  * the job's GPUs in the partition's smallest GPU node, so they exclude no node.
  */
-export function resourceOptions(facts: ResourceFacts): string[] {
+export function resourceOptions(facts: ResourceInfo): string[] {
   const { options, environment, gpus, partition, config } = facts;
   const userSets = (option: RegExp, variable: RegExp) =>
     options.some((word) => option.test(word)) ||

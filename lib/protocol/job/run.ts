@@ -73,6 +73,8 @@ export const taskTermsSchema = z.object({
   name: z.string().max(512),
   /** In a recursive batch, the folder of its results within any output folder. */
   subfolder: z.string().max(512).exactOptional(),
+  /** For a prediction, the name under which its owner knows the model. It is only displayed. */
+  model_name: z.string().max(256).exactOptional(),
   /** How many tasks its job has. */
   count: z.int().min(1),
   submitted_at_ms: z.number().min(0).max(8e15),

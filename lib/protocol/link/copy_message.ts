@@ -33,7 +33,10 @@ export const copyFromClientSchema = z.discriminatedUnion("type", [
    * From the owner or a keeper: requests the run's specification and subscribes to its progress.
    */
   z.object({ type: z.literal("copy_watch"), ...provenJob }),
-  /** From the owner or a keeper: requests the run's inputs or checkpoints. */
+  /**
+   * From the owner or a keeper: requests the run's inputs or checkpoints. Any member may request the
+   * inputs of a publication.
+   */
   z.object({
     type: z.literal("copy_fetch"),
     ...provenJob,

@@ -40,8 +40,10 @@ export const roomReportSchema = z.object({
   term: z.int().min(0),
   /** The term in which the sender last saw a majority of the room. */
   agreed_term: z.int().min(0),
-  /** Whether the sender is cut off from the majority. */
+  /** Whether the sender is cut off from the majority, even if the server is its witness. */
   partitioned: z.boolean(),
+  /** Whether the sender, although partitioned, would claim the admin role at the server. */
+  seeks_witness: z.boolean(),
   /** Workers that have reported themselves as partitioned. */
   cut_off: peerIds,
   /** The sender's voter set. New and partitioned workers adopt it. */
@@ -60,6 +62,7 @@ export const NO_REPORT: RoomReport = {
   term: 0,
   agreed_term: 0,
   partitioned: false,
+  seeks_witness: false,
   cut_off: [],
   agreed: [],
   joining: [],

@@ -17,9 +17,6 @@ export const MISSING_MAX = 50;
 /** Bytes of a file in one `job_peeked`. Higher: a slow link misses the deadline for an answer. */
 export const PEEK_BYTES_MAX = 96 * 1024;
 
-/** The reason with which workers of every release refuse a question about a job that is only reserved. */
-export const NOT_STARTED_REASON = "The job has not started: its inputs are still uploading";
-
 /** Why a worker refuses a job. */
 export const jobRefusalSchema = z.enum([
   /** Another job holds the slot. */
@@ -102,6 +99,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     stopped_early: z.boolean(),
     /** The version of the trainer that ran it, if known. Earlier releases omit it. */
     trainer_version: trainerVersionSchema.exactOptional(),
+    /** The device that the trainer named, such as `cuda`, or several joined by `+`. */
+    device: z.string().max(64).exactOptional(),
   }),
   /** The job failed. */
   z.object({

@@ -80,7 +80,6 @@ export const forgetWorkersSchema = z.object({
   type: z.literal("forget_workers"),
   peer_ids: z.array(peerIdSchema).min(1).max(KNOWN_WORKERS_MAX),
 });
-export type ForgetWorkers = z.infer<typeof forgetWorkersSchema>;
 
 /** Any mesh message. */
 export const meshMessageSchema = z.discriminatedUnion("type", [

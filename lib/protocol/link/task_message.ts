@@ -72,7 +72,12 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
   }),
   z.object({ type: z.literal("task_news"), tasks: z.array(taskNewsSchema).max(TASKS_PER_MESSAGE) }),
   /** Confirms that everything received before that query is on disk and answered. */
-  z.object({ type: z.literal("task_synced"), query: z.int().min(0) }),
+  z.object({
+    type: z.literal("task_synced"),
+    query: z.int().min(0),
+    /** Set if the sender is drained or shutting down. */
+    is_leaving: z.literal(true).exactOptional(),
+  }),
   /** To the worker that has the lab's webhook. */
   z.object({ type: z.literal("job_finished"), notice: jobNoticeSchema }),
   /** The same, from a keeper that lacks some of the job's tasks. */

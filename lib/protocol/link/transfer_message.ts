@@ -120,6 +120,12 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
   /** From the receiver: every file has arrived and matches its digest. */
   z.object({ type: z.literal("transfer_done"), ...transfer }),
   /** From either side: aborts the transfer. */
-  z.object({ type: z.literal("transfer_failed"), ...transfer, reason: z.string().max(1_000) }),
+  z.object({
+    type: z.literal("transfer_failed"),
+    ...transfer,
+    reason: z.string().max(1_000),
+    /** Whether the receiver's disk is the cause. Releases up to 0.2.0 omit it. */
+    is_disk_fault: z.boolean().exactOptional(),
+  }),
 ]);
 export type TransferMessage = z.infer<typeof transferMessageSchema>;

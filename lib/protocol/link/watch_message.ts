@@ -8,7 +8,7 @@ import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { peerIdSchema } from "../name/name.ts";
 import { workerListSchema, WORKERS_LISTED_MAX } from "../worker/query.ts";
-import type { QueueFromClient, QueueFromWorker } from "../worker/queue_message.ts";
+import type { QueueFromWorker } from "../worker/queue_message.ts";
 import { sharesSchema } from "../worker/shares.ts";
 import { workerViewSchema } from "../worker/worker.ts";
 import { headsSchema } from "./heartbeat.ts";
@@ -87,5 +87,3 @@ export type SubscriberMessage =
   | QueueFromWorker
   | WatchFromWorker
   | Extract<MeshMessage, { type: "state_broadcast" | "equivocation" }>;
-/** Any message from a watching client to its worker. */
-export type WatchRequest = z.infer<typeof watchFromClientSchema> | QueueFromClient;

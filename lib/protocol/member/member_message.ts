@@ -6,4 +6,3 @@ import { removalsSchema } from "./removal.ts";
 export const memberMessageSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("members_removed"), removals: removalsSchema }),
 ]);
-export type MemberMessage = z.infer<typeof memberMessageSchema>;

@@ -16,9 +16,6 @@ import { MACHINES_MAX, type Pass, publicKeySchema, signatureSchema } from "./pas
  */
 export const REMOVALS_MAX = 200;
 
-/** The reason given when closing the link to a removed member. */
-export const INVITE_REVOKED = "The room's owner has revoked this invite";
-
 export const removalSchema = z.strictObject({
   room_id: roomIdSchema,
   /** The key of the revoked invite. Null revokes every invite created up to `at`. */

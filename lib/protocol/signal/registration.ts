@@ -24,6 +24,8 @@ export const registrationSchema = z.object({
   public_key: z.string().max(64),
   /** Signs {@linkcode registrationBytes}, which proves that the sender owns the peer ID. */
   signature: z.string().max(128),
+  /** Another key of the same computer, and its signature of the same bytes. */
+  sponsor: z.object({ public_key: z.string().max(64), signature: z.string().max(128) }).optional(),
   /** The public key derived from the invite's token. */
   member_key: z.string().max(64),
   /** Signs the same bytes with that key, which proves that the sender holds the invite. */
@@ -44,6 +46,8 @@ export const registrationSchema = z.object({
   registry: z.boolean().optional(),
   /** Whether the peer understands `move`. */
   can_move: z.boolean().optional(),
+  /** Whether the worker keeps retrying while the server is overloaded, even at its first start. */
+  can_wait: z.boolean().optional(),
   /** Set to resume the seat that was kept when the peer sent `moving`. */
   resumes: z.boolean().optional(),
 });

@@ -119,7 +119,7 @@ export const toServerSchema = z.discriminatedUnion("type", [
     timestamp: z.int().min(0).optional(),
   }),
   z.object({ type: z.literal("claim_admin"), ...asked, term: z.int().min(1) }),
-  /** The admin has lost its quorum and steps down for this term. */
+  /** The admin steps down for this term. Releases up to 0.2.0 do so without a majority. */
   z.object({ type: z.literal("resign_admin"), term: z.int().min(1) }),
   z.object({ type: z.literal("offer"), ...asked, ...legacyDescriptionShape }),
   z.object({ type: z.literal("answer"), ...asked, ...legacyDescriptionShape }),
@@ -137,7 +137,8 @@ export const toServerSchema = z.discriminatedUnion("type", [
   }),
   /** The answer to `move`, and the last frame on this socket. */
   z.object({ type: z.literal("moving") }),
-  z.object({ type: z.literal("ping") }),
+  /** With `check_admin`, the sender cannot reach the admin, and asks the server to check it. */
+  z.object({ type: z.literal("ping"), check_admin: z.boolean().optional() }),
   z.object({ type: z.literal("pong") }),
 ]);
 export type ToServer = z.infer<typeof toServerSchema>;
@@ -265,7 +266,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("move") }),
   /** Replaces `registered_auth` after a move in which no message was lost. */
   z.object({ type: z.literal("resumed") }),
-  /** The server is stopping. Reconnect after the delay. */
+  /** The server is stopping, or is too busy to admit this peer. Reconnect after the delay. */
   z.object({ type: z.literal("server_draining"), retry_after_ms: z.int().min(0) }),
   z.object({
     type: z.literal("error"),

@@ -21,6 +21,7 @@ const CAPABILITIES = "capabilities";
  * - `video_sources`: verifies the videos on its mounts by content or shape.
  * - `tasks`: keeps tasks from their submission, and lets keepers collect its runs.
  * - `models`: keeps published models, and passes them to the tasks that depend on them.
+ * - `model_downloads`: answers `copy_fetch` for a published model, to any member.
  * - `early_uploads`: accepts the start of a file before its digest is known.
  * - `stop_model`: stops one of the models that a run trains in order.
  * - `trainer_table`: refuses jobs that its sleap-nn rejects or gets wrong, and obeys `trainer_version`.
@@ -38,6 +39,7 @@ export type Capability =
   | "video_sources"
   | "tasks"
   | "models"
+  | "model_downloads"
   | "early_uploads"
   | "stop_model"
   | "trainer_table"
@@ -58,6 +60,7 @@ const KNOWN: readonly Capability[] = [
   "video_sources",
   "tasks",
   "models",
+  "model_downloads",
   "early_uploads",
   "stop_model",
   "trainer_table",

@@ -50,7 +50,7 @@ export const workerListSchema = z.object({
   total_count: z.int().min(0),
   admin_peer_id: peerIdSchema.nullable(),
   term: z.int().min(0),
-  /** True if the answering peer is in a minority partition, so the list may be outdated. */
+  /** True if the answering peer has neither a majority nor the server as its witness, so the list may be outdated. */
   stale: z.boolean(),
   /** How long it has been partitioned, or 0. */
   stale_ms: z.number().min(0),

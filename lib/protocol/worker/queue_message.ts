@@ -16,8 +16,8 @@ import { prioritySchema } from "./shares.ts";
  * queue.
  */
 export const WAITING_LISTED_MAX = 64;
-/** The highest ticket. Later requests get this one too, and are ordered by job ID. */
-export const TICKET_MAX = 2 ** 40;
+/** The highest queue number, which rows call `ticket`. Later requests get this one too, and are ordered by job ID. */
+export const QUEUE_NUMBER_MAX = 2 ** 40;
 
 /** Maximum eligible workers that a request can list. */
 export const NAMED_WORKERS_MAX = 8;
@@ -67,7 +67,7 @@ export const queueRowSchema = z.object({
   pass: shownPassSchema.optional(),
   needs: needsSchema,
   /** Arrival order: lower is earlier, and ties go by job ID. */
-  ticket: z.int().min(1).max(TICKET_MAX),
+  ticket: z.int().min(1).max(QUEUE_NUMBER_MAX),
   /** When it was queued, on the clock of the first worker to record it. */
   queued_at_ms: z.int().min(0),
   /**
@@ -105,7 +105,11 @@ export const ROW_LENGTH_MAX = 1_024;
 export function fitsRow(
   { client_id, pass, needs }: Pick<QueueRow, "client_id" | "pass" | "needs">,
 ): boolean {
-  const longest = { ticket: TICKET_MAX, queued_at_ms: Number.MAX_SAFE_INTEGER, standing: "waits" };
+  const longest = {
+    ticket: QUEUE_NUMBER_MAX,
+    queued_at_ms: Number.MAX_SAFE_INTEGER,
+    standing: "waits",
+  };
   return JSON.stringify({ client_id, pass, needs, ...longest }).length <= ROW_LENGTH_MAX;
 }
 

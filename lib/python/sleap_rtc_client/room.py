@@ -111,6 +111,18 @@ class Room:
         answer = self._program.ask("models", "publish", *values_of(model), *options)
         return trained_model(answer["model"])
 
+    def get_model(
+        self,
+        model: str | TrainedModel,
+        output: str | Path | None = None,
+        *,
+        project: str | Path | None = None,
+    ) -> TrainedModel:
+        """Downloads a published model to a new folder, by default ``models/NAME`` in the project."""
+        options = options_of({"output": output, "project": project})
+        answer = self._program.ask("models", "get", *values_of(model), *options)
+        return trained_model(answer["model"])
+
     def withdraw_model(self, model: str | TrainedModel) -> TrainedModel:
         """Deletes a published model from the workers. Only the same files can get its name again."""
         return trained_model(self._program.ask("models", "withdraw", *values_of(model))["model"])

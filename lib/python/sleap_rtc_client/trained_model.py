@@ -32,11 +32,12 @@ class TrainedModel:
         id: The ID of its training job or publication.
         run_name: The run name of its training.
         type: Its pipeline, such as ``topdown``.
-        trained: When its training was submitted.
+        trained: When its training was submitted, or the start of 1970 if it records no date.
         labelled_frames: The number of frames that it was trained on.
         error_median_px: Its median error on the validation frames.
         folders: Its folders on this computer. A published model has none.
         published: Set if it is a published model.
+        problem: Why no name means it, such as a failed training or a missing half of a pair.
     """
 
     name: str
@@ -48,6 +49,7 @@ class TrainedModel:
     error_median_px: float | None
     folders: tuple[Path, ...]
     published: Publication | None
+    problem: str | None = None
 
     @property
     def arguments(self) -> list[str]:
@@ -63,7 +65,7 @@ class ModelTable(Table[TrainedModel]):
         return [["name", "trained", "type", "frames", "error", "published"]] + [
             [
                 model.name,
-                f"{model.trained:%Y-%m-%d %H:%M}",
+                f"{model.trained:%Y-%m-%d %H:%M}" if model.trained.timestamp() else "-",
                 model.type,
                 "-" if model.labelled_frames is None else str(model.labelled_frames),
                 "-" if model.error_median_px is None else f"{model.error_median_px:.1f} px",
@@ -89,8 +91,11 @@ def trained_model(row: Event) -> TrainedModel:
         and Publication(
             shared["by"], _local_time(shared["at_ms"]), shared["copies"], shared["state"]
         ),
+        problem=row.get("problem"),
     )
 
 
 def _local_time(at_ms: float) -> datetime:
-    return datetime.fromtimestamp(at_ms / 1000, timezone.utc).astimezone()
+    time = datetime.fromtimestamp(at_ms / 1000, timezone.utc)
+    # Windows cannot convert the start of 1970 to local time.
+    return time.astimezone() if at_ms else time

@@ -78,16 +78,18 @@ export async function loneCentroidModel(
 }
 
 /**
- * Returns a model's type and the version of sleap-nn that trained it, as far as its files say.
+ * Returns a model's type, its run name and the version of sleap-nn that trained it, as far as its
+ * files say.
  *
  * @throws {InputRefused} If its configuration cannot be read.
  */
 export async function modelFacts(
   model: TrainedModelFolder,
-): Promise<{ type: string | undefined; trainerVersion: string | undefined }> {
+): Promise<Record<"type" | "runName" | "trainerVersion", string | undefined>> {
   const config = await readModelConfig(model);
   return {
     type: isExport(model) ? EXPORTED : modelTypeIn(config),
+    runName: /\brun_name["']?[ \t]*:[ \t]*["']?([^"'\r\n]+)/.exec(config)?.[1],
     trainerVersion: writerVersion(config),
   };
 }

@@ -15,11 +15,11 @@ import { type ListedVideo, videosIn } from "./training_package/video_list.ts";
 export { PackageRefused, type RefusalReason } from "./training_package/refusal.ts";
 
 /** A video of a package. It has no files if its frames are embedded. */
-export interface VideoFacts extends ListedVideo {
+export interface VideoInfo extends ListedVideo {
   readonly labelledFrames: number;
 }
 
-export interface PackageFacts {
+export interface PackageDetails {
   readonly path: string;
   readonly bytes: number;
   /** Frames with user labels: poses, masks, boxes, centroids or regions. */
@@ -28,7 +28,7 @@ export interface PackageFacts {
   readonly instances: number;
   /** The keypoints of the first skeleton, which is the one that is trained. */
   readonly nodes: readonly string[];
-  readonly videos: readonly VideoFacts[];
+  readonly videos: readonly VideoInfo[];
 }
 
 /** Maximum videos listed in an error. */
@@ -43,7 +43,7 @@ const LISTED_MAX = 5;
 export async function inspectPackage(
   path: string,
   { frames }: { readonly frames: "inside" | "anywhere" } = { frames: "inside" },
-): Promise<PackageFacts> {
+): Promise<PackageDetails> {
   const bytes = await checkContent(path);
   const facts = await readFacts(path);
   const { labelledFrames, instances, nodes, videos } = facts;

@@ -12,7 +12,7 @@ import itertools
 import os
 import sys
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 # Clients print the lines that begin with this.
@@ -152,6 +152,11 @@ class ExactVideo:
                     self.kept[frame] = (time, self._last[1])
             return self._last[1]
 
+    def time_of(self, frame: int) -> "float | None":
+        """Returns a frame's time, or None if the video ends before it."""
+        self._move_to(frame)
+        return self._decode_to(frame + 1)
+
     def note(self, text: str) -> None:
         self.notes.append(text)
         print(FRAME_NOTE, text, file=sys.stderr, flush=True)
@@ -274,9 +279,29 @@ def note_length(video: ExactVideo, wanted_stop: int) -> None:
         video.note(f"The video continues after the {video.claimed} frames that its header says.")
 
 
+def describe_every_video() -> None:
+    """sleap-io saves a .seq video without its `backend`, and then cannot load the predictions."""
+    try:
+        from sleap_io.io import slp
+        from sleap_io.io.slp import video_to_dict as plain
+    except ImportError:
+        return
+
+    def describe(video: Any, *args: Any, **options: Any) -> Any:
+        entry = plain(video, *args, **options)
+        if "backend" not in entry:
+            facts = {name: getattr(video, name) for name in ("shape", "grayscale", "fps")}
+            kind = type(video.backend).__name__
+            entry["backend"] = {"type": kind, "filename": entry["filename"], **facts}
+        return entry
+
+    slp.video_to_dict = describe
+
+
 def run_sleap_nn(args: Sequence[str]) -> None:
     from sleap_nn.cli import cli
 
+    describe_every_video()
     sys.argv = ["sleap-nn", *args]
     try:
         cli()
@@ -312,8 +337,10 @@ def follows_labels(args: Sequence[str], frames: "Sequence[int] | None") -> bool:
     return is_selected or ("--gui" in args and not is_from_start)
 
 
-def predict_exactly(args: Sequence[str]) -> "ExactVideo | None":
-    """Runs a prediction of sleap-nn, whose frames are in ascending order. Returns its reader."""
+def predict_exactly(
+    args: Sequence[str], on_attempt: Callable[[ExactVideo], None] = lambda _video: None
+) -> None:
+    """Runs a prediction of sleap-nn, whose frames are in ascending order."""
     path, text = value_of(args, "--data_path") or "", value_of(args, "--frames")
     frames = None if text is None else parse_frames(text)
     is_labels = path.endswith(".slp")
@@ -324,7 +351,7 @@ def predict_exactly(args: Sequence[str]) -> "ExactVideo | None":
         video = open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
         run_sleap_nn(args)
-        return None
+        return
     wanted = range(LAST_FRAME + 1) if frames is None else frames
     # SLEAP takes a video of another length for another video, so labels keep the header's.
     stop = min(wanted[-1] + 1, video.claimed) if is_labels else wanted[-1] + 1
@@ -337,11 +364,12 @@ def predict_exactly(args: Sequence[str]) -> "ExactVideo | None":
             if wanted[0] >= video.stop:
                 sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
             args = with_frames(args, wanted[: bisect.bisect_left(wanted, video.stop)])
+        on_attempt(video)
         try:
             run_sleap_nn(args)
         except IndexError:
             if not video.ended_early:
                 raise
         else:
-            return video
+            return
         video.note("Some frames are damaged and do not decode. Predicting again without them.")

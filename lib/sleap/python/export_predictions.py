@@ -1,11 +1,13 @@
-"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS [count|seek]
+"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS count|seek
 
 NAMES is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
 it. Each table and analysis file covers one video, like those that SLEAP's window exports. So
-does each mp4, whose frames are found by counting from the video's start, or by sleap-io's seeking.
+does each mp4. Its pictures, and the times in an NWB file, are found as the prediction found its
+frames: by counting from the video's start, or by sleap-io's seeking.
 
 A file is written in the folder SCRATCH and then moved, so that no half of one is delivered. For
 each file that cannot be written, the reason is printed and appended to the file WARNINGS.
+`failedExports` recognizes those lines.
 """
 
 import json
@@ -14,24 +16,28 @@ import re
 import shutil
 import sys
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 import sleap_io as sio
 
 if TYPE_CHECKING:
-    # At run time, that file's text precedes this one if the format is mp4.
+    # At run time, their text precedes this one: the first's only for mp4 and nwb, else the last's.
     from exact_frames import open_exactly, replace_reader  # noqa: TC004
+    from memory_request import LABELS_COST, Size, admit_stage  # noqa: TC004
+    from streamed_export import NotStreamable, StreamedPredictions  # noqa: TC004
 
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
 SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}
 NAMED_MAX = 5
+# The most frames that a decoder holds back, in H.264.
+DELAYED_MAX = 16
 # For images and HDF5, which have no frame rate.
 DEFAULT_FPS = 30.0
 
-predictions, names, file_format, scratch, warnings, *reading = sys.argv[1:]
+predictions, names, file_format, scratch, warnings, reading = sys.argv[1:]
 with open(names, encoding="utf-8") as file:
     places = {os.path.normpath(here): there for here, there in json.load(file)}
 
@@ -46,53 +52,150 @@ def owner_path(path: Any) -> Any:
     return whole or (places[folder] + "/" + name if folder in places else path)
 
 
-def load_as_owner() -> Any:
-    labels = sio.load_slp(predictions, open_videos=False)
+def name_as_owner(labels: Any) -> None:
     for video in labels.videos:
         # It is still the same video. sleap-io would drop its length, which analysis files need.
         recorded = dict(video.backend_metadata)
+        video.backend, video.open_backend = None, False
         video.replace_filename(owner_path(video.filename), open=False)
         video.backend_metadata = {**recorded, **video.backend_metadata}
     labels.provenance = {key: owner_path(value) for key, value in labels.provenance.items()}
-    return labels
 
 
-def nwb_obstacle(labels: Any) -> "str | None":
-    frames = [frame.instances for frame in labels.labeled_frames if frame.instances]
+def first_file(video: Any) -> str:
+    return str(video.filename[0] if isinstance(video.filename, list) else video.filename)
+
+
+def name_of(video: Any) -> str:
+    path: str = owner_path(first_file(video))
+    return path.replace("\\", "/").split("/")[-1]
+
+
+def portable(name: str) -> str:
+    """Returns a name that is valid on every system, and within an NWB file."""
+    return re.sub(r'[<>:"|?*\x00-\x1f]', "_", name)
+
+
+def warn(line: str) -> None:
+    print(line, file=sys.stderr)
+    with open(warnings, "a", encoding="utf-8") as file:
+        print(line, file=file)
+
+
+def listed(videos: list[str]) -> str:
+    more = f" and {len(videos) - NAMED_MAX} more" if len(videos) > NAMED_MAX else ""
+    return ", ".join(videos[:NAMED_MAX]) + more
+
+
+def animals_in(frame: Any) -> list[Any]:
+    """Returns a frame's poses. A correction replaces its prediction, and has the score 1."""
+    if not frame.has_user_instances:
+        return list(frame.instances)
+    return [
+        sio.PredictedInstance.from_numpy(
+            x.numpy(), x.skeleton, point_scores=np.ones(len(x.skeleton)), score=1.0, track=x.track
+        )
+        for x in frame.user_instances
+    ] + list(frame.unused_predictions)
+
+
+def recorded_times(video: Any, frames: list[int]) -> "dict[int, float | None]":
+    """Returns the milliseconds that the video's file gives these frames, which start with 0."""
+    backend = video.backend
+    if hasattr(backend, "get_timestamp"):
+        # The clock of a .seq file counts from 1970, so its last digits are rounding errors.
+        start = backend.get_timestamp(0)
+        return {frame: round(1000 * (backend.get_timestamp(frame) - start), 3) for frame in frames}
+    exact = None if backend is None else open_exactly(video.filename)
+    if exact is None:
+        return {}
+    last = range(max(0, frames[-1] - DELAYED_MAX), frames[-1] + 1)
+    times: dict[int, float | None] = {}
+    if reading == "count" or backend.plugin != "opencv":
+        exact.limit(last.stop)
+        times = {frame: exact.time_of(frame) for frame in sorted({*frames, *last})}
+    else:
+        import cv2
+
+        for frame in frames:
+            backend.get_frame(frame)
+            times[frame] = backend.reader.get(cv2.CAP_PROP_POS_MSEC)
+    # In AVI a frame has the time of a later packet, so the last few have none.
+    for earlier, frame in zip(times, list(times)[1:]):
+        if frame in last and times[frame] == 0 and backend.fps:
+            times[frame] = (times[earlier] or 0) + (frame - earlier) * 1000 / backend.fps
+    return times
+
+
+def frame_times(video: Any, frames: list[int]) -> "tuple[Any, str | None]":
+    """Returns seconds since the first frame, by frame number, and how they are inexact if they are."""
+    frames = sorted({0, *frames})
+    times = np.arange(frames[-1] + 1.0)
+    known = recorded_times(video, frames)
+    recorded = np.array([known.get(frame) for frame in frames], dtype=float)
+    is_ordered = np.isfinite(recorded).all() and (np.diff(recorded) >= 0).all()
+    if is_ordered and (len(frames) == 1 or recorded[-1] > recorded[0]):
+        times[frames] = (recorded - recorded[0]) / 1000
+        return times, None
+    fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
+    if not fps:
+        return times, "are frame numbers, because the video has no frame rate"
+    return times / fps, "assume an even frame rate, because the frames' own times are not available"
+
+
+def export_nwb(labels: Any) -> "str | None":
+    """Returns why the file could not be written, if it could not."""
+    for frame in labels.labeled_frames:
+        frame.instances = animals_in(frame)
+    frames = [frame for frame in labels.labeled_frames if frame.instances]
     if not frames:
         return "no animal was found"
-    has_user_labels = any(frame.has_user_instances for frame in labels.labeled_frames)
-    if not has_user_labels and any(len({id(x.track) for x in each}) < len(each) for each in frames):
+    if any(len({id(x.track) for x in frame.instances}) < len(frame.instances) for frame in frames):
         return "several animals in one frame have no identities. Add --tracking"
-    return None
+    return write(labels, "")
 
 
 def save_nwb(labels: Any, path: str) -> None:
     from sleap_io.io import nwb_predictions
 
-    # sleap-io needs named skeletons, and videos that have animals and one file name each.
+    # sleap-io needs named skeletons, and videos that have animals.
     for skeleton in labels.skeletons:
         skeleton.name = skeleton.name or "animal"
     shown = {id(frame.video) for frame in labels.labeled_frames if frame.instances}
     labels.videos = [video for video in labels.videos if id(video) in shown]
+    facts: dict[int, dict[str, Any]] = {}
+    inexact: dict[str, list[str]] = {}
     for video in labels.videos:
-        if isinstance(video.filename, list):
-            video.replace_filename(video.filename[0], open=False)
-    if any(frame.has_user_instances for frame in labels.labeled_frames):
-        sio.save_nwb(labels, path)
-        return
-    # Times are frame numbers. By itself, sleap-io fails unless the animals are in every frame from
-    # the first, and it rounds the rate of every second frame, 0.5, down to 0.
-    times = np.arange(max(frame.frame_idx for frame in labels.labeled_frames) + 1.0)
-    vars(nwb_predictions)["int"] = float
-    nwb_predictions.write_nwb(labels, path, pose_estimation_metadata={"video_timestamps": times})
+        times, caveat = frame_times(video, [int(frame.frame_idx) for frame in labels.find(video)])
+        files = [owner_path(first_file(video))]
+        own = {"video_timestamps": times, "original_videos": files, "labeled_videos": files}
+        if caveat is not None:
+            inexact.setdefault(caveat, []).append(name_of(video))
+            own["description"] = f"Estimated positions in {name_of(video)}. The times {caveat}."
+        facts[id(video)] = own
+    name_as_owner(labels)
+    # sleap-io tells videos apart by their file names, which those of a package share.
+    for index, video in enumerate(labels.videos):
+        video.filename = f"{index}/{portable(name_of(video))}"
+    plain_build = nwb_predictions.build_pose_estimation_container_for_track
+
+    # It also takes one list of times for all videos, and rounds their rate down to a whole number.
+    def build(*args: Any, **options: Any) -> Any:
+        table, _, track, video, given, *rest = args
+        metadata = {**given, **facts[id(video)]}
+        return plain_build(table, labels, track, video, metadata, *rest, **options)
+
+    vars(nwb_predictions).update(build_pose_estimation_container_for_track=build, int=float)
+    nwb_predictions.write_nwb(labels, path)
+    for caveat, videos in inexact.items():
+        warn(f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
 
 
 def save_mp4(labels: Any, path: str, video: Any) -> None:
     from sleap_io.io.video_reading import MediaVideo
 
     frames = sorted({frame.frame_idx for frame in labels.find(video)})
-    exact = open_exactly(video.filename) if reading == ["count"] else None
+    exact = open_exactly(video.filename) if reading == "count" else None
     if exact is not None:
         exact.limit(frames[-1] + 1)
         replace_reader(exact, compares=False)
@@ -109,10 +212,14 @@ def write(labels: Any, part: str, **options: Any) -> "str | None":
     save = own_savers.get(file_format) or getattr(sio, SAVERS[file_format], None)
     if save is None:
         return f"the worker's sleap-io {sio.__version__} cannot write this format"
+    return write_file(part, lambda path: save(labels, path, **options))
+
+
+def write_file(part: str, save: Callable[[str], None]) -> "str | None":
     path = predictions[: -len(".slp")] + part + ENDINGS[file_format]
     unfinished = os.path.join(scratch, os.path.basename(path))
     try:
-        save(labels, unfinished, **options)
+        save(unfinished)
         os.replace(unfinished, path)
     except Exception as error:  # noqa: BLE001 - the other files are still written
         traceback.print_exc()
@@ -123,18 +230,16 @@ def write(labels: Any, part: str, **options: Any) -> "str | None":
 def export(labels: Any) -> "Iterator[tuple[str, str | None]]":
     """Yields the name of each file's video, if there are several, and why the file is missing."""
     if file_format == "nwb":
-        yield "", nwb_obstacle(labels) or write(labels, "")
+        yield "", export_nwb(labels)
         return
+    if file_format != "mp4":
+        name_as_owner(labels)
     shown = {id(frame.video) for frame in labels.labeled_frames}
     for index, video in enumerate(labels.videos or [None]):
         name = part = ""
         if len(labels.videos) > 1:
-            path = video.filename[0] if isinstance(video.filename, list) else video.filename
-            path = owner_path(path) if file_format == "mp4" else path
-            name = path.replace("\\", "/").split("/")[-1]
-            # A result's name must be valid on every system.
-            stem = re.sub(r'[<>:"|?*\x00-\x1f]', "_", os.path.splitext(name)[0])
-            part = f".{index:03}_{stem}"
+            name = name_of(video)
+            part = f".{index:03}_{portable(os.path.splitext(name)[0])}"
         # sleap-io cannot write `h5` without frames. sleap-nn skips such a file too.
         if id(video) in shown or (file_format == "csv" and len(labels.videos) == 1):
             yield name, write(labels, part, video=video)
@@ -142,25 +247,33 @@ def export(labels: Any) -> "Iterator[tuple[str, str | None]]":
             yield name, "the predictions have no frames to export"
 
 
-def warn(reason: str, videos: list[str]) -> None:
-    more = f" and {len(videos) - NAMED_MAX} more" if len(videos) > NAMED_MAX else ""
-    subject = f" for {', '.join(videos[:NAMED_MAX])}{more}" if any(videos) else ""
-    line = f"No {file_format} file was written{subject}, because {reason.rstrip('.')}."
-    with open(warnings, "a", encoding="utf-8") as file:
-        print(line, file=file)
-    print(line, file=sys.stderr)
+def export_all() -> "Iterable[tuple[str, str | None]]":
+    if file_format in SAVERS:
+        try:
+            streamed = StreamedPredictions(predictions)
+        except NotStreamable as reason:
+            print(f"Exporting with sleap-io {sio.__version__}, in memory, because {reason}")
+        else:
+            admit_stage(predictions, Size())
+            print("Exporting in blocks")
+            name_as_owner(streamed.labels)
+            save = streamed.save_csv if file_format == "csv" else streamed.save_analysis
+            return [("", write_file("", save))]
+    admit_stage(predictions, LABELS_COST)
+    # Only with open videos does sleap-io find the frames of one video out of a package.
+    return export(sio.load_slp(predictions))
 
 
 def main() -> None:
     missing: dict[str, list[str]] = {}
     os.makedirs(scratch, exist_ok=True)
-    labels = sio.load_slp(predictions) if file_format == "mp4" else load_as_owner()
-    for name, reason in export(labels):
+    for name, reason in export_all():
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(scratch)
     for reason, videos in missing.items():
-        warn(reason, videos)
+        subject = f" for {listed(videos)}" if any(videos) else ""
+        warn(f"No {file_format} file was written{subject}, because {reason.rstrip('.')}.")
 
 
 main()

@@ -5,6 +5,7 @@ other jobs, and falls back to JPEG files, which change the model. So the choice 
 a stricter limit, once the labels are loaded.
 """
 
+import copy
 import os
 import sys
 from typing import Any
@@ -67,6 +68,22 @@ def cache_contiguous_frames() -> None:
     BaseDataset._fill_cache = fill
 
 
+def save_no_pipeline() -> None:
+    """Leaves the pipeline out of saved configurations, where it would count as the user's choice."""
+    from omegaconf import OmegaConf, open_dict
+
+    plain_save = OmegaConf.save
+
+    def save(config: Any, *args: Any, **options: Any) -> None:
+        if OmegaConf.is_dict(config) and "data_config" in config:
+            config = copy.deepcopy(config)
+            with open_dict(config.data_config):
+                config.data_config.pop("data_pipeline_fw", None)
+        plain_save(config, *args, **options)
+
+    OmegaConf.save = staticmethod(save)
+
+
 def cache_frames_by_default() -> None:
     """Patches sleap-nn's `ModelTrainer`, if the worker has set a limit."""
     allowed = os.environ.get(CACHE_VARIABLE)
@@ -85,6 +102,7 @@ def cache_frames_by_default() -> None:
         chosen = OmegaConf.select(config, "data_config.data_pipeline_fw")
         trainer = plain_create(config, *args, **options)
         if chosen is None:
+            save_no_pipeline()
             if allowed.isdigit():
                 os.environ[CACHE_VARIABLE] = "on" if choose_cache(trainer, int(allowed)) else "off"
             if os.environ[CACHE_VARIABLE] == "on":

@@ -19,8 +19,9 @@ import h5py
 import numpy as np
 
 if TYPE_CHECKING:
-    # At run time, that file's text precedes this one.
+    # At run time, the text of these files precedes this one.
     from exact_frames import LAST_FRAME, open_exactly  # noqa: TC004
+    from memory_request import QUALITY_COST, admit_stage  # noqa: TC004
 
 BLOCK_ROWS = 20_000
 RANGES_MAX = 20
@@ -39,13 +40,22 @@ SAMPLES = 32
 SUSPECTS = 6
 STILL_PX = 0.25
 THUMBNAIL_PX = 128
-# Gray levels. A blank thumbnail spans at most so many, and frozen ones differ by at most so many.
-BLANK_LEVELS, FROZEN_LEVELS = 10, 3
-# A clock on a black picture has edges, but leaves at most this share of the usual contrast.
-BLANK_CONTRAST = 0.15
-# The mean change between two frames of a frozen picture. Higher: a still scene, once compressed,
-# counts as frozen; lower: an encoder that still refines a frozen picture hides it.
-FROZEN_CHANGE = 0.005
+# Gray levels. A featureless thumbnail spans at most so many, and frozen ones differ by so many.
+FLAT_LEVELS, FROZEN_LEVELS = 10, 3
+# A key frame encodes a frozen picture anew, which changes its thumbnail by up to so many levels.
+KEY_FRAME_LEVELS = 8
+# A small or faint animal differs from the floor by so many gray levels, and so many times the noise.
+SPOT_LEVELS, SPOT_NOISES = 4, 8
+# Gray levels. A picture is black or white within the first, and dark below the second.
+CLIPPED_LEVELS, DARK_LEVELS = 2, 50
+# The standard deviation of a dark picture that still comes from a sensor.
+GRAIN_MIN = 0.3
+# The mean change between two frames of a frozen picture. Lower: an encoder that still refines a
+# frozen picture hides it. Sensor noise changes each part of the picture by at least the second.
+FROZEN_CHANGE, NOISE_CHANGE = 0.01, 0.05
+# After a frozen picture, animals move by so many of their next steps at once. They also move by so
+# many pixels and this share of their size, since a sleeping animal twitches.
+LEAP_STEPS, LEAP_PX, LEAP_SHARE = 3, 4, 0.2
 
 Runs = list[tuple[int, int]]
 
@@ -71,6 +81,14 @@ class Sample(NamedTuple):
     sharpness: float
     # The mean difference from the next frame.
     change: float
+    # Whether all parts of the picture differ from the next frame, as they do with sensor noise.
+    is_noisy: bool
+    # The median gray level, and the standard deviation.
+    floor: float
+    grain: float
+    has_features: bool
+    # Whether it is black but for its top and bottom margins, where a recorder writes the time.
+    is_caption: bool
 
 
 def describe_poses(instances: Any, table: Any) -> Any:
@@ -173,6 +191,17 @@ def is_file_cut(path: str) -> bool:
     return False
 
 
+def has_spot(image: Any) -> bool:
+    """Returns whether anything stands out from the noise, even if a thumbnail would lose it."""
+    import cv2
+
+    # The median removes hot pixels.
+    smooth = cv2.blur(cv2.medianBlur(image, 3).astype(np.float32), (5, 5))
+    deviations = np.abs(smooth - np.median(smooth[::4, ::4]))
+    noise = 1.5 * np.median(deviations[::4, ::4])
+    return bool(deviations.max() > max(SPOT_LEVELS, SPOT_NOISES * noise))
+
+
 def take_sample(read: Callable[[int], Any], frames: Any, at: int) -> "Sample | None":
     import cv2
 
@@ -188,48 +217,113 @@ def take_sample(read: Callable[[int], Any], frames: Any, at: int) -> "Sample | N
         return None
     following = gray(int(frames[at + 1])) if at + 1 < len(frames) else None
     has_next = following is not None and following.shape == image.shape
-    change = cv2.mean(cv2.absdiff(image, following))[0] if has_next else np.inf
+    change, is_noisy = np.inf, False
+    if has_next:
+        difference = cv2.absdiff(image, following).astype(np.float32)
+        parts = cv2.resize(difference, (8, 8), interpolation=cv2.INTER_AREA)
+        change, is_noisy = float(parts.mean()), bool(np.percentile(parts, 10) > NOISE_CHANGE)
     smooth = cv2.blur(image, (2, 2))
     edges = cv2.morphologyEx(smooth, cv2.MORPH_GRADIENT, np.ones((3, 3), np.uint8))
     size = [min(THUMBNAIL_PX, side) for side in image.shape[::-1]]
     small = cv2.resize(image, size, interpolation=cv2.INTER_AREA).astype(np.float32)
     sharpness = float(edges.max()) / max(1.0, float(np.ptp(smooth)))
-    return Sample(cv2.blur(small, (3, 3)), sharpness, change)
+    thumbnail, margin = cv2.blur(small, (3, 3)), len(image) // 6
+    return Sample(
+        thumbnail,
+        sharpness,
+        change,
+        is_noisy,
+        floor=float(np.median(thumbnail)),
+        grain=float(image.std()),
+        has_features=bool(np.ptp(thumbnail) > FLAT_LEVELS) or has_spot(image),
+        is_caption=bool(smooth[margin : len(image) - margin].max() <= CLIPPED_LEVELS),
+    )
 
 
-def sample_positions(animals: Animals, positions: Any, counts: Any) -> list[int]:
-    """Adds the stretches in which a blank or frozen picture would show in the predictions."""
+def find_pauses(animals: Animals, positions: Any, counts: Any) -> tuple[Runs, Any]:
+    """Returns the stretches in which no animal moves, and the frames after which they leap."""
     sums = [np.bincount(positions, np.nan_to_num(v), len(counts)) for v in (animals.x, animals.y)]
-    is_still = np.hypot(*np.diff(sums)) <= STILL_PX * counts[1:]
-    still = [(first, last + 1) for first, last in runs_of(is_still, 2)[:SUSPECTS]]
-    unusual = runs_of(counts != usual_count(counts), 3)[:SUSPECTS]
-    chosen = {at for first, last in still + unusual for at in (first, (first + last) // 2, last)}
+    steps = np.hypot(*np.diff(sums))
+    still = [(first, last + 1) for first, last in runs_of(steps <= STILL_PX * counts[1:], 2)]
+    # An animal that comes or goes changes the sums too.
+    steps = np.pad(np.where(np.diff(counts) == 0, steps, 0), (0, LASTING_FRAMES))
+    large = np.flatnonzero(steps >= max(LEAP_PX, LEAP_SHARE * (summary(animals.size, np.median) or 0)))
+    following = np.mean([steps[large + ahead] for ahead in range(1, LASTING_FRAMES)], axis=0)
+    is_leap = np.zeros(len(counts), bool)
+    is_leap[large] = steps[large] > LEAP_STEPS * following
+    return still, is_leap
+
+
+def sample_positions(still: Runs, is_leap: Any, counts: Any) -> list[int]:
+    """Adds the stretches in which a blank or frozen picture would show in the predictions."""
+    # An animal's many naps must not take the place of a short freeze.
+    sudden = [run for run in still if is_leap[run[1]]]
+    unusual = runs_of(counts != usual_count(counts), 3)
+    suspects = still[:SUSPECTS] + sudden[:SUSPECTS] + unusual[:SUSPECTS]
+    chosen = {at for first, last in suspects for at in (first, (first + last) // 2, last)}
     return sorted(chosen | set(np.linspace(0, len(counts) - 1, SAMPLES).astype(int).tolist()))
 
 
-def inspect_picture(samples: dict[int, Sample], length: int) -> tuple[Any, Any, list[Sample]]:
-    """Returns which frames are blank, which are frozen, and the samples that show something."""
+def is_blank(sample: Sample, floors: list[float], has_animals: bool) -> bool:
+    """`floors` are those of the samples that show something. An empty arena has one of them."""
+    if sample.has_features:
+        return sample.is_caption and not has_animals and min(floors, default=0) > CLIPPED_LEVELS
+    if not CLIPPED_LEVELS < sample.floor < 255 - CLIPPED_LEVELS:
+        return True
+    is_dark = sample.floor < DARK_LEVELS and sample.grain >= GRAIN_MIN
+    is_other = all(abs(sample.floor - floor) > FROZEN_LEVELS + floor / 10 for floor in floors)
+    return bool(floors) and is_other and not is_dark
+
+
+def find_blank(samples: dict[int, Sample], counts: Any) -> Any:
+    floors = [one.floor for one in samples.values() if one.has_features and not one.is_caption]
+    taken, blank = list(samples), np.zeros(len(counts), bool)
+    for first, last in runs_of([is_blank(samples[at], floors, counts[at] > 0) for at in taken]):
+        blank[taken[first] : taken[last] + 1] = True
+    return blank
+
+
+def find_frozen(samples: dict[int, Sample], blank: Any, is_leap: Any, counts: Any) -> Any:
+    """A codec makes the frames of a quiet scene identical too, so a freeze needs other evidence.
+
+    Either the animals leap or vanish when it ends, or the frames around it have noise that it lacks.
+    """
     taken = list(samples.items())
-    usual = np.percentile([sample.thumbnail.std() for _, sample in taken], 75)
-    is_blank = np.array([
-        np.ptp(one.thumbnail) <= BLANK_LEVELS or one.thumbnail.std() < BLANK_CONTRAST * usual
-        for _, one in taken
+    differences = np.array([
+        np.abs(one.thumbnail - other.thumbnail).max()
+        if one.thumbnail.shape == other.thumbnail.shape and not blank[at]
+        else np.inf
+        for (_, one), (at, other) in zip(taken, taken[1:])
     ])
-    is_same = [
-        one.thumbnail.shape == other.thumbnail.shape
-        and np.abs(one.thumbnail - other.thumbnail).max() <= FROZEN_LEVELS
-        for (_, one), (_, other) in zip(taken, taken[1:])
-    ]
-    blank, frozen = np.zeros(length, bool), np.zeros(length, bool)
-    for first, last in runs_of(is_blank):
-        blank[taken[first][0] : taken[last][0] + 1] = True
-    for first, last in runs_of(np.array(is_same, bool) & ~is_blank[1:]):
-        start, end = taken[first][0], taken[last + 1][0]
+    frozen = np.zeros(len(blank), bool)
+    # The wider tolerance alone would join a freeze to the rest that follows it.
+    runs = runs_of(differences <= FROZEN_LEVELS) + runs_of(differences <= KEY_FRAME_LEVELS)
+    for first, last in runs:
+        (start, shown), (end, _) = taken[first], taken[last + 1]
         changes = [one.change for _, one in taken[first : last + 1]]
-        if end - start >= LASTING_FRAMES and np.median(changes) <= FROZEN_CHANGE:
-            frozen[start : end + 1] = True
-    shown = [one for (_, one), lacks in zip(taken, is_blank) if not lacks]
-    return blank, frozen, shown or list(samples.values())
+        if end - start < LASTING_FRAMES or np.median(changes) > FROZEN_CHANGE:
+            continue
+        # The noise depends on the light.
+        around = [
+            one.is_noisy
+            for at, one in taken
+            if not start <= at <= end and abs(one.floor - shown.floor) <= shown.floor / 4
+        ]
+        after = samples.get(end + 1)
+        is_equally_lit = after is not None and abs(after.floor - shown.floor) <= FROZEN_LEVELS
+        have_vanished = is_equally_lit and counts[end] > counts[end + 1] == 0
+        is_abrupt = is_leap[end] or (have_vanished and samples[end].change > FROZEN_CHANGE)
+        frozen[start : end + 1] |= is_abrupt or sum(around) > max(2, len(around) / 2)
+    return frozen
+
+
+def best_lit(samples: dict[int, Sample], blank: Any, counts: Any) -> list[Sample]:
+    """Returns the samples to compare with other videos, whose nights and absences may be shorter."""
+    shown = [at for at in samples if not blank[at]] or list(samples)
+    means = {at: samples[at].thumbnail.mean() for at in shown}
+    least = np.percentile(list(means.values()), 90) * 2 / 3
+    lit = [at for at in shown if means[at] >= least]
+    return [samples[at] for at in [at for at in lit if counts[at] > 0] or lit]
 
 
 def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[str, Any]:
@@ -255,10 +349,9 @@ def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[s
 
 
 def measure_animals(animals: Animals, frames: Any, is_usable: Any) -> dict[str, Any]:
-    """Leaves out blank and frozen frames, on which a model can be confidently wrong."""
+    """No animal counts as lost in a frame that is not usable."""
     tracks = len(np.unique(animals.track[animals.track >= 0]))
     is_usable = is_usable if is_usable.any() else ~is_usable
-    animals = animals.where(is_usable[np.searchsorted(frames, animals.frame)])
     positions = np.searchsorted(frames, animals.frame)
     counts = np.bincount(positions, minlength=len(frames))
     usual = usual_count(counts)
@@ -303,12 +396,16 @@ def measure_video(video: Any, listed: Any, animals: Animals, order: Any) -> dict
     is_usable, picture = np.ones(len(frames), bool), None
     if video is not None:
         read = video.__getitem__ if exact is None else exact.read
-        chosen = sample_positions(animals, positions, np.bincount(positions, minlength=len(frames)))
+        counts = np.bincount(positions, minlength=len(frames))
+        still, is_leap = find_pauses(animals, positions, counts)
+        chosen = sample_positions(still, is_leap, counts)
         samples = {at: one for at in chosen if (one := take_sample(read, frames, at)) is not None}
         if samples:
-            blank, frozen, shown = inspect_picture(samples, len(frames))
+            blank = find_blank(samples, counts)
+            frozen = find_frozen(samples, blank, is_leap, counts)
+            shown = best_lit(samples, blank, counts)
             height, width = read(int(frames[max(samples)])).shape[:2]
-            is_usable = ~(blank | frozen)
+            is_usable = ~(blank | frozen) | (counts > 0)
             picture = {
                 "width": width,
                 "height": height,
@@ -325,6 +422,7 @@ def measure_video(video: Any, listed: Any, animals: Animals, order: Any) -> dict
         "stop": int(frames[-1]) + 1,
         "is_file_cut": is_cut,
         "picture": picture,
+        "counts_all_animals": True,
         **measure_animals(animals, frames, is_usable),
     }
 
@@ -342,6 +440,7 @@ def measure(text: str, source: str, predictions: str, names: str, output: str) -
     import sleap_io as sio
     from sleap_io.io.slp import read_videos
 
+    admit_stage(predictions, QUALITY_COST)
     order = json.loads(text)
     with open(names, encoding="utf-8") as listing:
         given = {os.path.realpath(here) for here, _ in json.load(listing)}

@@ -1,34 +1,42 @@
 """Joins the shards of one video into the file that a single run gives.
 
-Arguments: JSON VIDEO OUTPUT FOLDER... OPTION..., with the options of that single run.
+Arguments: JSON VIDEO OUTPUT FOLDER OPTION..., with the options of that single run. FOLDER has a
+folder for each shard, numbered from 1.
 
-The tables are copied in blocks, so memory does not grow with the video. Identities are tracked once
-afterwards. If the shards cannot be shown to join exactly, the video is predicted in one run.
+The tables are copied in blocks, so memory does not grow with the video. One tracker gets the frames
+of all shards. If the shards cannot be shown to join exactly, the video is predicted in one run.
 """
 
 import itertools
 import json
 import os
 import sys
-from collections.abc import Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import h5py
 import numpy as np
 
 if TYPE_CHECKING:
-    # At run time, that file's text precedes this one.
+    # At run time, the text of these files precedes this one.
     from exact_frames import (  # noqa: TC004
         FRAME_NOTE,
+        ExactVideo,
         open_exactly,
         predict_exactly,
         replace_reader,
         run_sleap_nn,
     )
     from gpu_unneeded import give_up_gpu  # noqa: TC004
+    from match_scores import reuse_scores  # noqa: TC004
+    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
+    from pose_tables import TABLES, append_tables, open_for_appending  # noqa: TC004
+    from prediction_spool import Spool  # noqa: TC004
+    from required_gpus import require_gpus  # noqa: TC004
+    from shard_frames import create_without_frames, packed_blocks  # noqa: TC004
+    from spool_writer import SpoolWriter  # noqa: TC004
+    from tracking_forks import import_for_forks, track_beside  # noqa: TC004
 
-BLOCK_ROWS = 100_000
-TABLES = ("frames", "instances", "pred_points")
 # What is the same in all shards, apart from paths and times.
 DESCRIPTIONS = ("metadata", "videos_json", "provenance_json")
 
@@ -65,52 +73,12 @@ def doubt_about(shards: list[dict[str, Any]]) -> str | None:
     return "the workers write different file formats" if len(layouts) > 1 else None
 
 
-def blocks_of(table: Any) -> Iterator[Any]:
-    for start in range(0, len(table), BLOCK_ROWS):
-        yield table[start : start + BLOCK_ROWS]
-
-
-def append(table: Any, rows: Any) -> None:
-    table.resize((len(table) + len(rows),))
-    table[len(table) - len(rows) :] = rows
-
-
-def append_shard(merged: Any, shard: Any, keeps_empty_frames: bool) -> None:
-    """Appends a shard's rows, and renumbers what they refer to."""
-    frame_count, instance_count, point_count = (len(merged[name]) for name in TABLES)
-    frames = shard["frames"][:]
-    is_kept = (frames["instance_id_end"] > frames["instance_id_start"]) | keeps_empty_frames
-    frames["frame_id"] = frame_count + np.cumsum(is_kept) - is_kept
-    for column in ("instance_id_start", "instance_id_end"):
-        frames[column] += instance_count
-    append(merged["frames"], frames[is_kept])
-    for instances in blocks_of(shard["instances"]):
-        instances["instance_id"] += instance_count
-        instances["frame_id"] = frames["frame_id"][instances["frame_id"]]
-        for column in ("point_id_start", "point_id_end"):
-            instances[column] += point_count
-        append(merged["instances"], instances)
-    for points in blocks_of(shard["pred_points"]):
-        append(merged["pred_points"], points)
-
-
 def merge(shards: list[dict[str, Any]], video: str, path: str, keeps_empty_frames: bool) -> None:
-    with h5py.File(path, "w") as merged:
-        with h5py.File(shards[0]["path"]) as first:
-            for name in set(first) - {*TABLES, "videos_json"}:
-                first.copy(name, merged)
-            for name in TABLES:
-                merged.create_dataset(name, (0,), first[name].dtype, maxshape=(None,))
-        # Only the last shard knows if the video is longer than its header says.
-        with h5py.File(shards[-1]["path"]) as last:
-            # The shards name the video as its owner does, and tracking may have to open it.
-            entry = json.loads(last["videos_json"][0])
-            entry["filename"] = entry["backend"]["filename"] = video
-            text = np.bytes_(json.dumps(entry, separators=(",", ":")))
-            merged.create_dataset("videos_json", data=[text], maxshape=(None,))
+    create_without_frames(shards, video, path)
+    with open_for_appending(path, "r+") as merged:
         for shard in shards:
             with h5py.File(shard["path"]) as file:
-                append_shard(merged, file, keeps_empty_frames)
+                append_tables(merged, file, keeps_empty_frames)
 
 
 def read_provenance(path: str) -> Any:
@@ -148,16 +116,52 @@ def merged_provenance(shards: list[dict[str, Any]]) -> dict[str, Any]:
     return {**common, "frame_selection": selection, "shards": listed}
 
 
-def track(untracked: str, output: str, options: list[str], video: str, stop: int) -> None:
-    exact = open_exactly(video) if {"--use_flow", "image"} & set(options) else None
+def open_for_tracker(video: str, stop: int, args: list[str]) -> "ExactVideo | None":
+    """Some trackers look at the frames, which must be those that the shards read."""
+    exact = open_exactly(video) if {"--use_flow", "image"} & set(args) else None
     if exact is not None:
-        # These trackers look at the frames, which must be those that the shards read.
         exact.limit(stop)
+    return exact
+
+
+def track_loaded(shards: list[dict[str, Any]], video: str, merged: str, args: list[str]) -> None:
+    """Has sleap-nn load all frames, and track them."""
+    merge(shards, video, merged, keeps_empty_frames=True)
+    admit_stage(merged, LABELS_COST)
+    if exact := open_for_tracker(video, shards[-1]["stop"], args):
         replace_reader(exact, compares=False)
-    run_sleap_nn(["predict", "--data_path", untracked, "-o", output, *options])
+    run_sleap_nn(args)
 
 
-def copy_warnings(folders: tuple[str, ...], output: str, name: str) -> None:
+def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: list[str]) -> None:
+    """sleap-nn gets a file without frames. Its tracker gets those of the shards through a spool."""
+
+    def fill(spool: Spool) -> None:
+        from sleap_nn.inference import predictor
+
+        writer = SpoolWriter(spool)
+        writer.divert_calls()
+        if exact := open_for_tracker(video, shards[-1]["stop"], args):
+            writer.use_reader(exact)
+        diverted = predictor.apply_tracking
+
+        def track(labels: Any, config: Any, progress: Any) -> Any:
+            writer.begin(labels, config)
+            for shard in shards:
+                for frames in packed_blocks(shard["path"]):
+                    spool.append_poses(frames)
+            return diverted(labels, config, progress)
+
+        predictor.apply_tracking = track
+        run_sleap_nn(args)
+
+    create_without_frames(shards, video, merged)
+    import_for_forks()
+    reuse_scores([shard["scores"] for shard in shards])
+    track_beside(fill, args)
+
+
+def copy_warnings(folders: list[str], output: str, name: str) -> None:
     """Adds the shards' warnings to those of the job, each once."""
     lines: list[str] = []
     for folder in folders:
@@ -170,36 +174,42 @@ def copy_warnings(folders: tuple[str, ...], output: str, name: str) -> None:
         print(*dict.fromkeys(lines), sep="", end="", file=sys.stderr)
 
 
-def main(text: str, video: str, output: str, *rest: str) -> None:
+def main(text: str, video: str, output: str, parent: str, *options: str) -> None:
     order = json.loads(text)
+    folders = [os.path.join(parent, str(index + 1)) for index in range(order["count"])]
     shards = []
-    for folder in rest[: order["count"]]:
+    for folder in folders:
         with open(os.path.join(folder, order["record"])) as file:
             path = os.path.join(folder, os.path.basename(output))
-            shards.append({**json.load(file), "path": path})
+            scores = os.path.join(folder, order["scores"])
+            shards.append({**json.load(file), "path": path, "scores": scores})
     doubt = doubt_about(shards)
     if doubt is not None:
         print(order["notice"], doubt, flush=True)
-        predict_exactly(["predict", "--data_path", video, "-o", output, *rest[order["count"] :]])
+        require_gpus()
+        predict_exactly(["predict", "--data_path", video, "-o", output, *options])
         return
     give_up_gpu()
     for note in dict.fromkeys(note for shard in shards for note in shard.get("notes", [])):
         print(FRAME_NOTE, note, file=sys.stderr)
     shards = [shard for shard in shards if shard["start"] < shard["stop"]]
     provenance = merged_provenance(shards)
+    for device in sorted({shard["device"] for shard in provenance["shards"] if "device" in shard}):
+        print("Shards were predicted on", device, flush=True)
     if order["tracking"] is None:
         merge(shards, video, output, order["keeps_empty_frames"])
     else:
-        untracked = os.path.join(os.path.dirname(output), "untracked.slp")
-        merge(shards, video, untracked, keeps_empty_frames=True)
+        merged = os.path.join(os.path.dirname(output), "merged.slp")
+        args = ["predict", "--data_path", merged, "-o", output, *order["tracking"]]
+        track = track_spooled if order["can_spool"] and sys.platform == "linux" else track_loaded
         try:
-            track(untracked, output, order["tracking"], video, shards[-1]["stop"])
+            track(shards, video, merged, args)
         finally:
-            os.remove(untracked)
+            Path(merged).unlink(missing_ok=True)
         tracked = read_provenance(output)
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
-    copy_warnings(rest[: order["count"]], output, order["warnings"])
+    copy_warnings(folders, output, order["warnings"])
 
 
 main(*sys.argv[1:])

@@ -12,13 +12,24 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
-    from exact_frames import value_of, with_frames  # noqa: TC004
+    from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
+    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
+    from required_gpus import require_gpus  # noqa: TC004
 
 
 def read_frames_file(path: str) -> list[int]:
     with open(path, encoding="ascii") as file:
         ranges = [part.split("-") for part in file.read().split(",")]
     return [frame for ends in ranges for frame in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
+def predict_here(args: list[str]) -> None:
+    # Tracking existing predictions needs no GPU.
+    if "--model_paths" in args:
+        require_gpus()
+    else:
+        admit_stage(value_of(args, "--data_path") or "", LABELS_COST)
+    predict_exactly(args)
 
 
 def main(predict: Callable[[list[str]], object]) -> None:

@@ -2,8 +2,13 @@
 
 import sys
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import sleap_io
+
+if TYPE_CHECKING:
+    # At run time, that file's text precedes this one.
+    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
 
 
 def restore(path: Path, temporary: Path) -> None:
@@ -23,6 +28,7 @@ def main(folder: Path) -> int:
         if not path.is_file() or path.name.endswith(".pkg.slp"):
             continue
         temporary = path.with_suffix(".restored.slp")
+        admit_stage(str(path), LABELS_COST)
         try:
             restore(path, temporary)
         except Exception as error:  # noqa: BLE001 - the remaining files are still restored

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from frame_cache import cache_frames_by_default  # noqa: TC004
     from live_progress import make_live  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
+    from required_gpus import require_gpus  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
 
 
@@ -41,6 +42,7 @@ def main() -> None:
         make_stoppable(request)
     from sleap_nn.cli import cli
 
+    require_gpus()
     cache_frames_by_default()
     gc.freeze()
     gc.enable()

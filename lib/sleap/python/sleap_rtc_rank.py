@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from frame_cache import cache_frames_by_default  # noqa: TC004
     from live_progress import make_live  # noqa: TC004
+    from required_gpus import require_gpus  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
 
 
@@ -52,5 +53,6 @@ if __name__ == "__main__":
     make_live(Trainer)
     from sleap_nn.cli import cli
 
+    require_gpus()
     cache_frames_by_default()
     sys.exit(cli())

@@ -77,6 +77,10 @@ def mirror(source: str, target: str) -> None:
     shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
 
 
+def is_asked_to_stop() -> bool:
+    return os.path.exists(os.environ.get("SLEAP_RTC_STOP_REQUEST", ""))
+
+
 class Task:
     """Runs the programs of one task in turn."""
 
@@ -84,6 +88,7 @@ class Task:
         self._folder, self._output = folder, output
         self._transit = f"{folder}/output-{os.path.basename(os.path.dirname(output))}"
         self._link: socket.socket | None = None
+        self._has_result = False
         self.is_signalled = False
 
     def run(self, args: list[str], succeeded: "Callable[[], None] | None" = None) -> int:
@@ -97,14 +102,18 @@ class Task:
             signal.signal(number, self._forward)
         code = run_in_new_python(args) if link is None else run_in_fork(link, args)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
+        self._has_result |= code == 0
         if code == 0 and succeeded is not None and not self.is_signalled:
             succeeded()
         # A signal does not interrupt this, so that the results are copied in full.
         if is_mirrored:
             mirror(self._transit, self._output)
         for number in SIGNALS:
-            signal.signal(number, signal.SIG_DFL)
+            signal.signal(number, self._end)
         return code
+
+    def _end(self, number: int, _frame: object) -> None:
+        exit_with(0 if self._has_result and is_asked_to_stop() else -number)
 
     def _forward(self, number: int, _frame: object) -> None:
         self.is_signalled = True
@@ -131,8 +140,16 @@ def run_extras(task: Task, extras: str) -> None:
             return
         print(extra["title"], flush=True)
         code = task.run(extra["args"])
+        if code == -signal.SIGKILL and not task.is_signalled and not is_asked_to_stop():
+            print(extra["rerun"], flush=True)
+            os.environ["SLEAP_RTC_ALONE"] = "1"
+            code = task.run(extra["args"])
+            del os.environ["SLEAP_RTC_ALONE"]
         if code != 0 and os.path.lexists(extra["scratch"]):
             os.unlink(extra["scratch"])
+        if code != 0 and is_asked_to_stop():
+            print(extra["stopped"], flush=True)
+            return
         # A signal to the whole job, as at a time limit, still ends it, so that it can run again.
         if -code in SIGNALS:
             exit_with(code)

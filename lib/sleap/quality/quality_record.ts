@@ -28,7 +28,9 @@ const measuresSchema = z.object({
   /** Whether the file is shorter than its container says. */
   is_file_cut: z.boolean(),
   animals_per_frame: amount,
-  /** Where each number of animals lasts. Omits rare flicker, and blank and frozen frames. */
+  /** Absent if an older worker has left the animals in blank and frozen frames out of all figures. */
+  counts_all_animals: z.boolean().optional(),
+  /** Where each number of animals lasts. Omits rare flicker, and empty blank and frozen frames. */
   animal_counts: z.array(stretchesSchema.extend({ animals: amount })).max(32),
   missing_points: z.number().nullable(),
   score_mean: z.number().nullable(),
@@ -46,7 +48,7 @@ const measuresSchema = z.object({
   picture: z.object({
     width: amount,
     height: amount,
-    /** The mean gray level, from 0 to 255. */
+    /** The mean gray level while the lights are on, from 0 to 255. */
     brightness: z.number(),
     /** The strength of the sharpest edges, relative to the contrast. */
     sharpness: z.number(),

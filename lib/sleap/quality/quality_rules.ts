@@ -30,7 +30,7 @@ const BATCH_VIDEOS_MIN = 3;
 /** The share of a batch that must agree on a value before other values count as odd. */
 const AGREEING_SHARE_MIN = 0.66;
 /** How many median absolute deviations of its batch an odd figure is from the median. */
-const DEVIATIONS_MIN = 6;
+const DEVIATIONS_MIN = 3;
 
 /** One predictions file of a job. */
 export interface QualityInput extends Pick<VideoQuality, "taskId" | "predictions"> {
@@ -41,14 +41,22 @@ export interface QualityInput extends Pick<VideoQuality, "taskId" | "predictions
   readonly hasFailed?: boolean;
 }
 
-/** Returns a row for each video, in order. Some flags depend on the other videos. */
-export function assessQuality(inputs: readonly QualityInput[]): VideoQuality[] {
+/**
+ * Returns a row for each video, in order. Some flags depend on the other videos.
+ *
+ * @param ignored The rules that are turned off.
+ */
+export function assessQuality(
+  inputs: readonly QualityInput[],
+  ignored: readonly QualityFlagKind[] = [],
+): VideoQuality[] {
   const batch = describeBatch(
     inputs.flatMap(({ record }) => "videos" in record ? record.videos : []),
   );
   return inputs.flatMap(({ record, hasFailed, video, ...input }): VideoQuality[] => {
     if ("unmeasured" in record) {
-      const flags = hasFailed ? [flag("no_predictions", "it has no predictions")] : [];
+      const isFlagged = hasFailed && !ignored.includes("no_predictions");
+      const flags = isFlagged ? [flag("no_predictions", "it has no predictions")] : [];
       const { unmeasured } = record;
       const severity = severityOf(flags, 1);
       return [{
@@ -62,7 +70,7 @@ export function assessQuality(inputs: readonly QualityInput[]): VideoQuality[] {
       }];
     }
     return record.videos.map((measures) => {
-      const flags = flagsOf(measures, batch);
+      const flags = flagsOf(measures, batch, ignored);
       return {
         ...input,
         video: video === undefined || record.videos.length === 1
@@ -79,6 +87,8 @@ export function assessQuality(inputs: readonly QualityInput[]): VideoQuality[] {
 }
 
 function figuresOf(video: VideoMeasures): QualityFigures {
+  const { picture, counts_all_animals: isComplete } = video;
+  const framesLeftOut = isComplete || !picture ? 0 : picture.blank.frames + picture.frozen.frames;
   return {
     framesExpected: video.frames_expected,
     framesRead: video.frames_read,
@@ -89,6 +99,7 @@ function figuresOf(video: VideoMeasures): QualityFigures {
     jumps: video.jumps?.frames ?? null,
     tracks: video.tracks,
     trackBreaks: video.track_breaks?.frames ?? null,
+    ...framesLeftOut > 0 && { framesLeftOut },
   };
 }
 
@@ -104,10 +115,18 @@ function flag(kind: QualityFlagKind, reason: string, ranges: QualityFlag["ranges
   return { kind, reason, ranges };
 }
 
-function flagsOf(video: VideoMeasures, batch: Batch): QualityFlag[] {
+function flagsOf(
+  video: VideoMeasures,
+  batch: Batch,
+  ignored: readonly QualityFlagKind[],
+): QualityFlag[] {
   const own = [...fileFlags(video), ...animalFlags(video, batch.animals), ...trackFlags(video)];
+  const kept = own.filter(({ kind }) => !ignored.includes(kind));
   // A fault of its own explains why a video differs from the others.
-  return own.length > 0 ? own : batchFlags(video, batch);
+  if (kept.length > 0 || ignored.includes("unlike_batch")) return kept;
+  // A rule that is off must not come back as a difference from the batch.
+  const excused = own.flatMap(({ kind }) => EXPLAINED_FIGURES[kind] ?? []);
+  return batchFlags(video, batch, excused);
 }
 
 function fileFlags(video: VideoMeasures): QualityFlag[] {
@@ -202,7 +221,7 @@ const COMPARISONS: readonly Comparison[] = [
   {
     name: "sharpness",
     of: ({ picture }) => picture?.sharpness,
-    isFar: (value, median) => value < 0.65 * median,
+    isFar: (value, median) => value < 0.75 * median,
     text: (value) => value.toFixed(2),
   },
   {
@@ -224,6 +243,16 @@ const COMPARISONS: readonly Comparison[] = [
     text: (value) => `${value.toFixed(0)} px`,
   },
 ];
+
+/** The figures in which a video may differ from its batch because of a flag. */
+const EXPLAINED_FIGURES: Readonly<Partial<Record<QualityFlagKind, readonly string[]>>> = {
+  truncated: ["frames"],
+  blank: ["brightness", "sharpness"],
+  no_animals: ["animals per frame", "sharpness"],
+  lost_animal: ["animals per frame"],
+  extra_animal: ["animals per frame"],
+  low_scores: ["mean score"],
+};
 
 /** What is usual in a batch. A value is absent if the videos are too few, or disagree. */
 interface Batch {
@@ -257,9 +286,9 @@ function sizeOf({ picture }: VideoMeasures): string | undefined {
   return picture === null ? undefined : `${picture.width}x${picture.height}`;
 }
 
-function batchFlags(video: VideoMeasures, batch: Batch): QualityFlag[] {
+function batchFlags(video: VideoMeasures, batch: Batch, excused: readonly string[]): QualityFlag[] {
   const unequal = <Value>(name: string, value: Value | undefined, usual: Value | undefined) =>
-    value === undefined || usual === undefined || value === usual
+    value === undefined || usual === undefined || value === usual || excused.includes(name)
       ? []
       : [`${name} ${value} instead of ${usual}`];
   const differences = [
@@ -268,7 +297,9 @@ function batchFlags(video: VideoMeasures, batch: Batch): QualityFlag[] {
     ...batch.norms.flatMap(({ name, of, isFar, text, median, deviation }) => {
       const value = of(video) ?? median;
       const isOdd = isFar(value, median) && Math.abs(value - median) > DEVIATIONS_MIN * deviation;
-      return isOdd ? `${name} ${text(value)} instead of ${text(median)}` : [];
+      return isOdd && !excused.includes(name)
+        ? `${name} ${text(value)} instead of ${text(median)}`
+        : [];
     }),
   ];
   if (differences.length === 0) return [];

@@ -27,8 +27,16 @@ export function flagsText(flags: readonly QualityFlag[]): string {
   ).join("; ");
 }
 
+/** The columns that a table has besides those of every release. */
+export interface QualityColumns {
+  readonly hasFlagNames: boolean;
+}
+
 /** Returns the table as CSV. The worst range has two columns: spreadsheets read `1-12` as a date. */
-export function qualityCsv(rows: readonly VideoQuality[]): string {
+export function qualityCsv(
+  rows: readonly VideoQuality[],
+  { hasFlagNames }: QualityColumns = { hasFlagNames: true },
+): string {
   const head = [
     "video",
     ...FIGURES.map(([name]) => name),
@@ -36,6 +44,7 @@ export function qualityCsv(rows: readonly VideoQuality[]): string {
     "worst_first",
     "worst_last",
     "unmeasured",
+    ...hasFlagNames ? ["flag_names"] : [],
   ];
   const body = rows.map(({ video, figures, flags, unmeasured }) =>
     [
@@ -44,6 +53,7 @@ export function qualityCsv(rows: readonly VideoQuality[]): string {
       flagsText(flags) || null,
       ...flags.flatMap(({ ranges }) => ranges)[0] ?? [null, null],
       unmeasured ?? null,
+      ...hasFlagNames ? [flags.map(({ kind }) => kind).join(" ") || null] : [],
     ].map(csvCell)
   );
   return [head, ...body].map((cells) => `${cells.join(",")}\r\n`).join("");

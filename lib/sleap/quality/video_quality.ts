@@ -50,6 +50,8 @@ export interface QualityFigures {
   readonly tracks: number;
   /** How many more tracks than animals there are. */
   readonly trackBreaks: number | null;
+  /** Set if an older worker has left frames out of these figures, as blank or frozen. */
+  readonly framesLeftOut?: number;
 }
 
 /** The quality of the predictions on one video. */
@@ -72,7 +74,7 @@ export interface VideoQuality {
   readonly severity: number;
 }
 
-/** Returns whether a flag's frames show nothing that is worth labelling. */
+/** Returns whether a flag's frames are not worth labelling, unless animals were found in them. */
 export function isPictureFault({ kind }: Pick<QualityFlag, "kind">): boolean {
   return kind === "truncated" || kind === "blank" || kind === "frozen";
 }

@@ -7,10 +7,8 @@ import { formatFrames, type FrameRange, frameRanges } from "../../base/frames.ts
 const SELECTED_MAX = 20_000_000;
 /** Frames that fit into one command-line argument on Linux (128 KiB). */
 const LISTED_MAX = 12_000;
-/** Frames that fit into a command line on Windows (32 KiB). */
-const PORTABLY_LISTED_MAX = 2_000;
 
-/** The file from which the Python entry point reads a long selection. */
+/** The file from which the Python entry point reads several ranges. */
 export const FRAMES_FILE = "frames.txt";
 
 /** Frames in a job specification. */
@@ -41,9 +39,12 @@ export function framesFault(frames: string | undefined, hasPython: boolean): str
     "frames. Track one range at a time, or install sleap-nn there with uv, pip or conda.";
 }
 
-/** Returns the content of {@linkcode FRAMES_FILE}, or `undefined` if an argument is enough. */
+/**
+ * Returns the content of {@linkcode FRAMES_FILE}, or `undefined` for a single range. The entry
+ * program leaves no room for a list in a command line on Windows.
+ */
 export function framesFileText(frames: string | undefined): string | undefined {
-  if (frames === undefined || listLength(frames) <= PORTABLY_LISTED_MAX) return undefined;
+  if (frames === undefined || frameRanges(frames).length === 1) return undefined;
   return formatFrames(frameRanges(frames));
 }
 

@@ -3,7 +3,7 @@
  * any of them, so a match is a suspicion that only the self-test can confirm.
  */
 
-import { isOutOfGpuMemory } from "./out_of_memory.ts";
+import { namesGpuMemory } from "./out_of_memory.ts";
 
 /** An error that points to the machine. */
 export interface MachineFault {
@@ -18,6 +18,9 @@ export interface MachineFault {
 /** The advice for a broken installation, or one with the wrong PyTorch build. */
 export const REPAIR_ADVICE = "run `sleap-rtc trainer install` on the worker and restart it " +
   "without --sleap-nn";
+
+/** The advice if PyTorch does not find a GPU, for no known reason. */
+export const UNUSED_GPU_ADVICE = `check \`nvidia-smi\`, or ${REPAIR_ADVICE}`;
 
 /** The advice for a trainer that ends before it does anything. */
 export const START_ADVICE = "sleap-nn does not start; if it does in a shell, add the variables " +
@@ -89,6 +92,7 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
     "gpu",
     "the GPU or its driver has failed; check `nvidia-smi` and the system log",
   ],
+  [/PyTorch cannot use the job's GPU.*/, "gpu", UNUSED_GPU_ADVICE],
   [
     /(ModuleNotFound|Import)Error\b.*|\b\w*(Error|Exception)\b.* \(while importing [\w.]+\)/,
     "worker",
@@ -113,7 +117,7 @@ const QUOTE_LENGTH_MAX = 120;
 
 /** Returns the machine fault that an error points to, or `undefined` if it is the job's own. */
 export function machineFaultOf(error: string, exitCode: number | null): MachineFault | undefined {
-  if (isOutOfGpuMemory(error) || OWN_CUDA_ERROR.test(error)) return undefined;
+  if (namesGpuMemory(error) || OWN_CUDA_ERROR.test(error)) return undefined;
   for (const [pattern, part, advice] of FAULTS) {
     const [quote] = pattern.exec(error) ?? [];
     if (quote !== undefined) return { part, quote: errorQuote(quote), advice };

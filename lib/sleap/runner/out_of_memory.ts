@@ -12,12 +12,13 @@ const OUT_OF_MEMORY = new RegExp(
   ].map(({ source }) => source).join("|"),
 );
 
+/** cuDNN says this on a full GPU too, but also for other causes. One retry is cheap. */
+const MAYBE_OUT_OF_MEMORY =
+  /(GET|FIND) was unable to find an engine|Unable to find a valid cuDNN algorithm|CUDNN_STATUS_EXECUTION_FAILED/;
+
 const RETRY_START = "Out of GPU memory at batch size";
 const REDUCTION =
   /^(.+) ran out of GPU memory at batch size (\d+), and was repeated with batch size (\d+)\.$/;
-
-/** Ends the error of a stage whose batch cannot be made smaller. */
-export const AT_SMALLEST_BATCH = "(at batch size 1)";
 
 /** Stands for the batch size in {@linkcode BatchRetry.args}. */
 export const BATCH_SIZE_SLOT = "{batch_size}";
@@ -43,8 +44,13 @@ export interface BatchReduction {
   readonly to: number;
 }
 
-/** Returns whether an error says that the GPU had too little memory. */
+/** Returns whether a smaller batch may avoid an error. */
 export function isOutOfGpuMemory(error: string): boolean {
+  return namesGpuMemory(error) || MAYBE_OUT_OF_MEMORY.test(error);
+}
+
+/** Returns whether an error leaves no doubt that the GPU had too little memory. */
+export function namesGpuMemory(error: string): boolean {
   return OUT_OF_MEMORY.test(error);
 }
 

@@ -9,3 +9,8 @@ export type ExportFormat = typeof EXPORT_FORMATS[number];
 export function rendersVideo({ export: formats }: Readonly<Record<string, unknown>>): boolean {
   return Array.isArray(formats) && formats.includes("mp4");
 }
+
+/** Begins the warning about an export whose process did not finish. */
+export function exportLoss(format: ExportFormat): string {
+  return `The ${format} export is missing`;
+}

@@ -2,21 +2,22 @@
 
 import { frameRanges } from "../../base/frames.ts";
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
-import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import MEASURE_QUALITY from "../python/measure_quality.py" with { type: "text" };
+import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
+import { programArgs, type ProgramFile } from "./python_entry.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
 import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
+import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 
-/** The program. It is a file of the job, because it would not fit in a command line on Windows. */
-export const QUALITY_PROGRAM = { name: "measure_quality.py", text: EXACT_FRAMES + MEASURE_QUALITY };
-const RUN_FILE = `${IGNORE_CWD}
-import runpy, sys
-runpy.run_path(sys.argv.pop(1), run_name="__main__")
-`;
+/** The program that measures. */
+export const QUALITY_PROGRAM: ProgramFile = {
+  name: "measure_quality.py",
+  text: EXACT_FRAMES + MEMORY_REQUEST + MEASURE_QUALITY,
+};
 
 /** Returns whether a job's results are to be measured. */
 export function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
@@ -42,11 +43,9 @@ export function qualityStages(
   const record = `${output}/${QUALITY_NAME}`;
   const args = [inputOf(spec.package), `${output}/${PREDICTIONS_NAME}`, names, record];
   return [{
-    title: "Measuring the quality",
+    title: QUALITY_TITLE,
     command: pythonCommand(python, [
-      "-c",
-      RUN_FILE,
-      `${texts}/${QUALITY_PROGRAM.name}`,
+      ...programArgs(QUALITY_PROGRAM, texts),
       JSON.stringify(order),
       ...args,
     ]),

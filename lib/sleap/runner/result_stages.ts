@@ -6,11 +6,14 @@
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "../python/export_predictions.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
-import type { ExportFormat } from "./prediction_export.ts";
+import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
+import { type ExportFormat, exportLoss } from "./prediction_export.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
 import RESTORE_VIDEOS from "../python/restore_videos.py" with { type: "text" };
+import STREAMED_EXPORT from "../python/streamed_export.py" with { type: "text" };
+import { exportTitle, RESTORING_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** A job's post-processing options. */
@@ -38,28 +41,31 @@ export function resultStages(
     optional: { loss, warnings, scratch },
   });
   const restoring = stage(
-    "Restoring the video paths",
+    RESTORING_TITLE,
     "The predictions refer to the extracted frames instead of the videos",
     predictions.replace(/slp$/, "restored.slp"),
-    [RESTORE_VIDEOS, output],
+    [MEMORY_REQUEST + RESTORE_VIDEOS, output],
   );
-  // Each format has its own process, so that one that runs out of memory does not cost the others.
-  const exporting = (format: ExportFormat, prelude = "", ...more: string[]) =>
-    stage(
-      `Writing ${format}`,
-      `The ${format} export is missing`,
-      unfinished,
-      [prelude + EXPORT_PREDICTIONS, predictions, names, format, unfinished, warnings, ...more],
-    );
-  // Skeletons are drawn on the pictures that the prediction has read; see `follows_labels`.
+  // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.
   const isCounted = !spec.package?.endsWith(".slp") ||
     (spec.video_index !== undefined && spec.frame_filter === undefined);
-  const rendering = exporting("mp4", IGNORE_CWD + EXACT_FRAMES, isCounted ? "count" : "seek");
+  const reading = isCounted ? "count" : "seek";
+  // Each format has its own process, so that one that runs out of memory does not cost the others.
+  const exporting = (format: ExportFormat) => {
+    const prelude = IGNORE_CWD + MEMORY_REQUEST +
+      (format === "mp4" || format === "nwb" ? EXACT_FRAMES : STREAMED_EXPORT);
+    return stage(
+      exportTitle(format),
+      exportLoss(format),
+      unfinished,
+      [prelude + EXPORT_PREDICTIONS, predictions, names, format, unfinished, warnings, reading],
+    );
+  };
   return [
     // Rendering reads the extracted frames, which the restored predictions no longer name.
-    ...formats.includes("mp4") ? [rendering] : [],
+    ...formats.includes("mp4") ? [exporting("mp4")] : [],
     ...restored === false ? [] : [restoring],
-    ...formats.filter((format) => format !== "mp4").map((format) => exporting(format)),
+    ...formats.filter((format) => format !== "mp4").map(exporting),
   ];
 }
 
@@ -70,7 +76,7 @@ export function renderCheckCommand(python: string): RunnerCommand {
 }
 
 /** Returns why these options cannot be met if the trainer's Python is unknown. */
-export function resultObjection(
+export function resultRefusal(
   { restore_source_videos: restored = false, export: formats = [] }: ResultOptions,
   python: string | undefined,
 ): string | undefined {

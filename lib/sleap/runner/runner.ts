@@ -79,8 +79,12 @@ export interface RunnerJob {
    * @throws {Error} If the worker lacks a program, or a path cannot be passed to it.
    */
   stages(paths: RunnerPaths, executables: Executables): readonly Stage[];
+  /** Returns the type of device that a line of the trainer's output names, such as `cuda`. */
+  deviceIn?(line: string): string | undefined;
   /** Set if a trainer that is interrupted may leave a half-written result. */
   readonly needsCleanExit?: true;
+  /** Returns whether a file at the top of the output may be half-written after an unclean exit. */
+  mayBeUnfinished?(name: string): boolean;
   /** Returns the required output that is missing from `files`, if any. */
   lacking(files: readonly { readonly path: string }[]): string | undefined;
 }
@@ -126,6 +130,8 @@ export interface Runner {
   readonly modelFiles?: ModelFiles;
   /** A minimal training for the self-test, which writes sample labels to its `package`. */
   readonly trial?: JobSpec;
+  /** The self-test's prediction on those labels. Its model is the folder that the training writes. */
+  readonly trialPrediction?: JobSpec;
   /** Returns why `spec` is invalid, naming the first invalid field. */
   faultOf(spec: JobSpec): string | undefined;
   /**

@@ -48,6 +48,8 @@ export interface Executables {
   readonly passedVariables?: readonly string[];
   /** The UUIDs of the GPUs that the job may use; without any, it sees what the worker sees. */
   readonly gpuUuids?: readonly string[];
+  /** Whether the worker offers a GPU that it does not query, as with `--gpu-memory` alone. */
+  readonly hasUnlistedGpu?: boolean;
   /** Whether jobs must stay off all GPUs. sleap-nn would take any that it sees. */
   readonly hidesGpus?: boolean;
   /** The memory in which each process of a training may cache frames. */
@@ -56,6 +58,13 @@ export interface Executables {
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
   /** A part of this program that starts faster, and runs `job-stages`. Default: `self`. */
   readonly stageRunner?: Executables["self"];
+}
+
+/** Returns the number of GPUs that a job with these executables must use. */
+export function gpuCount(
+  { gpuUuids = [], hasUnlistedGpu = false }: Pick<Executables, "gpuUuids" | "hasUnlistedGpu">,
+): number {
+  return hasUnlistedGpu ? 1 : gpuUuids.length;
 }
 
 /** The variables a trainer sees: some of the worker's own, and some that we set. */

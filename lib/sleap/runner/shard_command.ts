@@ -1,43 +1,74 @@
 /** The commands that predict one shard of a video, and that merge all of its shards. */
 
 import { frameRanges } from "../../base/frames.ts";
-import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
-import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
-import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
+import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
+import MATCH_SCORES from "../python/match_scores.py" with { type: "text" };
 import MERGE_SHARDS from "../python/merge_shards.py" with { type: "text" };
 import PREDICT_SHARD from "../python/predict_shard.py" with { type: "text" };
+import SHARD_FRAMES from "../python/shard_frames.py" with { type: "text" };
+import { programArgs, type ProgramFile, TRACKING_PRELUDE } from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sleap_nn_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
-import { trackingOptionArgs } from "./tracking_option.ts";
+import { type TrackerSettings, trackingOptionArgs } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** The file in which a shard records the frames that it has read. */
 export const SHARD_RECORD = "shard.json";
+/** The file in which a shard saves the tracker's scores for the merge. */
+export const SHARD_SCORES = "match_scores.jsonl";
+
+const PRELUDE = TRACKING_PRELUDE + SHARD_FRAMES + MATCH_SCORES;
+
+/** The program that predicts a shard. */
+export const SHARD_PROGRAM: ProgramFile = {
+  name: "predict_shard.py",
+  text: PRELUDE + FORK_SAFETY + PREDICT_SHARD,
+};
+
+/** The program that merges. */
+export const MERGE_PROGRAM: ProgramFile = {
+  name: "merge_shards.py",
+  text: PRELUDE + MERGE_SHARDS,
+};
+
+/** The folder with a numbered folder for each shard, among the inputs of the merge. */
+const SHARDS_FOLDER = "shards";
 
 /** Returns the folder of each shard's results among the inputs of the merge. */
 export function shardFolders(count: number): string[] {
-  return Array.from({ length: count }, (_, index) => `shards/${index + 1}`);
+  return Array.from({ length: count }, (_, index) => `${SHARDS_FOLDER}/${index + 1}`);
+}
+
+/** Returns whether a job tracks by scores that depend only on the last few poses. */
+function hasPoseScores(options: TrackerSettings): boolean {
+  const { tracking, features = "keypoints", use_flow, use_kalman, appearance_weight } = options;
+  return tracking === true && !use_flow && !use_kalman && !appearance_weight &&
+    ["keypoints", "centroids", "bboxes"].includes(String(features));
 }
 
 /** Returns the stage for the shard that `spec` names, or for the merge if it names none. */
 export function shardStage(
-  spec: Tracking & { readonly shards: number; readonly isOnCpu?: boolean | undefined },
-  { inputOf, output }: RunnerPaths,
+  spec: Tracking & {
+    readonly shards: number;
+    readonly isOnCpu?: boolean | undefined;
+    /** Whether the trainer can track the frames of a spool. */
+    readonly isSpooled: boolean;
+  },
+  { inputOf, output, texts }: RunnerPaths,
   python: string,
 ): Stage {
   const { shards: count, shard: index, options = {} } = spec;
   const { tracking, no_empty_frames, ...untracked } = options;
   const models = spec.models.flatMap((model) => ["--model_paths", inputOf(model)]);
-  const command = (program: string, order: object, rest: readonly string[]) =>
+  const command = (program: ProgramFile, order: object, rest: readonly string[]) =>
     pythonCommand(python, [
-      "-c",
-      IGNORE_CWD + EXACT_FRAMES + program,
-      JSON.stringify({ ...order, record: SHARD_RECORD }),
+      ...programArgs(program, texts),
+      JSON.stringify({ ...order, record: SHARD_RECORD, scores: SHARD_SCORES }),
       inputOf(spec.package),
       `${output}/${PREDICTIONS_NAME}`,
       ...rest,
@@ -49,13 +80,14 @@ export function shardStage(
       notice: ONE_RUN_NOTICE,
       warnings: WARNINGS_NAME,
       keeps_empty_frames: no_empty_frames !== true,
+      can_spool: spec.isSpooled,
       tracking: tracking === true ? trackingOptionArgs(options) : null,
     };
-    const rest = [...shardFolders(count).map(inputOf), ...models, ...predictionOptionArgs(spec)];
+    const rest = [inputOf(SHARDS_FOLDER), ...models, ...predictionOptionArgs(spec)];
     const retry = predictionRetry(spec, output);
     return {
       title: "Merging the shards",
-      command: command(GIVE_UP_GPU + MERGE_SHARDS, order, rest),
+      command: command(MERGE_PROGRAM, order, rest),
       retry,
     };
   }
@@ -65,6 +97,7 @@ export function shardStage(
     count,
     batch_size: spec.batch_size ?? DEFAULT_BATCH_SIZE,
     frames: range === undefined ? null : [range.from, range.to],
+    tracking: spec.isSpooled && hasPoseScores(options) ? trackingOptionArgs(options) : null,
   };
   const rest = [
     ...models,
@@ -72,5 +105,5 @@ export function shardStage(
   ];
   // A retry keeps the batch size in `order`, which decides where the shards join.
   const retry = predictionRetry(spec, output, "A shard");
-  return { title: "Predicting", command: command(PREDICT_SHARD, order, rest), retry };
+  return { title: "Predicting", command: command(SHARD_PROGRAM, order, rest), retry };
 }

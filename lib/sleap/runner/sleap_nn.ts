@@ -12,14 +12,16 @@ import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
+import { deviceIn } from "./job_device.ts";
 import {
-  LATE_TRACKING_ENTRY,
   PREDICTION_ENTRY,
+  programArgs,
   RANK_ENTRY,
   SLEAP_NN_ENTRY,
+  TRACKING_PROGRAM,
 } from "./python_entry.ts";
 import { isMeasured, QUALITY_PROGRAM, qualityStages } from "./quality_stage.ts";
-import { resultObjection, resultStages } from "./result_stages.ts";
+import { resultRefusal, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import {
   type Executables,
@@ -28,7 +30,7 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
-import { shardFolders, shardStage } from "./shard_command.ts";
+import { MERGE_PROGRAM, SHARD_PROGRAM, shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
   type ModelRun,
@@ -41,8 +43,9 @@ import {
   trainingRetry,
 } from "./sleap_nn_command.ts";
 import { type Tracking, trackingSchema, type Training, trainingSchema } from "./sleap_nn_job.ts";
-import { canShard, canTrackLate, knownBugFault, versionFault } from "./sleap_nn_version.ts";
+import { canShard, canSpool, knownBugFault, versionFault } from "./sleap_nn_version.ts";
 import { FRAME_NOTE, PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
+import { PREDICTIONS_NAME } from "./training_field.ts";
 
 const PROGRAM = {
   name: "sleap-nn",
@@ -108,6 +111,13 @@ export const sleapNn = defineRunner<Training | Tracking>({
     max_epochs: 1,
     batch_size: 2,
   },
+  trialPrediction: {
+    kind: "track",
+    runner: "sleap-nn",
+    package: "animal.pkg.slp",
+    run_name: "trial",
+    models: ["trial"],
+  },
   schema: z.discriminatedUnion("kind", [trainingSchema, trackingSchema]).superRefine(
     (spec, context) => {
       const fault = predictionsOf(spec).map(({ frames }) => framesFault(frames, true)).find(
@@ -157,7 +167,7 @@ function trainingJob(spec: Training): RunnerJob {
     texts: [
       ...models.map(({ config }) => config),
       ...hasRanks ? [{ ...RANK_ENTRY, text: prelude + RANK_ENTRY.text }] : [],
-      ...predictionsOf(spec).flatMap(frameTexts),
+      ...predictionTexts(spec),
     ],
     logs: models.map(({ name }) => {
       const inFolder = `output/${name}/training_log.csv`;
@@ -168,12 +178,12 @@ function trainingJob(spec: Training): RunnerJob {
     epochsMax: () => epochsMaxOf(spec),
     batchSize: () => isAuto ? undefined : Math.max(...models.map(batchSizeOf)),
     objection: (executables) =>
-      pinObjection(spec, executables) ??
-        configObjection(models, executables.programs[PROGRAM.name]) ??
+      pinRefusal(spec, executables) ??
+        configRefusal(models, executables.programs[PROGRAM.name]) ??
         versionFault(versionOf(executables), hasRanks ? ["--gpus"] : []) ??
-        predictionObjection(spec, executables) ??
-        pipelineObjection(predictingModels, executables) ??
-        (spec.predict === true ? resultObjection(spec, pythonOf(executables)) : undefined),
+        predictionRefusal(spec, executables) ??
+        pipelineRefusal(predictingModels, executables) ??
+        (spec.predict === true ? resultRefusal(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
       const entry = hasRanks
         ? [`${paths.texts}/${RANK_ENTRY.name}`]
@@ -206,6 +216,9 @@ function trainingJob(spec: Training): RunnerJob {
       const predictions = predictionStages(spec, trained, paths, executables);
       return [...trainings, ...predictions, ...after];
     },
+    deviceIn,
+    // A stopped training keeps its models, but not a prediction that was cut short, or its exports.
+    mayBeUnfinished: (name) => name.startsWith(PREDICTIONS_NAME.replace(/slp$/, "")),
     lacking: (files) => {
       if (files.length === 0) return "file";
       return files.some(({ path }) => path.endsWith(".ckpt")) ? undefined : "model (best.ckpt)";
@@ -237,16 +250,17 @@ function trackingJob(spec: Tracking): RunnerJob {
       ...merged.map((path) => ({ path, what: "shard" })),
     ],
     texts: [
-      ...predictionsOf(spec).flatMap(frameTexts),
+      ...predictionTexts(spec),
+      ...shards === undefined ? [] : [shard === undefined ? MERGE_PROGRAM : SHARD_PROGRAM],
       ...isMeasured(spec) ? [QUALITY_PROGRAM] : [],
     ],
     logs: [],
     epochsMax: () => undefined,
     batchSize: () => spec.batch_size ?? DEFAULT_BATCH_SIZE,
     objection: (executables) =>
-      pinObjection(spec, executables) ?? predictionObjection(spec, executables) ??
-        pipelineObjection(spec.models.length, executables) ?? shardObjection(spec, executables) ??
-        resultObjection(spec, pythonOf(executables)),
+      pinRefusal(spec, executables) ?? predictionRefusal(spec, executables) ??
+        pipelineRefusal(spec.models.length, executables) ?? shardRefusal(spec, executables) ??
+        resultRefusal(spec, pythonOf(executables)),
     stages: (paths, executables) => {
       const python = pythonOf(executables);
       const after = [
@@ -254,22 +268,22 @@ function trackingJob(spec: Tracking): RunnerJob {
         ...qualityStages(spec, paths, executables.programs[PROGRAM.name]),
       ];
       if (shards !== undefined) {
-        if (python === undefined) throw new Error(shardObjection(spec, executables));
-        return [
-          shardStage({ ...spec, shards, isOnCpu: executables.hidesGpus }, paths, python),
-          ...after,
-        ];
+        if (python === undefined) throw new Error(shardRefusal(spec, executables));
+        const isSpooled = canSpool(executables.programs[PROGRAM.name]);
+        const shard = { ...spec, shards, isOnCpu: executables.hidesGpus, isSpooled };
+        return [shardStage(shard, paths, python), ...after];
       }
       const models = spec.models.map((model) => paths.inputOf(model));
       const predictions = predictionStages(spec, models, paths, executables);
       return [...predictions, ...after];
     },
+    deviceIn,
     needsCleanExit: true,
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }
 
-function pinObjection(
+function pinRefusal(
   { trainer_version: wanted }: Training | Tracking,
   executables: Omit<Executables, "self">,
 ): string | undefined {
@@ -281,7 +295,7 @@ function pinObjection(
 }
 
 /** Models predict together only as the two steps of a top-down pipeline. */
-function pipelineObjection(
+function pipelineRefusal(
   modelCount: number,
   executables: Omit<Executables, "self">,
 ): string | undefined {
@@ -290,7 +304,7 @@ function pipelineObjection(
   return knownBugFault(version, ["top_down_prediction"]);
 }
 
-function shardObjection(
+function shardRefusal(
   { shards }: Tracking,
   executables: Omit<Executables, "self">,
 ): string | undefined {
@@ -309,12 +323,18 @@ function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
   }));
 }
 
+function predictionTexts(spec: Training | Tracking): RunnerJob["texts"] {
+  const predictions = predictionsOf(spec);
+  const isTracked = predictions.at(-1)?.options?.["tracking"] === true;
+  return [...predictions.flatMap(frameTexts), ...isTracked ? [TRACKING_PROGRAM] : []];
+}
+
 function frameTexts({ frames }: PredictionSettings, index: number): RunnerJob["texts"] {
   const text = framesFileText(frames);
   return text === undefined ? [] : [{ name: numberedName(FRAMES_FILE, index), text }];
 }
 
-function predictionObjection(
+function predictionRefusal(
   spec: Training | Tracking,
   executables: Omit<Executables, "self">,
 ): string | undefined {
@@ -376,10 +396,10 @@ function predictionCommand(
   });
   const file = `${paths.texts}/${numberedName(FRAMES_FILE, job.index)}`;
   const frames = hasFile ? ["--frames", `@${file}`] : [];
-  const tracksLate = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
-    canTrackLate(versionOf(executables)) && !executables.programs[PROGRAM.name]?.isFromSource;
-  const entry = tracksLate ? LATE_TRACKING_ENTRY : PREDICTION_ENTRY;
-  return commandOf(executables, [...args, ...frames], ["-c", entry]);
+  const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
+    canSpool(executables.programs[PROGRAM.name]);
+  const entry = isSpooled ? programArgs(TRACKING_PROGRAM, paths.texts) : ["-c", PREDICTION_ENTRY];
+  return commandOf(executables, [...args, ...frames], entry);
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {
@@ -438,7 +458,7 @@ function configuredBatchSize({ config: { text }, replaced }: ModelRun): number {
 /**
  * The client has checked them too, to report lines in its own files, but a worker trusts no client.
  */
-function configObjection(
+function configRefusal(
   models: readonly ModelRun[],
   program: InstalledProgram | undefined,
 ): string | undefined {

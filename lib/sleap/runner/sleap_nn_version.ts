@@ -7,6 +7,7 @@
 
 import { LISTED_VERSIONS, NEWEST_LISTED } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
+import type { InstalledProgram } from "./runner_command.ts";
 
 export type PredictionProgram = "track" | "predict";
 
@@ -103,9 +104,11 @@ export function canShard(version: string | undefined): boolean {
   return predictionProgramOf(version) === "predict";
 }
 
-/** Returns whether a release tracks and saves with the calls that `late_tracking.py` postpones. */
-export function canTrackLate(version: string | undefined): boolean {
-  return ["0.3.3", "0.3.4", "0.3.5"].includes(version ?? "");
+/** Returns whether a trainer predicts, tracks and saves with the calls that `spool_writer.py` diverts. */
+export function canSpool(
+  { version = "", isFromSource }: Pick<InstalledProgram, "version" | "isFromSource"> = {},
+): boolean {
+  return ["0.3.3", "0.3.4", "0.3.5"].includes(version) && !isFromSource;
 }
 
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */

@@ -1,7 +1,9 @@
 /** Assigns a job's GPUs to its stages, and combines the stages into one process. */
 
+import { GPUS_VARIABLE } from "./job_device.ts";
 import {
   type Executables,
+  gpuCount,
   NO_CUDA_DEVICES,
   type RunnerCommand,
   type RunnerPaths,
@@ -26,12 +28,17 @@ export function stagesOf(
 
 /** Adds the worker's variables. GPUs are selected by UUID, because CUDA numbers them by speed. */
 export function withWorkerVariables(
-  { gpuUuids = [], hidesGpus = false, passedVariables = [] }: Executables,
+  executables: Executables,
   command: RunnerCommand,
 ): RunnerCommand {
+  const { gpuUuids = [], hidesGpus = false, passedVariables = [] } = executables;
   const { inherit, set } = command.environment;
   const visible = hidesGpus ? NO_CUDA_DEVICES : gpuUuids.join(",");
-  const gpus = visible !== "" && { CUDA_VISIBLE_DEVICES: visible };
+  const count = gpuCount(executables);
+  const gpus = {
+    ...visible !== "" && { CUDA_VISIBLE_DEVICES: visible },
+    ...count > 0 && { [GPUS_VARIABLE]: String(count) },
+  };
   return {
     ...command,
     environment: { inherit: [...inherit, ...passedVariables], set: { ...set, ...gpus } },

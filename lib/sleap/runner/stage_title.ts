@@ -1,6 +1,23 @@
 /** The titles and notices that a job's stages print among the trainer's output. */
 
 import { isRetryNotice } from "./out_of_memory.ts";
+import { EXPORT_FORMATS, type ExportFormat } from "./prediction_export.ts";
+
+/** The titles of the stages that follow once the predictions or models are saved. */
+export const RESTORING_TITLE = "Restoring the video paths";
+export const QUALITY_TITLE = "Measuring the quality";
+
+/** Returns the title of an export. */
+export function exportTitle(format: ExportFormat): string {
+  return `Writing ${format}`;
+}
+
+const RESULT_TITLES = [RESTORING_TITLE, QUALITY_TITLE, ...EXPORT_FORMATS.map(exportTitle)];
+
+/** Returns whether `line` announces a stage that works on saved results. */
+export function isResultTitle(line: string): boolean {
+  return RESULT_TITLES.includes(line);
+}
 
 /** The title of the prediction on the training labels. */
 export const PREDICTION_TITLE = "Predicting on the labels";
@@ -42,6 +59,15 @@ export function showsTrainedModel(line: string): boolean {
 export function isNotice(line: string): boolean {
   return line.endsWith(CLEANUP_FAILED) || isRetryNotice(line) ||
     [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.startsWith(start));
+}
+
+/** The line about a stage without a GPU that was killed for the first time. */
+export const RERUN_NOTICE =
+  "This step was killed, probably for lack of memory. It runs again alone.";
+
+/** Returns the line about an optional stage that a request to stop has ended or skipped. */
+export function stoppedNotice(loss: string): string {
+  return `${loss}, because the job was stopped.`;
 }
 
 /** Returns the line about a failed optional stage. `end` is its exit code or signal, if known. */

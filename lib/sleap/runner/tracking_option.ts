@@ -14,6 +14,10 @@ export interface TrackingOption {
   readonly purpose: string;
 }
 
+/** The trackers that match by position, and those that also need appearance vectors. */
+export const GEOMETRY_TRACKERS = ["sort", "bytetrack", "ocsort"] as const;
+export const APPEARANCE_TRACKERS = ["deepsort", "strongsort", "botsort", "deepocsort"] as const;
+
 /** The options, by their sleap-nn names. */
 export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   tracking: {
@@ -22,6 +26,15 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   },
   max_instances: { kind: "count", purpose: "Maximum number of animals per frame" },
   max_tracks: { kind: "count", purpose: "Maximum number of tracks" },
+  tracker: {
+    kind: ["classic", ...GEOMETRY_TRACKERS, ...APPEARANCE_TRACKERS],
+    purpose: "Tracking algorithm (default: classic)",
+  },
+  link_tracklets: { kind: "flag", purpose: "Join tracks that a gap has broken, after tracking" },
+  appearance_weight: {
+    kind: "part",
+    purpose: "Weight of appearance in the classic tracker; needs an embedding model",
+  },
   tracking_window_size: {
     kind: "count",
     purpose: "Number of earlier frames to search for a match",
@@ -87,8 +100,9 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
 };
 
 /**
- * Further options that jobs pass through for callers of `sleap-nn`, which validates their values.
- * None may name a file or a URL, because a job may only access its own inputs.
+ * Options that jobs pass through for callers of `sleap-nn`, which validates their values. None may
+ * name a file or a URL, because a job may only access its own inputs. Those that `track` offers too
+ * keep this form in a job, since released workers accept no other.
  */
 const PASSED_FLAGS = `gui ensure_rgb no-ensure_rgb ensure_grayscale no-ensure_grayscale
   centroid_only use_kalman link_tracklets mask_cleanup merge_fragments full_res_masks
@@ -109,12 +123,17 @@ const PASSED_VALUES = `max_height max_width input_scale crop_size anchor_part ru
 /** `pairs` is a repeatable KEY=VALUE option, whose values a job joins with spaces. */
 type OptionKind = TrackingOptionKind | "text" | "pairs";
 
-/** Every option that a job may carry. */
-export const OPTION_KINDS: ReadonlyMap<string, OptionKind> = new Map<string, OptionKind>([
-  ...Object.entries(TRACKING_OPTIONS).map(([name, { kind }]) => [name, kind] as const),
+const PASSED_KINDS = new Map<string, OptionKind>([
   ...PASSED_FLAGS.split(/\s+/).map((name) => [name, "flag"] as const),
   ...PASSED_VALUES.split(/\s+/).map((name) => [name, "text"] as const),
   ["mot_param", "pairs"],
+]);
+
+/** Every option that a job may carry. */
+export const OPTION_KINDS: ReadonlyMap<string, OptionKind> = new Map<string, OptionKind>([
+  ...Object.entries(TRACKING_OPTIONS).filter(([name]) => !PASSED_KINDS.has(name))
+    .map(([name, { kind }]) => [name, kind] as const),
+  ...PASSED_KINDS,
 ]);
 
 /** The upper bound of integer options, above any real animal count or window size. */
@@ -147,11 +166,13 @@ function schemaOf(kind: OptionKind): z.ZodType<string | number | true> {
 }
 
 /**
- * Converts options to arguments, in table order. `max_tracks` implies `local_queues`: up to 0.3.0,
- * sleap-nn silently ignores it otherwise, and newer versions choose the same method.
+ * Converts options to arguments, in table order. For the classic tracker, `max_tracks` implies
+ * `local_queues`: up to 0.3.0, sleap-nn silently ignores it otherwise, and newer versions choose the
+ * same method. The other trackers refuse any method.
  */
 export function trackingOptionArgs(options: TrackerSettings): string[] {
-  const wanted = options["max_tracks"] === undefined
+  const { max_tracks, tracker = "classic" } = options;
+  const wanted = max_tracks === undefined || tracker !== "classic"
     ? options
     : { ...options, candidates_method: "local_queues" };
   return [...OPTION_KINDS.keys()].flatMap((name) => {

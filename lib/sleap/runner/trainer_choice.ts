@@ -82,7 +82,7 @@ export function bindTrainer(
 }
 
 /** Returns why the version that a job is bound to, or else the default, cannot run it. */
-export function trainerObjection(
+export function trainerRefusal(
   job: RunnerJob,
   spec: JobSpec,
   executables: Installations,

@@ -4,7 +4,7 @@ import type { Metadata, Properties } from "../../protocol/worker/worker.ts";
 import type { InstalledProgram } from "./runner_command.ts";
 
 /** What a worker advertises about its sleap-nn. */
-export interface TrainerFacts {
+export interface TrainerInfo {
   /** Its default, which is the newest. */
   readonly version: string | undefined;
   /** All that it has, the default first. */
@@ -37,7 +37,7 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
 }
 
 /** Reads a worker's properties. */
-export function trainerFactsOf({ properties }: Metadata): TrainerFacts {
+export function trainerFactsOf({ properties }: Metadata): TrainerInfo {
   const { sleap_nn_versions: listed, wrapped_sleap_nn_version: wrapped } = properties;
   const stated = properties["sleap_nn_version"] ?? wrapped;
   const version = typeof stated === "string" ? stated : undefined;

@@ -10,7 +10,7 @@ import SERVER from "../python/warm_server.py" with { type: "text" };
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
 import { withWorkerVariables } from "./stage_command.ts";
-import { lossNotice } from "./stage_title.ts";
+import { lossNotice, RERUN_NOTICE, stoppedNotice } from "./stage_title.ts";
 import { trainersOf } from "./trainer_choice.ts";
 
 /** What a prediction imports, in any version. The last ones are imported only while it runs. */
@@ -84,6 +84,7 @@ function serverArgs(folder: string): string[] {
 /**
  * Makes each Python program among the stages run in a fork of the server. If the first is followed only
  * by programs whose failure is just logged, its client runs those too, which saves starting `job-stages`.
+ * A first stage without a GPU needs `job-stages`, which repeats it if it is killed.
  *
  * @param output The task's output folder, if the server cannot write to it.
  */
@@ -101,7 +102,8 @@ export function clientStages(
   const hasOnlyExtras = extras.length > 0 && extras.length === stages.length - 1;
   return stages.map((stage, index) => {
     if (!isForked(stage)) return stage;
-    const whole = index === 0 && hasOnlyExtras && { wholeJob: client(stage.command, extras) };
+    const whole = index === 0 && hasOnlyExtras && !stage.isCpuOnly &&
+      { wholeJob: client(stage.command, extras) };
     return { ...stage, ...whole, command: client(stage.command) };
   });
 }
@@ -111,7 +113,15 @@ function extraOf({ title, command, isCpuOnly, optional }: Stage): object[] {
   if (!isCpuOnly || optional === undefined || optional.warnings !== undefined) return [];
   const { loss, scratch } = optional;
   const [killed, failed] = [lossNotice(loss, "SIGKILL"), lossNotice(loss)];
-  return [{ title, args: command.args.slice(1), scratch, killed, failed }];
+  return [{
+    title,
+    args: command.args.slice(1),
+    scratch,
+    rerun: RERUN_NOTICE,
+    killed,
+    failed,
+    stopped: stoppedNotice(loss),
+  }];
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

@@ -3,19 +3,27 @@
 import type { VNode } from "preact";
 import { jobUrl } from "./api.ts";
 import { Panel, usePaging } from "./panel.tsx";
-import type { TaskResults } from "./shown_models.ts";
+import type { ShownModel, TaskResults } from "./shown_models.ts";
+
+interface FilesProps {
+  readonly id: string;
+  readonly results: TaskResults;
+  readonly models: readonly ShownModel[];
+}
 
 /** A batch has only the archive. Each of its videos lists its files on its own page. */
 export function FilesPanel(
-  { id, results }: { readonly id: string; readonly results: TaskResults },
+  { id, results, models }: FilesProps,
 ): VNode {
   const [files, more] = usePaging(
-    Object.entries(results).flatMap(([taskId, found]) =>
-      (found?.files ?? []).map((name, number) => ({
-        name,
+    Object.entries(results).flatMap(([taskId, found]) => {
+      // The models of a split job have files of the same names.
+      const model = taskId === id ? undefined : models.find((one) => one.taskId === taskId);
+      return (found?.files ?? []).map((name, number) => ({
+        name: model && !name.includes("/") ? `${model.name}: ${name}` : name,
         url: jobUrl(taskId, `/files/${number}`),
-      }))
-    ),
+      }));
+    }),
     20,
   );
   return (

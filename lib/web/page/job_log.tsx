@@ -10,16 +10,17 @@ import { Panel } from "./panel.tsx";
 /** Lines that are drawn at first. The search covers all. */
 const SHOWN_LINES = 1_000;
 
-type Log = Pick<PageLog, "lines" | "dropped" | "note" | "isComplete">;
+type Log = Omit<PageLog, "cursor" | "isRestart">;
+const EMPTY_LOG: Log = { lines: [], bars: [], dropped: 0, note: "", isComplete: false };
 
 /** The last lines, or the last that contain the search text. */
 export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive: boolean }): VNode {
-  const { lines, dropped, note, isComplete } = useLog(id, isLive);
+  const { lines, bars, dropped, note, isComplete } = useLog(id, isLive);
   const [search, setSearch] = useState("");
   const [limit, setLimit] = useState(SHOWN_LINES);
   const found = useMemo(
-    () => lines.filter((line) => line.toLowerCase().includes(search.toLowerCase())),
-    [lines, search],
+    () => [...lines, ...bars].filter((line) => line.toLowerCase().includes(search.toLowerCase())),
+    [lines, bars.join(), search],
   );
   const text = useMemo(() => found.slice(-limit).join("\n"), [found, limit]);
   const box = useRef<HTMLPreElement>(null);
@@ -36,7 +37,7 @@ export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive:
     />
   );
   const facts = [
-    `${search === "" ? "" : `${found.length} of `}${count(lines.length, "line")}` +
+    `${search === "" ? "" : `${found.length} of `}${count(lines.length + bars.length, "line")}` +
     (isComplete ? "" : " so far"),
     ...dropped > 0 ? [`For the ${dropped} earlier ones, run sleap-rtc logs ${id}`] : [],
     ...note === "" ? [] : [note],
@@ -64,7 +65,7 @@ export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive:
 }
 
 function useLog(id: string, isLive: boolean): Log {
-  const [log, setLog] = useState<Log>({ lines: [], dropped: 0, note: "", isComplete: false });
+  const [log, setLog] = useState(EMPTY_LOG);
   useEffect(() => {
     if (!isLive) return undefined;
     let after = "";

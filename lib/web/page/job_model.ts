@@ -10,10 +10,8 @@ export type PageAction = typeof PAGE_ACTIONS[number];
 /** A job or task: `GET /api/jobs/ID`. */
 export interface PageDetail {
   readonly job: PageJob;
-  /** The name of the job, or of a task's input. */
-  readonly title: string;
   /** The job that it is a task of. */
-  readonly parentId: string | null;
+  readonly parent: { readonly id: string; readonly name: string } | null;
   readonly input: string;
   readonly submittedAtMs: number | null;
   /** Why it has failed, or why it waits. */
@@ -55,6 +53,8 @@ export interface PageLog {
   /** Whether these lines replace the earlier ones. */
   readonly isRestart: boolean;
   readonly lines: readonly string[];
+  /** The last state of the progress bars after `lines`. They replace those of the last answer. */
+  readonly bars: readonly string[];
   /** How many lines before the first were dropped. */
   readonly dropped: number;
   /** Why no more lines are available for now. */

@@ -27,7 +27,7 @@ const NO_FLAGS = [] as const;
 export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: boolean }): VNode {
   const [{ detail, results, problem } = UNLOADED] = useJobs([id], isLive);
   const quality = useQuality(id, detail?.qualityVersion ?? "");
-  const name = detail?.title ?? id;
+  const name = detail?.job.name ?? id;
   useEffect(() => void (document.title = `${name} · sleap-rtc`), [name]);
   if (detail === undefined) {
     return (
@@ -61,7 +61,7 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
         )
       )}
       {!isBatch && <QualityPanel rows={quality.rows} />}
-      {detail.maySave && <FilesPanel id={id} results={results} />}
+      {detail.maySave && <FilesPanel id={id} results={results} models={models} />}
       {detail.mayReadLog ? <LogPanel id={id} isLive={isLive} /> : (
         <Panel id="log" title="Log">
           <p class="empty">Only this job's owner and the room's owner can read its log</p>
@@ -89,7 +89,7 @@ interface StateProps {
 }
 
 function StatePanel({ detail, results, problem }: StateProps): VNode {
-  const { job, parentId, input, submittedAtMs, causes, sources, actions } = detail;
+  const { job, parent, input, submittedAtMs, causes, sources, actions } = detail;
   const notes = [
     ...new Set(Object.values(results).flatMap((found) => found?.problems ?? [])),
     ...sources.some(({ taskId, download }) => results[taskId] === null && download !== "")
@@ -103,7 +103,7 @@ function StatePanel({ detail, results, problem }: StateProps): VNode {
   return (
     <Panel id="state" title="Job">
       <div class="spread">
-        <h3 class="title">{detail.title}</h3>
+        <h3 class="title">{job.name}</h3>
         <span class="dot figure" data-state={job.state}>{job.state}</span>
       </div>
       {job.isActive && job.share !== null && (
@@ -115,15 +115,16 @@ function StatePanel({ detail, results, problem }: StateProps): VNode {
       <Facts
         facts={[
           ["ID", job.jobId],
-          ["Part of", parentId && <JobLink key="parent" id={parentId}>{parentId}</JobLink>],
+          ["Part of", parent && <JobLink key="parent" id={parent.id}>{parent.name}</JobLink>],
           ["Kind", job.kind],
+          ["Model", job.model],
           ["Owner", job.owner],
           ["Worker", job.worker],
           ["Progress", job.progress],
           ["Time", job.time],
           ["Submitted", submittedAtMs !== null && <Time key="start" atMs={submittedAtMs} />],
           ["Ended", job.endedAtMs !== null && <Time key="end" atMs={job.endedAtMs} />],
-          ["Input", input],
+          ["Input", input !== job.name && input],
           ["Results", resultsFolder(results)],
         ]}
       />

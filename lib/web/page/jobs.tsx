@@ -22,8 +22,8 @@ export function JobsPanel(
 ): VNode {
   const [chosen, choose] = useState<readonly string[]>([]);
   const [filter, setFilter] = useState("");
-  const found = jobs.filter(({ id, name, kind, owner, worker, state, models }) =>
-    [id, name, kind, owner, worker, state, ...models.flatMap((model) => [model.name, model.worker])]
+  const found = jobs.filter(({ id, name, model, kind, owner, worker, state, models }) =>
+    [id, name, model, kind, owner, worker, state, models.map((one) => `${one.name} ${one.worker}`)]
       .join(" ").toLowerCase().includes(filter.trim().toLowerCase())
   );
   const hasCard = (job: PageJob) => (job.isActive && job.state !== "queued") || hasCurve(job);
@@ -72,7 +72,11 @@ function JobCard({ job, chosen, choose }: { readonly job: PageJob } & Choice): V
         </h3>
         <span class="dot muted figure" data-state={job.state}>{job.state}</span>
       </div>
-      <p class="muted clip">{job.owner}{job.worker && ` on ${job.worker}`}</p>
+      <p class="muted clip">
+        {job.owner}
+        {job.worker && ` on ${job.worker}`}
+        {job.model && `, with ${job.model}`}
+      </p>
       {isLabelled || hasCurve(job)
         ? (
           <div class="models">
@@ -124,10 +128,11 @@ function ModelChart(
 function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & Choice): VNode {
   return (
     <Table
-      heads={["Job", "Kind", "State", "Progress", "Owner", "Worker", "Duration", "Ended"]}
+      heads={["Job", "Kind", "Model", "State", "Progress", "Owner", "Worker", "Duration", "Ended"]}
       rows={jobs.map((job) => [
         <JobName key="name" job={job} {...choice} />,
         job.kind,
+        job.model,
         <span key="state" class="dot" data-state={job.state}>{job.state}</span>,
         job.progress,
         job.owner,

@@ -74,6 +74,8 @@ export interface PageJob {
   /** The ID that commands accept. */
   readonly jobId: string;
   readonly name: string;
+  /** The model that it predicts with. Empty for other people's jobs. */
+  readonly model: string;
   /** `train`, `track` or `run`; empty for other people's jobs. */
   readonly kind: string;
   readonly owner: string;
@@ -97,6 +99,7 @@ export interface PageJob {
 /** A job in the queue. */
 export interface PageRequest {
   readonly id: string;
+  readonly name: string;
   readonly owner: string;
   readonly sinceMs: number;
   /** The queue position, from 1. Null while its client is offline. */
@@ -124,6 +127,7 @@ export interface PageModel {
   /** Why the rest may be out of date; empty if it is current. */
   readonly warning: string;
   readonly workers: readonly PageWorker[];
+  readonly gpus: { readonly free: number; readonly total: number };
   readonly links: readonly PageLink[];
   /** In the order of `sleap-rtc jobs`. */
   readonly jobs: readonly PageJob[];
@@ -141,6 +145,7 @@ export const BLANK_PAGE: PageModel = {
   room: "",
   warning: "",
   workers: [],
+  gpus: { free: 0, total: 0 },
   links: [],
   jobs: [],
   isLoadingJobs: true,

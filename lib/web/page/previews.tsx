@@ -27,6 +27,10 @@ export function PreviewsPanel(
           <ModelPreviews model={model} isLive={isLive} />
         </div>
       ))}
+      <p class="muted">
+        In sleap-nn's images, green dots are labels, red dots are predictions and red lines are
+        errors. The glow is the model's confidence.
+      </p>
     </Panel>
   );
 }
@@ -99,7 +103,7 @@ function EpochImages({ images }: { readonly images: readonly PreviewImage[] }): 
         {images.filter((image) => image.epoch === epoch).map(({ url, split }) => (
           <figure key={split}>
             <img src={url} alt={`Predictions on a ${split} frame after epoch ${epoch}`} />
-            <figcaption class="muted">{split}</figcaption>
+            <figcaption class="muted">{split} frame</figcaption>
           </figure>
         ))}
       </div>

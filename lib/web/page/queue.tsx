@@ -11,13 +11,13 @@ export function QueuePanel({ queue }: { readonly queue: readonly PageRequest[] }
     <Panel id="queue" title="Queue">
       {queue.length === 0 && <p class="empty">No queued jobs</p>}
       <ol class="rows">
-        {shown.map(({ id, owner, place, sinceMs, reasons }) => (
+        {shown.map(({ id, name, owner, place, sinceMs, reasons }) => (
           <li key={id} class="request">
             <span class="place">{place ?? "-"}</span>
             <div>
               <p class="spread">
-                <b class="clip">
-                  {owner} <span class="muted">{id}</span>
+                <b>
+                  {owner} <span class="muted">{name}</span>
                 </b>
                 <span class="muted figure">
                   since <Time atMs={sinceMs} />

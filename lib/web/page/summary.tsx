@@ -5,10 +5,9 @@ import type { PageModel } from "./model.ts";
 
 /** The room in four figures. */
 export function Summary({ model }: { readonly model: PageModel }): VNode {
-  const { workers, jobs } = model;
-  const gpus = workers.flatMap((worker) => worker.gpus);
+  const { workers, jobs, gpus: { free, total } } = model;
   const figures = [
-    ["GPUs free", gpus.filter(({ state }) => state === "free").length, `of ${gpus.length}`],
+    total === 0 ? ["GPUs", "none"] : ["GPUs free", free, `of ${total}`],
     ["Running", jobs.filter(({ state }) => state === "running").length],
     ["Waiting", jobs.filter(({ state }) => state === "queued" || state === "starting").length],
     ["Workers", workers.filter(({ isAlive }) => isAlive).length],

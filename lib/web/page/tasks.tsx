@@ -37,12 +37,15 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
   );
   const states = [...new Set([state, ...tasks.map((task) => task.state)])].filter(Boolean).sort();
   const flagged = [...worst.values()].filter(({ flags }) => flags.length > 0).length;
+  const isMeasured = flagged > 0 || quality.some(({ unmeasured }) => unmeasured === "");
   const hasQuality = quality.length > 0;
   const tools = (
     <>
       {hasQuality && (
         <>
-          <p class="muted">{flagged} of {tasks.length} flagged</p>
+          <p class="muted">
+            {isMeasured ? `${flagged} of ${tasks.length} flagged` : "Not measured, so none flagged"}
+          </p>
           <select aria-label="Order" onChange={(event) => setOrder(event.currentTarget.value)}>
             {Object.keys(ORDERS).map((name) => <option key={name}>{name}</option>)}
           </select>

@@ -40,7 +40,7 @@ export function TrainedModelsPanel({ isLive }: { readonly isLive: boolean }): VN
           rows={shown.map(({ name, jobId, type, trainedAtMs, frames, error, place }) => [
             jobId === null ? name : <JobLink key={jobId} id={jobId}>{name}</JobLink>,
             type,
-            <Time key="trained" atMs={trainedAtMs} />,
+            trainedAtMs ? <Time key="trained" atMs={trainedAtMs} /> : "-",
             frames,
             error,
             place,

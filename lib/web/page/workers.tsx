@@ -32,6 +32,14 @@ export function WorkersPanel({ workers }: { readonly workers: readonly PageWorke
 }
 
 function Gpu({ gpu: { model, state, note, totalMb, usedMb } }: { readonly gpu: PageGpu }): VNode {
+  if (totalMb <= 0) {
+    return (
+      <p class={`spread ${state}`}>
+        <span class="dot">{note}</span>
+        <span class="muted figure">no GPU</span>
+      </p>
+    );
+  }
   const used = usedMb === null ? "" : `${(usedMb / 1_000).toFixed(1)} / `;
   return (
     <p class={`gpu ${state}`}>

@@ -12,7 +12,7 @@ const CORES_PER_RUN = 4;
 /** The state of a slot's standby. `blocked` means that none can start now. */
 export type StandbyState = "absent" | "blocked" | "importing" | "ready";
 
-export interface StandbyFacts {
+export interface StandbyInfo {
   readonly slots: readonly { readonly state: StandbyState; readonly isBusy: boolean }[];
   /** False while the worker takes no jobs. */
   readonly isWanted: boolean;
@@ -29,7 +29,7 @@ export interface StandbyFacts {
  * inherit it, and cannot raise it again.
  */
 export function planStandbys(
-  { slots, isWanted, runs, cores, availableBytes }: StandbyFacts,
+  { slots, isWanted, runs, cores, availableBytes }: StandbyInfo,
 ): { readonly end: readonly number[]; readonly start?: number } {
   const having = (...states: StandbyState[]) =>
     slots.flatMap(({ state }, slot) => states.includes(state) ? [slot] : []);

@@ -47,7 +47,7 @@ export interface TorchSource {
   readonly bytes: number;
 }
 
-interface BuildFacts {
+interface BuildInfo {
   readonly torch: string;
   readonly driverMin: number;
   /** The systems that have this build, and the compute capabilities that it has kernels for. */
@@ -60,11 +60,11 @@ const NEWEST_TORCH = "2.16.0";
 const TURING_TO_HOPPER = ["7.5", "8.0", "9.0"];
 const BLACKWELL = ["10.0", "12.0"];
 
-function onX64(capabilities: readonly string[]): BuildFacts["kernels"] {
+function onX64(capabilities: readonly string[]): BuildInfo["kernels"] {
   return { "linux-x86_64": capabilities, "windows-x86_64": capabilities };
 }
 
-const BUILDS: Readonly<Record<TorchBuild, BuildFacts>> = {
+const BUILDS: Readonly<Record<TorchBuild, BuildInfo>> = {
   cu132: {
     torch: NEWEST_TORCH,
     driverMin: 580,

@@ -13,7 +13,6 @@ import {
 } from "./gpu.ts";
 import { describeSharing, type GpuModes, type GpuProcesses, modeObstacle } from "./gpu_mode.ts";
 import { loadNvml, NvmlError, type NvmlLibrary } from "./nvml_library.ts";
-import { processBuffer, PROCESSES_MAX, readProcessIds } from "./nvml_process.ts";
 
 /** The `nvmlReturn_t` codes that are handled specially. */
 const NOT_FOUND = 6;
@@ -34,6 +33,15 @@ const LIBRARIES: Partial<Record<typeof Deno.build.os, readonly string[]>> = {
   linux: ["libnvidia-ml.so.1", "/usr/lib/wsl/lib/libnvidia-ml.so.1"],
   windows: ["nvml.dll", "C:\\Program Files\\NVIDIA Corporation\\NVSMI\\nvml.dll"],
 };
+
+/** Processes on one GPU. Higher: more memory per query; lower: a crowded GPU's are unknown. */
+const PROCESSES_MAX = 1_024;
+/** `nvmlProcessInfo_v2_t`: the PID (u32), padding, memory (u64) and two instance IDs (u32). */
+const RECORD_BYTES = 24;
+/** Drivers 535.43 to 535.86 append a u64, without a new function name. */
+const LONG_RECORD_BYTES = 32;
+/** Linux's `PID_MAX_LIMIT`. */
+const PID_LIMIT = 2 ** 22;
 
 /** NVML, or why this machine has none. */
 export type NvmlOpening =
@@ -284,4 +292,22 @@ class Nvml implements GpuSource {
       throw error;
     }
   }
+}
+
+/** Space for {@linkcode PROCESSES_MAX} records of either size. */
+function processBuffer(): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(PROCESSES_MAX * LONG_RECORD_BYTES);
+}
+
+/** The PIDs of `count` records. Read at the wrong size, they include padding or instance IDs. */
+function readProcessIds(records: Uint8Array, count: number): number[] {
+  const view = new DataView(records.buffer);
+  const read = (bytes: number) =>
+    Array.from(
+      { length: Math.min(count, PROCESSES_MAX) },
+      (_, position) => view.getUint32(position * bytes, true),
+    );
+  const isValid = (pids: number[]) => pids.every((pid) => pid > 0 && pid < PID_LIMIT);
+  const [usual, long] = [read(RECORD_BYTES), read(LONG_RECORD_BYTES)];
+  return !isValid(usual) && isValid(long) ? long : usual;
 }

@@ -13,6 +13,13 @@ import { readText } from "../../os/disk/text_file.ts";
 const PYPI = "https://pypi.org/simple";
 const SETTINGS_FILE = { what: "package settings file", bytesMax: 2 ** 20 };
 const PROXY_VARIABLES = ["https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
+const TRUST_VARIABLES = ["SSL_CERT_FILE", "SSL_CERT_DIR", "UV_SYSTEM_CERTS", "UV_NATIVE_TLS"];
+const LINUX_STORES = [
+  "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/ssl/ca-bundle.pem",
+  "/etc/ssl/cert.pem",
+  "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+];
 
 const indexUrl = z.string().optional();
 const uvSettingsSchema = z.object({
@@ -62,7 +69,12 @@ export async function readPackageIndex(
     await configuredUvIndex(env, folders.map((folder) => join(folder, "uv", "uv.toml")));
   const pipIndex = uvIndex ? undefined : pip("index-url");
   const proxy = PROXY_VARIABLES.some((name) => env(name)) ? undefined : pip("proxy");
-  const certificates = env("SSL_CERT_FILE") ? undefined : pip("cert");
+  const certificates = env("SSL_CERT_FILE")
+    ? undefined
+    : pip("cert") ?? (env("REQUESTS_CA_BUNDLE") || env("CURL_CA_BUNDLE") || undefined);
+  const trustedHosts = env("UV_INSECURE_HOST") ? undefined : pip("trusted-host");
+  const hasUvIndex = uvIndex || env("UV_INDEX") || env("UV_EXTRA_INDEX_URL");
+  const extraIndexes = hasUvIndex ? undefined : pip("extra-index-url");
   return {
     // uv allows a name before the URL.
     url: uvIndex?.replace(/^[\w.-]+=/, "") ?? pipIndex ?? PYPI,
@@ -72,8 +84,25 @@ export async function readPackageIndex(
       ...(pipIndex && { UV_DEFAULT_INDEX: pipIndex }),
       ...(proxy && { HTTPS_PROXY: proxy, HTTP_PROXY: proxy }),
       ...(certificates && { SSL_CERT_FILE: certificates }),
+      ...(trustedHosts && { UV_INSECURE_HOST: trustedHosts }),
+      ...(extraIndexes && {
+        UV_EXTRA_INDEX_URL: extraIndexes,
+        // As pip does. By default, an old version on an extra index would hide the wanted one.
+        UV_INDEX_STRATEGY: env("UV_INDEX_STRATEGY") || "unsafe-best-match",
+      }),
     },
   };
+}
+
+/**
+ * Returns the variable that makes uv trust the system's certificates, as pip and this program do. A
+ * bundle or a choice in `env` stays, and so do uv's own roots on a system that has none.
+ */
+export function systemCertificates(
+  env: Env,
+  hasStore = Deno.build.os !== "linux" || LINUX_STORES.some((path) => existsSync(path)),
+): Readonly<Record<string, string>> {
+  return hasStore && !TRUST_VARIABLES.some((name) => env(name)) ? { UV_SYSTEM_CERTS: "1" } : {};
 }
 
 async function configuredUvIndex(env: Env, usual: readonly string[]): Promise<string | undefined> {

@@ -19,6 +19,9 @@ const FULL_DISK = /No space left on device|quota exceeded|not enough space on th
 const MAKE_ROOM = "Free some space and run the command again, or move the data folder with " +
   "SLEAP_RTC_HOME and uv's cache with UV_CACHE_DIR.";
 const CHECK_NETWORK = "Check the network and HTTPS_PROXY, or name a mirror with UV_DEFAULT_INDEX.";
+const UNTRUSTED = /invalid peer certificate|certificate verify failed/i;
+const ADD_CERTIFICATE = "Add your site's certificate to the system's store, or name a bundle " +
+  "that has it with SSL_CERT_FILE.";
 
 export interface EnvironmentOptions {
   readonly uv: Uv;
@@ -42,7 +45,8 @@ export async function createTrainerEnvironment(
   await requireTrainerSpace(folder, source);
   const run = await uv.run(installArguments(folder, plan, source));
   if (!isDone(run)) {
-    throw new UsageError(`Cannot install sleap-nn: ${run.complaint}. ${CHECK_NETWORK}`);
+    const advice = UNTRUSTED.test(run.complaint) ? ADD_CERTIFICATE : CHECK_NETWORK;
+    throw new UsageError(`Cannot install sleap-nn: ${run.complaint}. ${advice}`);
   }
   const build = installedBuild(plan.system, await torchVersionFile(folder));
   if (build === plan.build || plan.build === "cpu") return build;
@@ -103,10 +107,13 @@ async function chooseSource(
   const mirror = plan.sources.length > 1
     ? ` For a mirror of PyTorch's ${plan.build} index, use UV_INDEX.`
     : "";
+  const advice = UNTRUSTED.test(complaints.join())
+    ? ADD_CERTIFICATE
+    : `Check the version. ${CHECK_NETWORK}${mirror}`;
   throw new UsageError(
     `Cannot find sleap-nn ${plan.version} with PyTorch's ${plan.build} build: ${
       [...new Set(complaints)].join("; ")
-    }. Check the version. ${CHECK_NETWORK}${mirror}`,
+    }. ${advice}`,
   );
 }
 

@@ -5,6 +5,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import type { Variables } from "../../os/platform/environment.ts";
 import { selfCommand } from "../../os/self_command.ts";
 import { REPAIR_ADVICE } from "../../sleap/runner/machine_fault.ts";
+import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import {
   environmentProgram,
@@ -98,9 +99,10 @@ function suits({ build }: ManagedTrainer, plan: TrainerPlan): boolean {
  */
 async function selfTestFault(
   folder: string,
-  { version, testGpu }: TrainerPlan,
-  { store, passedVariables, report, signal }: InstallOptions & { readonly store: TrainerStore },
+  { version, testGpu }: Pick<TrainerPlan, "version" | "testGpu">,
+  options: InstallOptions & { readonly store: TrainerStore },
 ): Promise<string | undefined> {
+  const { store, passedVariables, report, signal } = options;
   if (sleapNn.trial === undefined) throw new Error("The sleap-nn runner has no self-test");
   report(`Running a short training self-test with sleap-nn ${version}`);
   const path = environmentProgram(folder, "sleap-nn");
@@ -119,6 +121,12 @@ async function selfTestFault(
     ended: signal,
   });
   signal.throwIfAborted();
-  if (result.state === "works") return result.complaint;
-  return result.reason.replace(REPAIR_ADVICE, "try another version, or another --build");
+  const fault = result.state === "works" ? result.complaint : result.reason;
+  if (testGpu !== undefined && isOutOfGpuMemory(fault ?? "")) {
+    report(
+      "The GPU has too little free memory, so the test uses the CPU. A worker tests the GPU later.",
+    );
+    return await selfTestFault(folder, { version, testGpu: undefined }, options);
+  }
+  return fault?.replace(REPAIR_ADVICE, "try another version, or another --build");
 }

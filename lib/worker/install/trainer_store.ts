@@ -4,7 +4,8 @@
  * 1. One process at a time changes the folder.
  * 2. An installation is never changed in place. It is built in a new folder, and counts once its
  *    record exists. A crash therefore leaves only a folder without a record, for the next sweep.
- * 3. A worker holds a shared lock on each installation that it offers. A sweep keeps locked ones.
+ * 3. A worker holds a shared lock on each installation that it offers, and a trainer's supervisor,
+ *    which may outlive it, on the one that it runs. A sweep keeps locked ones.
  */
 
 import { randomBytes } from "node:crypto";
@@ -19,14 +20,14 @@ import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
 import { type Environment, installationFolder } from "../../settings/setting.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
+  INSTALLATION,
+  lockOf,
   type ManagedTrainer,
   managedTrainers,
   TRAINER_RECORD,
   type TrainerRecord,
   trainersFolder,
 } from "../trainer/managed_trainers.ts";
-
-const INSTALLATION = /^sleap-nn-[\d.]+-[\da-f]{6}$/;
 
 export interface StoreOptions {
   readonly env: Environment;
@@ -124,7 +125,7 @@ export async function holdManagedTrainers(
   return held.move();
 }
 
-/** Whether a running worker or pool offers the installation. */
+/** Whether a running worker or pool offers the installation, or a trainer runs from it. */
 export async function isTrainerInUse({ folder }: Pick<ManagedTrainer, "folder">): Promise<boolean> {
   // Creating the file could fail on a full disk, which is when a sweep matters most.
   if (!existsSync(lockOf(folder))) return false;
@@ -135,9 +136,4 @@ export async function isTrainerInUse({ folder }: Pick<ManagedTrainer, "folder">)
 async function removeInstallation(folder: string): Promise<void> {
   await removeTree(folder);
   await removeTree(lockOf(folder));
-}
-
-/** The lock is outside the installation, which jobs can see. */
-function lockOf(folder: string): string {
-  return `${folder}.lock`;
 }

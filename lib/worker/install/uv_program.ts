@@ -10,7 +10,7 @@ import { PLATFORM } from "../../os/platform/platform.ts";
 import { TORCH_BUILDS, type WheelSystem } from "../core/torch_build.ts";
 import { PlannedProcess } from "../trainer/planned_process.ts";
 import { TrainerOutput } from "../trainer/trainer_output.ts";
-import { readPackageIndex } from "./package_index.ts";
+import { readPackageIndex, systemCertificates } from "./package_index.ts";
 import { downloadUv, UV_WHEELS } from "./uv_download.ts";
 
 /** uv detects stalled downloads itself. This allows for 4 GB at 2 Mbit/s. */
@@ -66,6 +66,7 @@ export class Uv {
     const index = await readPackageIndex(env);
     const variables = withVariables(Object.fromEntries(given), {
       ...index.variables,
+      ...systemCertificates((name) => index.variables[name] ?? env(name)),
       NO_COLOR: "1",
     });
     const home = env("HOME") || env("USERPROFILE");

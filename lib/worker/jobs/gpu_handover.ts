@@ -13,15 +13,16 @@ const RETRY_MS = 100;
 const RETRY_MS_MAX = 5 * SECOND_MS;
 
 /** The state of a run and its machine. */
-export interface HandoverFacts {
+export interface HandoverInfo {
   /** Whether the driver shows that the run has freed its GPUs. Its word alone is not enough. */
   readonly isGpuFree: () => Promise<boolean>;
+  /** The free memory that no CPU stage has claimed. */
   readonly availableBytes: () => number;
 }
 
 /** Waits until another job could use the run's GPUs. Returns false if the run has `ended` first. */
 export async function awaitHandover(
-  { isGpuFree, availableBytes }: HandoverFacts,
+  { isGpuFree, availableBytes }: HandoverInfo,
   ended: AbortSignal,
 ): Promise<boolean> {
   for (let ms = RETRY_MS; !ended.aborted; ms = Math.min(2 * ms, RETRY_MS_MAX)) {

@@ -7,7 +7,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { bindTrainer, boundVersion } from "../../sleap/runner/trainer_choice.ts";
-import type { JobConditions, JobInquiry } from "../core/jobs/job_question.ts";
+import type { JobConditions, JobInquiry } from "../core/jobs/pending_request.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import { bytesHad, type FilePlaces } from "./available_bytes.ts";
 import type { JobGpu } from "./job_gpu.ts";
@@ -20,7 +20,7 @@ export interface JobExaminationOptions {
   /** Returns why a runner, or that version of its trainer, failed its last self-test, if it did. */
   readonly runnerFault?: (runner: string, version: string | undefined) => string | undefined;
   /** Returns why the queue reserves a free slot for another job. If absent, there is no queue. */
-  readonly queueObjection?: (client: PeerId, job: JobInquiry, slot: number) => string | undefined;
+  readonly queueRefusal?: (client: PeerId, job: JobInquiry, slot: number) => string | undefined;
 }
 
 export interface JobExaminationParts {
@@ -49,22 +49,22 @@ export class JobExamination {
 
   /** Returns the current conditions for a client's job. */
   conditionsFor(client: PeerId, job: JobInquiry): JobConditions {
-    const { gpus = [], runnerFault, queueObjection } = this.#options;
+    const { gpus = [], runnerFault, queueRefusal } = this.#options;
     const isAnyWell = gpus.some(({ objection }) => objection === undefined);
     const slots = gpus.length === 0 ? [0] : [...gpus.keys()];
     return {
       gpuFault: isAnyWell ? undefined : gpus[0]?.objection,
       gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
       trainerFault: runnerFault?.(job.spec.runner, boundVersion(job.spec)),
-      queueObjections: slots.map((slot) => queueObjection?.(client, job, slot)),
+      queueRefusals: slots.map((slot) => queueRefusal?.(client, job, slot)),
     };
   }
 
   /** Returns the refusal if the machine lacks something that the job needs. */
-  async objectionTo(client: PeerId, question: JobInquiry): Promise<Refused | undefined> {
+  async refusalOf(client: PeerId, question: JobInquiry): Promise<Refused | undefined> {
     const { preparation, tasks } = this.#parts;
     try {
-      return await preparation.objectionTo(client, question);
+      return await preparation.refusalOf(client, question);
     } catch (error) {
       tasks.warn("Cannot search for a job's files", error, question.job_id);
       return {

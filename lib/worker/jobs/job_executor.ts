@@ -35,14 +35,15 @@ import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { SupervisorPool } from "../trainer/supervisor_process.ts";
+import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
 import { awaitHandover } from "./gpu_handover.ts";
 import type { JobGpu } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type RunOrigin } from "./job_run.ts";
 import type { LeftoverWatch } from "./leftover_watch.ts";
+import { MemoryAdmission } from "./memory_admission.ts";
 import { withPaddedPaths, writeNames } from "./result_paths.ts";
 import { watchStandbys } from "./standby_watch.ts";
-import { type WarmJob, WarmSlot } from "./warm_slot.ts";
 
 /** How long a task's label reader is kept for the batch's next task. Higher: more idle memory. */
 const READER_KEPT_MS = 10 * SECOND_MS;
@@ -100,6 +101,10 @@ export class JobExecutor {
   readonly #recoveredWarm = new Map<JobId, WarmSlot>();
   readonly #supervisors = new SupervisorPool();
   readonly #onCpu = new Set<JobId>();
+  readonly #memory = new MemoryAdmission(() => ({
+    availableBytes: readMemory().availableBytes,
+    runs: this.#runs.size,
+  }));
   readonly #stopped = new AbortController();
   /** The trainer version of the last prediction, which the next one probably needs too. */
   #lastVersion: string | undefined;
@@ -238,7 +243,7 @@ export class JobExecutor {
     this.#tasks.begin("Cannot release a job's GPU", jobId, async () => {
       const isReady = await awaitHandover({
         isGpuFree: async () => !await this.#options.leftovers.gpuHolderOf(folder, pid, 0),
-        availableBytes: () => readMemory().availableBytes,
+        availableBytes: () => this.#memory.unclaimedBytes,
       }, ended);
       if (isReady && !ended.aborted) this.#dispatch({ type: "gpu_use", jobId, isNeeded: false });
     });
@@ -291,6 +296,8 @@ export class JobExecutor {
         gpuUnneeded: (pid) => {
           if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, ended.signal);
         },
+        askedForMemory: (request) =>
+          this.#memory.ask({ jobId, folder: folder.run, remark }, request),
         epoch: (epoch, reported) => this.#dispatch({ type: "epoch_ended", jobId, epoch, reported }),
         warned: (warning) => log.write("warning", warning, { job_id: jobId }),
       },
@@ -316,6 +323,7 @@ export class JobExecutor {
         ? undefined
         : await this.#options.leftovers.clear(folder);
       this.#runs.delete(jobId);
+      await this.#memory.release(jobId);
       if (verdict === undefined) return;
       const inputs = () => folder.manifest();
       const reviewed = await this.#review(jobId, {

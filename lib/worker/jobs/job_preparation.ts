@@ -107,7 +107,7 @@ export class JobPreparation {
    *
    * @throws {Error} If a check fails or times out.
    */
-  async objectionTo(
+  async refusalOf(
     client: PeerId,
     { spec, inputs }: { readonly spec: JobSpec; readonly inputs: Manifest },
   ): Promise<Refused | undefined> {

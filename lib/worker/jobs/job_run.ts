@@ -1,5 +1,6 @@
 /** Runs one job, from its specification to its verdict. */
 
+import { join } from "node:path";
 import type { Clock } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -12,22 +13,33 @@ import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import type { JobEnding } from "../../protocol/job/run.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import { LabelsUnreadable } from "../../sleap/labels/training_package/refusal.ts";
+import { CPU_FALLBACK } from "../../sleap/runner/job_device.ts";
+import {
+  GRANTS_VARIABLE,
+  type MemoryRequest,
+  memoryRequestIn,
+} from "../../sleap/runner/memory_request.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
-import { GPU_UNNEEDED } from "../../sleap/runner/runner.ts";
-import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
+import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
+import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
+import { locksOfPrograms } from "../trainer/managed_trainers.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
+import type { WarmSlot } from "../trainer/warm_slot.ts";
 import { stoppedModels } from "./model_stop.ts";
 import { rewriteResultPaths } from "./result_paths.ts";
-import type { WarmSlot } from "./warm_slot.ts";
 
 /** Limits on the notice about files omitted from the results: their count and name length. */
 const LEFT_OUT_MAX = 10;
 const LEFT_OUT_NAME_MAX = 200;
+
+/** Maximum types of device in a verdict. Shards may differ in theirs. */
+const DEVICES_MAX = 3;
 
 /** Callbacks for a run's events. */
 export interface JobRunHandlers {
@@ -38,6 +50,8 @@ export interface JobRunHandlers {
   epoch(epoch: Epoch, reported: ReportedOutput): void;
   /** The rest of the run's work needs no GPU. `pid` is its trainer's. Called at most once. */
   gpuUnneeded(pid: number): void;
+  /** A CPU stage waits for memory. It repeats the request until then. */
+  askedForMemory(request: MemoryRequest): void;
   /** A problem that does not end the run. */
   warned(warning: string): void;
 }
@@ -133,7 +147,8 @@ export class JobRun {
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
     } catch (error) {
-      return failed(null, messageOf(error));
+      const code = error instanceof LabelsUnreadable && { isUnreadable: true } as const;
+      return { ...failed(null, messageOf(error)), ...code };
     }
     // The run was ended before its trainer started.
     if (this.#process === undefined) return this.#unstartedVerdict();
@@ -184,7 +199,14 @@ export class JobRun {
       };
       const plan = {
         ...planned,
-        environment: { ...planned.environment, ...checkpoints, [LIVE_VARIABLE]: folder.live },
+        locks: locksOfPrograms(own.map(({ command }) => command.executable)),
+        environment: {
+          ...planned.environment,
+          ...checkpoints,
+          [LIVE_VARIABLE]: folder.live,
+          // The sandbox of a warm process does not show the run's own folder.
+          [GRANTS_VARIABLE]: shared?.folder ?? folder.run.requestsFolder,
+        },
         ...(takeover &&
           { takeover: { executable: takeover.executable, args: [...takeover.args] } }),
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
@@ -204,6 +226,7 @@ export class JobRun {
   #processOptions(spec: JobSpec): JobProcessOptions {
     const { executables, handlers, labels, supervisors } = this.#options;
     const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
+    const job = runnerJobOf(spec);
     return {
       folder: this.#folder.run,
       supervisors,
@@ -217,8 +240,12 @@ export class JobRun {
           if (spec.kind === "track" || isRealTrainer) labels.begin();
         },
         printed: (line, reported) => {
-          if (line.text !== GPU_UNNEEDED) return handlers.printed(line, reported);
-          this.#giveUpGpu();
+          if (line.text === GPU_UNNEEDED) return this.#giveUpGpu();
+          const request = memoryRequestIn(line.text);
+          if (request !== undefined) return handlers.askedForMemory(request);
+          const device = job.deviceIn?.(line.text);
+          if (device !== undefined) this.#noteDevice(device);
+          handlers.printed(line, reported);
         },
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, reported) => {
           const row = { epoch, train_loss: trainLoss, val_loss: valLoss };
@@ -229,6 +256,23 @@ export class JobRun {
         warned: handlers.warned,
       },
     };
+  }
+
+  /**
+   * Records the device, and ends a trainer that ignores its GPU. Only one that starts through a
+   * wrapper script gets that far, because the entry programs check the GPU first.
+   */
+  #noteDevice(device: string): void {
+    const { executables, handlers } = this.#options;
+    const { run } = this.#folder;
+    const isFallback = device === "cpu" && gpuCount(executables) > 0 && this.#needsGpu &&
+      !run.hasMark("gpu_unneeded");
+    try {
+      run.writeMark(isFallback ? "ignored_gpu" : `device_${device}`);
+    } catch (error) {
+      handlers.warned(`Cannot record the job's device: ${messageOf(error)}`);
+    }
+    if (isFallback) this.end("quit");
   }
 
   /** The line may be read before the trainer's ID is known, and again after a restart. */
@@ -256,15 +300,19 @@ export class JobRun {
     if (hasNotStarted) {
       return failed(null, "Cannot start the trainer: its supervisor process ended");
     }
+    if (request !== "cancel" && this.#folder.run.hasMark("ignored_gpu")) {
+      return failed(null, CPU_FALLBACK);
+    }
     const judged = verdictByEnd(end, request);
     if (judged.type !== "finished") return judged;
     try {
+      const job = runnerJobOf(spec);
+      if (judged.exitCode !== 0) await this.#discardUnfinished(job);
       const leftOut: string[] = [];
       const results = await describeFolder(this.#folder.output, (path, why) => {
         leftOut.push(`${JSON.stringify(path.slice(0, LEFT_OUT_NAME_MAX))} (${why})`);
       }, () => this.#requireWanted());
       this.#reportOmitted(leftOut);
-      const job = runnerJobOf(spec);
       const stopped = stoppedModels(this.#folder, job);
       const isStoppedEarly = judged.isStoppedEarly || stopped.length > 0;
       const unfinished = job.needsCleanExit && judged.exitCode !== 0
@@ -278,13 +326,25 @@ export class JobRun {
           );
           return lacks === undefined ? [] : `${lacks} for ${name}`;
         })[0];
-      return verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
+      const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
+      const device = this.#folder.run.devices().slice(0, DEVICES_MAX).join("+");
+      return verdict.type === "done" && device !== "" ? { ...verdict, device } : verdict;
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
       const reason = `The trainer finished, but its results cannot be collected: ${
         messageOf(error)
       }`;
       return failed(judged.exitCode, reason);
+    }
+  }
+
+  async #discardUnfinished({ mayBeUnfinished }: RunnerJob): Promise<void> {
+    for (const entry of await Array.fromAsync(Deno.readDir(this.#folder.output))) {
+      if (entry.isDirectory || !mayBeUnfinished?.(entry.name)) continue;
+      await Deno.remove(join(this.#folder.output, entry.name));
+      this.#options.handlers.remarked(
+        `${entry.name} is discarded, because the job was stopped before it was complete`,
+      );
     }
   }
 

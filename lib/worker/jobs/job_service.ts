@@ -26,7 +26,7 @@ import { shownPass } from "../../protocol/member/pass.ts";
 import type { CurrentJob, SlotWork } from "../../protocol/worker/worker.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
-import type { JobInquiry, PendingRequest } from "../core/jobs/job_question.ts";
+import type { JobInquiry, PendingRequest } from "../core/jobs/pending_request.ts";
 import { WorkerJobs } from "../core/jobs/worker_jobs.ts";
 import type { SlotObstacle } from "../core/slot/slot_input.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
@@ -358,7 +358,7 @@ export class JobService {
     this.#tasks.begin("Cannot search for a job's files", question.job_id, async () => {
       const bytes = question.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
       await this.#cleaner.measureIfBelow(bytes);
-      const refused = await this.#examination.objectionTo(client, question);
+      const refused = await this.#examination.refusalOf(client, question);
       const hadBytes = await this.#examination.hadBytes(question);
       // The link may have closed without a notification yet. A departed client must get no slot.
       if (link !== undefined && link.hello === undefined) this.leave(client, link);

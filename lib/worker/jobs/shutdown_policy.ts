@@ -1,7 +1,14 @@
-/** What happens to running jobs when their worker shuts down, and the messages that explain it. */
+/** What a worker waits for when it shuts down, and the messages that explain it. */
 
 import type { JobId } from "../../base/id.ts";
-import { formatDuration } from "../../base/time.ts";
+import { formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+
+/** Every handover may take this long. With `JOB_END_MS`, it fits into Slurm's 30 s before SIGKILL. */
+const HANDOVER_MS = 15 * SECOND_MS;
+/** The time that a trainer gets to end. An idle worker spends it on the handover instead. */
+const JOB_END_MS = 10 * SECOND_MS;
+/** The longest wait for last copies after the jobs have ended. Lower: large files stay behind. */
+const HANDOVER_MS_MAX = 10 * MINUTE_MS;
 
 /**
  * `ends`: a job may run for `drainMs` more (`Infinity` to let it finish) and is then ended.
@@ -10,6 +17,25 @@ import { formatDuration } from "../../base/time.ts";
 export type ShutdownPolicy =
   | { readonly job: "ends"; readonly drainMs: number }
   | { readonly job: "stays" };
+
+/**
+ * Returns for how long after the start of a shutdown the worker waits for last copies to arrive
+ * elsewhere, and for further ones.
+ *
+ * @param drainedMs For how long it has waited for its jobs.
+ * @param isBusy Whether jobs still run.
+ */
+export function handoverLimits(
+  policy: ShutdownPolicy,
+  { drainedMs, isBusy }: { readonly drainedMs: number; readonly isBusy: boolean },
+): { readonly lastMs: number; readonly spareMs: number } {
+  if (policy.job === "stays") return { lastMs: HANDOVER_MS + JOB_END_MS, spareMs: 0 };
+  const allowedMs = Math.max(policy.drainMs, HANDOVER_MS) + (isBusy ? 0 : JOB_END_MS);
+  return {
+    lastMs: Math.min(allowedMs, drainedMs + HANDOVER_MS_MAX),
+    spareMs: Math.min(allowedMs, drainedMs + HANDOVER_MS),
+  };
+}
 
 /** Returns the notice for the job's followers. */
 export function shutdownNotice(policy: ShutdownPolicy): string {

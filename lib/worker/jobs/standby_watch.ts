@@ -5,7 +5,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
 import { planStandbys } from "../core/standby_policy.ts";
-import type { WarmSlot } from "./warm_slot.ts";
+import type { WarmSlot } from "../trainer/warm_slot.ts";
 
 /** Higher: memory is given back later, and the next standby starts later; lower: more idle CPU. */
 const POLL_MS = SECOND_MS;

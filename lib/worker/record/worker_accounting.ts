@@ -115,7 +115,7 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
   }
 
   /** Returns the reason to refuse a job if someone other than its owner holds the worker. */
-  objectionTo(client: PeerId, spec: JobSpec): string | undefined {
+  refusalOf(client: PeerId, spec: JobSpec): string | undefined {
     if (this.#hold === undefined) return undefined;
     const { person, untilMs } = this.#hold;
     const pass = this.#links.values().find(({ hello }) => hello?.peer_id === client)?.hello?.pass;

@@ -181,7 +181,8 @@ export class JobProcess {
     try {
       for (let poll = 0;; poll++) {
         // Read the end before the output: no output is written after the end, so none is missed.
-        const end = isGone ? await settled(folder) : undefined;
+        // Leaving also ends the wait for a supervisor, which then still holds its lock.
+        const end = isGone && !isLeft ? await settled(folder) : undefined;
         // The supervisor starts another process if the first runs out of GPU memory.
         if (this.#trainer === undefined || isGone || poll % POLLS_PER_TRAINER_READ === 0) {
           await this.#findTrainer();

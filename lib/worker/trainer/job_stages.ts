@@ -1,7 +1,7 @@
 /**
  * Runs a job's stages in order, in this process's group, from the plan that the worker wrote. After
  * a failure only cleanup stages run. A stage that runs out of GPU memory may first be repeated with
- * half the batch size.
+ * half the batch size. A stage without a GPU that is killed runs once more, alone.
  */
 
 import { existsSync, writeFileSync } from "node:fs";
@@ -12,15 +12,18 @@ import { removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { signalTree } from "../../os/platform/process_group.ts";
+import { AT_SMALLEST_BATCH } from "../../protocol/compat/sentences.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
-import {
-  AT_SMALLEST_BATCH,
-  BATCH_SIZE_SLOT,
-  retryNotice,
-} from "../../sleap/runner/out_of_memory.ts";
+import { ALONE_VARIABLE } from "../../sleap/runner/memory_request.ts";
+import { BATCH_SIZE_SLOT, retryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
-import { CLEANUP_FAILED, lossNotice } from "../../sleap/runner/stage_title.ts";
+import {
+  CLEANUP_FAILED,
+  lossNotice,
+  RERUN_NOTICE,
+  stoppedNotice,
+} from "../../sleap/runner/stage_title.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 
@@ -98,16 +101,26 @@ export async function runStages(
       stages.slice(1).every(({ optional }) => optional && optional.warnings === undefined);
     for (const [index, stage] of stages.entries()) {
       const { title, is_cleanup: isCleanup, optional, stop_files: stopFiles } = stage;
-      if (isOver && !isCleanup) continue;
+      if (isOver && !isCleanup) {
+        if (optional?.warnings !== undefined && exitCode === 0) {
+          await warn(optional, (isAskedToStop() ? stoppedNotice : lossNotice)(optional.loss), out);
+        }
+        continue;
+      }
       // After a failure, the worker may have to test the GPU.
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
       if (index > 0 || !isOneStep) out(title);
-      const { code, signal } = await runStage(stage, output, {
+      const options = {
         stopLimitMs,
         isRetry: isRetry && index === 0,
         isEnding: () => isEnding || isAskedToStop(),
-      });
+      };
+      let { code, signal } = await runStage(stage, output, options);
+      if (signal === "SIGKILL" && stage.is_cpu_only && !options.isEnding()) {
+        out(RERUN_NOTICE);
+        ({ code, signal } = await runStage(stage, output, { ...options, isAlone: true }));
+      }
       if (stopFiles !== undefined) writeFileSync(stopFiles.ended, "");
       if (optional !== undefined && code !== 0) await removeTree(optional.scratch);
       if (isCleanup) {
@@ -118,7 +131,9 @@ export async function runStages(
       // A signal to the whole job, as at a time limit, still ends it, so that it can run again.
       const isInterrupted = ["SIGINT", "SIGTERM"].includes(signal ?? "") && !isAskedToStop();
       if (optional !== undefined && exitCode !== 0 && !isInterrupted) {
-        await warn(optional, signal ?? code, out);
+        const { loss } = optional;
+        const line = isAskedToStop() ? stoppedNotice(loss) : lossNotice(loss, signal ?? code);
+        await warn(optional, line, out);
         exitCode = 0;
       }
       const isAnySkippable = stages.slice(index + 1).some((stage) => !stage.is_cleanup);
@@ -137,7 +152,10 @@ export async function runStages(
 async function runStage(
   { executable, args, retry, stop_files: stopFiles }: PlannedStage,
   output: StageOutput,
-  { stopLimitMs, isRetry, isEnding }: Required<StageOptions> & { isEnding(): boolean },
+  { stopLimitMs, isRetry, isEnding, isAlone }: Required<StageOptions> & {
+    isEnding(): boolean;
+    readonly isAlone?: true;
+  },
 ): Promise<Pick<Deno.CommandStatus, "code" | "signal">> {
   const prepareRetry = retry && retryPreparer(retry);
   let size = retry?.size ?? 1;
@@ -155,7 +173,10 @@ async function runStage(
     const streams = retry === undefined ? "inherit" : "piped";
     const child = new Deno.Command(executable, {
       args: [...args, ...smaller],
-      env: stopFiles === undefined ? {} : { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
+      env: {
+        ...stopFiles && { [STOP_REQUEST_VARIABLE]: stopFiles.stop },
+        ...isAlone && { [ALONE_VARIABLE]: "1" },
+      },
       stdin: "null",
       stdout: streams,
       stderr: streams,
@@ -177,13 +198,12 @@ async function runStage(
   }
 }
 
-/** Reports a failed optional stage in the job's log and its warnings file. */
+/** Reports the loss of an optional stage in the job's log and its warnings file. */
 async function warn(
-  { loss, warnings }: OptionalStage,
-  end: Deno.Signal | number,
+  { warnings }: OptionalStage,
+  line: string,
   out: (line: string) => void,
 ): Promise<void> {
-  const line = lossNotice(loss, end);
   out(line);
   if (warnings === undefined) return;
   // A full disk must not cost the results either.

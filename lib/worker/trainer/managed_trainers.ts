@@ -3,7 +3,7 @@
  * its own, and is complete once it has a record, which is written after its self-test has passed.
  */
 
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { namesIn, pathKind } from "../../os/folder_content.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -13,6 +13,9 @@ import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
 
 /** The file that marks an installation as complete. */
 export const TRAINER_RECORD = "sleap-rtc-trainer.json";
+
+/** The name of an installation's folder. */
+export const INSTALLATION = /^sleap-nn-[\d.]+-[\da-f]{6}$/;
 
 const recordSchema = z.object({
   version: z.string(),
@@ -42,6 +45,17 @@ export function trainersFolder(dataFolder: string): string {
 /** Returns the path of a program in the Python environment at `folder`. */
 export function environmentProgram(folder: string, name: string): string {
   return join(folder, PLATFORM.pythonPrograms, `${name}${PLATFORM.executableSuffix}`);
+}
+
+/** Returns the file whose shared lock keeps an installation. It is outside, where jobs cannot see it. */
+export function lockOf(folder: string): string {
+  return `${folder}.lock`;
+}
+
+/** Returns the locks of the installations that these programs are in. */
+export function locksOfPrograms(programs: readonly string[]): string[] {
+  const folders = new Set(programs.map((program) => dirname(dirname(program))));
+  return [...folders].filter((folder) => INSTALLATION.test(basename(folder))).map(lockOf);
 }
 
 /** Returns the latest complete installation of each version, newest version first. */

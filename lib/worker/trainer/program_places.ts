@@ -17,7 +17,6 @@ import {
 import { decodeJson } from "../../protocol/name/decode.ts";
 import INSTALLATION_FOLDERS from "../../sleap/python/installation_folders.py" with { type: "text" };
 import type { ProcessVariables } from "../core/sandbox_view.ts";
-import { pathsInScript } from "./site_script.ts";
 
 /** Timeout for Python to list its folders. The first start is slow on a busy shared disk. */
 const PYTHON_MS = 60 * SECOND_MS;
@@ -32,6 +31,12 @@ const AFFECTS_PLACES = /^(PYTHON.*|HOME|PATH|LD_LIBRARY_PATH|VIRTUAL_ENV|CONDA_P
 
 /** Caches each Python's answer, which takes half a second. */
 const pathCache = new Map<string, { readonly places: string[]; readonly stamp: string }>();
+
+/** How much of a script is scanned. Paths beyond this are missed. */
+const SCRIPT_BYTES_MAX = 65_536;
+const SHELL = /^(ba|da|k|z)?sh$/;
+/** An absolute or home-relative path. Paths with spaces or other variables are not supported. */
+const PATH_WORD = /(?<![^\s"'=:(])(~|\$HOME|\$\{HOME\})?(\/[^\s"'`;:|&<>(){}$*?,\\]+)/g;
 
 /**
  * Returns the folders and files that the program at `path` needs, without resolving symlinks.
@@ -151,4 +156,24 @@ async function askPython(python: string, environment: ProcessVariables): Promise
   } finally {
     clearTimeout(timer);
   }
+}
+
+/**
+ * Returns the existing paths that the script at `path` mentions; none if it is not a shell script.
+ *
+ * @param home The value of `~`. Without it, such paths are skipped.
+ */
+async function pathsInScript(path: string, home: string | undefined): Promise<string[]> {
+  const [interpreter = "", first = ""] = await readShebang(path);
+  const shell = basename(interpreter) === "env" ? first : basename(interpreter);
+  if (!SHELL.test(shell)) return [];
+  using file = await Deno.open(path);
+  const bytes = new Uint8Array(SCRIPT_BYTES_MAX);
+  const length = await file.read(bytes) ?? 0;
+  const script = new TextDecoder().decode(bytes.subarray(0, length));
+  const paths = [...script.matchAll(PATH_WORD)].flatMap(([, tilde, rest = ""]) => {
+    if (tilde === undefined) return [resolve(rest)];
+    return home === undefined ? [] : [resolve(`${home}${rest}`)];
+  });
+  return [...new Set(paths)].filter((path) => existsSync(path));
 }

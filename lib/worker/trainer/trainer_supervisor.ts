@@ -15,6 +15,7 @@ import { systemClock } from "../../os/clock.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { writeTextSync } from "../../os/line_writer.ts";
 import { pause } from "../../os/pause.ts";
+import { lockFile } from "../../os/platform/file_lock.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { bindDescendants, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess } from "../../os/process_identity.ts";
@@ -102,6 +103,10 @@ export async function superviseTrainer(
   await folder.writeProcess("supervisor", await identifyProcess(Deno.pid));
   const plan = await folder.plan();
   if (plan === undefined) throw new Error(`No run plan found in ${folder.path}`);
+  using installations = new DisposableStack();
+  for (const path of plan.locks ?? []) {
+    installations.use(await lockFile(path, { isShared: true, isOptional: true }));
+  }
   let end = await run(plan, folder, { asked, stopLimitMs });
   if (plan.takeover !== undefined && ranOutOfMemory(end) && !await folder.stopRequest()) {
     end = await run({ ...plan, ...plan.takeover }, folder, { asked, stopLimitMs });

@@ -1,34 +1,41 @@
 /**
- * The trainer's self-test: one training step on synthetic images. An installed trainer may still
- * not work, because its PyTorch can lack a library or the kernels for this GPU.
+ * The trainer's self-test: one training step on synthetic images, and a prediction on them. An
+ * installed trainer may still not work, because its PyTorch can lack a library or the kernels for
+ * this GPU.
  */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import { SILENT_LOG } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
-import type { RunPlan } from "../../files/jobs/run_folder.ts";
+import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
+import { systemClock } from "../../os/clock.ts";
 import { explainStartError } from "../../os/executable.ts";
+import { renamePath } from "../../os/platform/renaming.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
+import { deviceIn } from "../../sleap/runner/job_device.ts";
 import {
   errorQuote,
   type MachineFault,
   machineFaultOf,
-  REPAIR_ADVICE,
   START_ADVICE,
+  UNUSED_GPU_ADVICE,
 } from "../../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import type { Runner } from "../../sleap/runner/runner.ts";
-import type { Executables } from "../../sleap/runner/runner_command.ts";
+import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf } from "../../sleap/runner/stage_command.ts";
+import { trainersOf } from "../../sleap/runner/trainer_choice.ts";
 import { cachesCommand } from "../../sleap/runner/warm_command.ts";
 import { runPlanOf } from "./job_process.ts";
 import { PlannedProcess } from "./planned_process.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { TrainerOutput } from "./trainer_output.ts";
+import { WarmSlot } from "./warm_slot.ts";
 
 /**
  * Timeout for the test. On a busy shared disk, the first import of PyTorch takes minutes. Higher: a
@@ -36,13 +43,13 @@ import { TrainerOutput } from "./trainer_output.ts";
  */
 const TRIAL_MS = 15 * MINUTE_MS;
 
-/** The line in which sleap-nn 0.0.5 and later names its device. */
+/** The line in which a training of sleap-nn 0.0.5 and later names its device. */
 const NAMES_DEVICE = /Training on (\S{1,40}) accelerator/;
 
 /** What sleap-nn prints once its imports have succeeded. */
 const START_UP = /Input config:|Started training at|Training on /;
 
-const TIMED_OUT = "the self-test timed out";
+const TRIAL_JOB = "trial";
 const SANDBOX_ADVICE = "it fails only inside the sandbox, so the driver and sleap-nn work; add " +
   "the folders that it needs to the setting worker.sandbox_paths, or use `--sandbox off`";
 
@@ -62,6 +69,8 @@ export interface TrialOptions {
   readonly runner: Runner;
   /** The job to train: the runner's `trial`. */
   readonly spec: JobSpec;
+  /** The runner's `trialPrediction`, if jobs predict in forks, which the training does not test. */
+  readonly prediction?: JobSpec | undefined;
   /** A scratch folder, recreated for the test and removed afterwards. */
   readonly folder: string;
   readonly executables: Executables;
@@ -81,11 +90,12 @@ export interface TrialOptions {
 interface Failed extends Pick<MachineFault, "quote"> {
   readonly state: "fails";
   readonly advice?: string;
+  readonly isLate?: true;
 }
 type Attempt = Extract<TrialResult, { state: "works" }> | Failed;
 
 /**
- * Trains once. If that fails in the sandbox, it trains again without one. This is safe because it
+ * Tests once. If that fails in the sandbox, it tests again without one. This is safe because it
  * runs no user's files, and it separates sandbox faults from driver or installation faults.
  *
  * @throws {Error} If the folder cannot be written.
@@ -95,7 +105,7 @@ export async function tryTrainer(options: TrialOptions): Promise<TrialResult> {
   const inside = await attempt(options);
   const error = inside.state === "fails" ? inside.quote : inside.complaint;
   const mayBeSandbox = options.sandbox !== undefined && error !== undefined &&
-    error !== TIMED_OUT && !isOutOfGpuMemory(error) && !options.ended.aborted;
+    !("isLate" in inside) && !isOutOfGpuMemory(error) && !options.ended.aborted;
   if (!mayBeSandbox) return resultOf(inside);
   const outside = await attempt({ ...options, sandbox: undefined });
   const isBetter = outside.state === "works" &&
@@ -127,60 +137,126 @@ function resultOf(attempt: Attempt): TrialResult {
 }
 
 async function attempt(options: TrialOptions): Promise<Attempt> {
-  const { folder } = options;
+  const { folder, executables, sandbox, prediction } = options;
   await removeFolder(folder);
+  await Deno.mkdir(join(folder, "output"), { recursive: true, mode: 0o700 });
+  const jobs = join(folder, "jobs");
+  const warm = new WarmSlot(join(folder, "warm"), {
+    executables,
+    sandbox,
+    jobs,
+    clock: systemClock,
+    log: SILENT_LOG,
+  });
   try {
-    return await tryIn(folder, options);
+    const mayPredict = prediction !== undefined &&
+      trainersOf(executables)[0]?.python !== undefined &&
+      options.runner.jobOf(prediction).objection(executables) === undefined;
+    if (mayPredict) {
+      await Deno.mkdir(jobs);
+      // Its imports take as long as the training, so they run beside it.
+      await warm.startStandby(executables);
+    }
+    const trained = await train(options);
+    const isTrained = trained.state === "works" && trained.complaint === undefined &&
+      await hasModel(options);
+    if (!mayPredict || !isTrained) return trained;
+    const predicted = await predict(prediction, warm, join(jobs, TRIAL_JOB), options);
+    return predicted.state === "works" ? { ...predicted, device: trained.device } : predicted;
   } finally {
+    await warm.release(TRIAL_JOB, false);
+    await warm.stop();
     await removeFolder(folder);
   }
 }
 
-async function tryIn(folder: string, options: TrialOptions): Promise<Attempt> {
-  const output = join(folder, "output");
-  await Deno.mkdir(output, { recursive: true, mode: 0o700 });
-  const { runner, spec } = options;
+async function hasModel({ runner, spec, folder }: TrialOptions): Promise<boolean> {
+  const { files } = await describeFolder(join(folder, "output"));
+  return runner.jobOf(spec).lacking(files) === undefined;
+}
+
+async function train(options: TrialOptions): Promise<Attempt> {
+  const { runner, spec, folder, executables } = options;
   const job = runner.jobOf(spec);
   const labels = join(folder, spec.package);
   await writeSamplePackage(labels, { frames: 4, seed: 1, width: 64, height: 64 });
   for (const { name, text } of job.texts) await Deno.writeTextFile(join(folder, name), text);
-  const paths = {
-    inputOf: (path: string) => join(folder, path),
-    output,
+  const stages = stagesOf(job, pathsIn(folder, folder), executables);
+  const plan = runPlanOf(stagesCommand(stages, "", executables), folder, 0);
+  // A failure after training, such as in the evaluation on four images, is tolerated.
+  return await tryPlan(plan, { inputs: [], outputs: [folder] }, () => hasModel(options), options);
+}
+
+/** Predicts with the trained model as a job does: in a fork of the standby, if it can have one. */
+async function predict(
+  spec: JobSpec,
+  warm: WarmSlot,
+  path: string,
+  options: TrialOptions,
+): Promise<Attempt> {
+  const { runner, folder, executables } = options;
+  const inputs = join(path, "inputs");
+  const paths = pathsIn(path, inputs);
+  await Deno.mkdir(paths.output, { recursive: true });
+  await renamePath(join(folder, "output"), inputs);
+  await renamePath(join(folder, spec.package), paths.inputOf(spec.package));
+  const own = stagesOf(runner.jobOf(spec), paths, executables).slice(0, 1);
+  const visibleFiles = { inputs: [inputs], outputs: [paths.output] };
+  warm.claim(TRIAL_JOB, { id: TRIAL_JOB, hasSiblings: false });
+  const task = { jobId: TRIAL_JOB, path, output: paths.output, visibleFiles };
+  // A standby that cannot start is no fault of the machine. Jobs then start their own Python too.
+  const shared = await warm.attach(own, task, () => {});
+  const plan = runPlanOf(stagesCommand(shared?.stages ?? own, "", executables), path, 0);
+  const outputs = [paths.output, ...shared ? [shared.folder] : []];
+  const tried = await tryPlan(plan, { inputs: [inputs], outputs }, () => false, options, true);
+  return tried.state === "fails" ? { ...tried, quote: `${tried.quote} (in a prediction)` } : tried;
+}
+
+function pathsIn(folder: string, inputs: string): RunnerPaths {
+  return {
+    inputOf: (path) => join(inputs, path),
+    output: join(folder, "output"),
     texts: folder,
     names: join(folder, "names.json"),
   };
-  const stages = stagesOf(job, paths, options.executables);
-  const plan = runPlanOf(stagesCommand(stages, "", options.executables), folder, 0);
-  const files = { programs: [], inputs: [], outputs: [folder] };
+}
+
+/**
+ * Runs one step of the test, and judges it.
+ *
+ * @param isTolerated Whether the step has passed although its exit code is not 0.
+ * @param isKnownToStart Whether an earlier step has shown that the trainer starts.
+ */
+async function tryPlan(
+  plan: RunPlan,
+  files: Pick<JobFiles, "inputs" | "outputs">,
+  isTolerated: () => boolean | Promise<boolean>,
+  options: TrialOptions,
+  isKnownToStart = false,
+): Promise<Attempt> {
   let confined: RunPlan | undefined;
   try {
-    confined = await options.sandbox?.confine(plan, files);
+    confined = await options.sandbox?.confine(plan, { programs: [], ...files });
   } catch (error) {
     return fails(errorMessage(error));
   }
   const run = await runOnce(confined ?? plan, options);
-  if (run.isLate) return fails(TIMED_OUT);
+  if (run.isLate) return { ...fails("the self-test timed out"), isLate: true };
   const { complaint, device, exitCode } = run;
   if (exitCode === undefined) return fails(complaint);
-  // A failure after training, such as in the evaluation on four images, is tolerated.
-  const isWell = exitCode === 0 ||
-    job.lacking((await describeFolder(output)).files) === undefined;
+  const isWell = exitCode === 0 || await isTolerated();
   if (!isWell) {
     if (complaint === "") return fails("it exited without an error message");
     const fault = machineFaultOf(complaint, exitCode);
     if (fault !== undefined) return fails(fault.quote, fault.advice);
-    if (!run.hasStarted && !isOutOfGpuMemory(complaint)) {
+    if (!run.hasStarted && !isKnownToStart && !isOutOfGpuMemory(complaint)) {
       return fails(errorQuote(complaint), START_ADVICE);
     }
   }
   if (!options.hasGpu || device !== "cpu") {
     return { state: "works", device, ...(isWell ? {} : { complaint }) };
   }
-  return fails(
-    "PyTorch cannot find the GPU and would train on the CPU",
-    `check \`nvidia-smi\`, or ${REPAIR_ADVICE}`,
-  );
+  return fails("PyTorch cannot find the GPU and would train on the CPU", UNUSED_GPU_ADVICE);
 }
 
 interface Run {
@@ -210,7 +286,7 @@ async function runOnce(
   }
   const outputs = [process.stdout, process.stderr].map((stream) =>
     new TrainerOutput(stream, ({ text }) => {
-      device ??= NAMES_DEVICE.exec(text)?.[1];
+      device ??= NAMES_DEVICE.exec(text)?.[1] ?? deviceIn(text);
       hasStarted ||= START_UP.test(text);
       if (stream === process.stderr) complaint.push(text);
     })

@@ -1,11 +1,19 @@
 /** Tests that a batch's quality table grows with the batch, and never replaces a user's work. */
 
-import { deepEqual, equal } from "node:assert/strict";
-import { basename, join } from "node:path";
-import { appendQualityTable, saveQualityTable } from "../../../lib/api/follow/batch_quality.ts";
+import { deepEqual, equal, fail, match } from "node:assert/strict";
+import { basename, dirname, join } from "node:path";
+import {
+  appendQualityTable,
+  saveBatchQuality,
+  saveQualityTable,
+} from "../../../lib/api/follow/batch_quality.ts";
+import { studyOf } from "../../../lib/api/requests/study.ts";
+import { VideoPlace } from "../../../lib/api/requests/video_place.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
-import { measured, PICTURE } from "../../sleap/quality/sample_measures.ts";
+import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { framesFrom, measured, PICTURE } from "../../sleap/quality/sample_measures.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const [A, B] = [measured("a.mp4"), measured('b "2",.mp4')];
@@ -42,11 +50,74 @@ Deno.test("a watch appends its predicted videos to a table that still has our co
       return basename(await appendQualityTable(path, "job-1", inputs));
     };
     deepEqual([await append(A), await append(DARK)], ["quality.csv", "quality.csv"]);
+    await append(A);
     const text = await Deno.readTextFile(path);
     deepEqual(text.match(/^[^,\r\n]+/gm), ["video", '"a.mp4"', '"dark.mp4"']);
     await Deno.writeTextFile(path, `notes,${text}`);
     equal(await append(A), "quality.job-1.csv");
   }));
+
+const NEST = measured("nest.mp4", { animal_counts: [{ animals: 1, ...framesFrom(0, 299) }] });
+const RELEASED = [
+  "video,frames_expected,frames_read,animals_per_frame,missing_points,score_mean,score_p5,jumps," +
+  "tracks,track_breaks,flags,worst_first,worst_last,unmeasured",
+  '"nest.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"fewer than 2 animals in 300 frames (frames 0-299)",0,299,',
+  "",
+].join("\r\n");
+
+Deno.test("a released table gets the new column when resumed, and keeps its own in a watch", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "quality.csv");
+    await Deno.writeTextFile(path, RELEASED);
+    equal(await appendQualityTable(path, "job-1", [A]), path);
+    equal(
+      await Deno.readTextFile(path),
+      `${RELEASED}"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,\r\n`,
+    );
+    equal(await save(folder, NEST, A, B), "quality.csv");
+    match(await Deno.readTextFile(path), /,flag_names\r\n"nest.*,0,299,,"lost_animal"\r\n/);
+  }));
+
+Deno.test("an unedited table is replaced when a rule is turned off or on", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "quality.csv");
+    await Deno.writeTextFile(path, RELEASED);
+    for (const ignored of [["lost_animal"], [], ["lost_animal", "unlike_batch"], []] as const) {
+      equal(await saveQualityTable(path, "job-1", [NEST, A, DARK], ignored), path);
+      equal((await Deno.readTextFile(path)).includes("lost_animal"), ignored.length === 0);
+    }
+  }));
+
+type Layout = readonly [name: string, given: object, results: string[], tables: string[]];
+const NESTED = ["study/m1/predictions", "study/m2/predictions"];
+const LAYOUTS: readonly Layout[] = [
+  ["a nested study", {}, NESTED, ["study/m1/predictions", "study"]],
+  ["a flat study", {}, ["study/predictions"], ["study/predictions"]],
+  ["two plain folders", { recursive: false }, NESTED, ["study/m1/predictions"]],
+  ["an output folder", { output: "out" }, ["out/m1", "out/m2"], ["out"]],
+  ["one subfolder of an output folder", { output: "out" }, ["out/m1"], ["out/m1", "out"]],
+  ["a download to another folder", {}, ["other/m1", "other/m2"], ["other"]],
+];
+for (const [name, given, results, tables] of LAYOUTS) {
+  Deno.test(`the places of the table for ${name}`, () =>
+    withFolder(async (folder) => {
+      const places = results.map((below) => new VideoPlace(join(folder, below, "top")));
+      for (const place of places) {
+        await Deno.mkdir(dirname(place.stem), { recursive: true });
+        const record = JSON.stringify({ format: 1, ...A.record });
+        await Deno.writeTextFile(place.pathOf(QUALITY_NAME), record);
+      }
+      const output = "output" in given ? join(folder, "out") : undefined;
+      const study = studyOf({ files: [join(folder, "study")], recursive: true, ...given, output });
+      const videos = results.map((name) => ({ name, state: "succeeded" as const }));
+      const options = { study, log: { write: () => fail("a table was not written") } };
+      const id = jobIdSchema.parse("job-12345678");
+      const { file, studyFile } = await saveBatchQuality(id, videos, places, options);
+      const files = [file, studyFile].flatMap((one) => one ?? []);
+      deepEqual(files, tables.map((below) => join(folder, below, "quality.csv")));
+      equal(new Set(files.map((one) => Deno.readTextFileSync(one))).size, 1);
+    }));
+}
 
 const KEPT: Readonly<Record<string, (text: string) => string>> = {
   "an edited table": (text) => text.replace(",,,,", ',"checked",,,'),

@@ -32,6 +32,7 @@ test("a second command finds what the first has placed", async (place, folder) =
   const results = await write(first.files);
   assert.equal(await first.find(results), undefined);
   const home = await first.complete(results);
+  await first.finish();
   assert.deepEqual(await new VideoFolder(place, INFO.id).find(results), home);
   assert.deepEqual((await namesIn(folder)).toSorted(), ["a.predictions.csv", "a.predictions.slp"]);
 });

@@ -66,15 +66,18 @@ Deno.test("a list names the same videos however it was saved", () =>
         name,
       );
     }
-    await Deno.writeTextFile(join(folder, "deno.json"), "");
+    await using cleanup = new AsyncDisposableStack();
+    for (const place of [folder, "."]) await Deno.writeTextFile(join(place, "twin.mp4"), "");
+    cleanup.defer(() => Deno.remove("twin.mp4"));
     for (
       const [name, text, message] of [
         ["long.txt", "a.mp4\n".repeat(690_000), /690000 lines/],
         ["wide.txt", "a".repeat(1e6), /too long/],
         ["two.csv", "a.mp4,b.mp4", /2 columns/],
         ["first.csv", "gone.mp4\n#3.mp4", /gone\.mp4/],
+        ["titled.csv", "Study 1\nvideo,day\ngone.mp4,1", /"video" .* one header row/],
         ["open.csv", '"a.mp4', /not a valid table/],
-        ["namesake.txt", "deno.json", /could be .* or /],
+        ["namesake.txt", "twin.mp4", /could be .* or /],
       ] as const
     ) {
       await Deno.writeTextFile(join(folder, name), text);

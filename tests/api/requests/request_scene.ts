@@ -47,9 +47,10 @@ export function isUsageError(exitCode: number, message: RegExp): (error: unknown
   };
 }
 
-/** Writes a package of three labelled frames, and returns its path. */
-export async function samplePackage(folder: string): Promise<string> {
+/** Writes a package of three labelled frames, and returns its path. Each seed gives other frames. */
+export async function samplePackage(folder: string, seed = 1): Promise<string> {
   const file = join(folder, "fly.pkg.slp");
-  await writeSamplePackage(file, { frames: 3, seed: 1, width: 48, height: 48 });
+  await Deno.mkdir(folder, { recursive: true });
+  await writeSamplePackage(file, { frames: 3, seed, width: 48, height: 48 });
   return file;
 }

@@ -104,8 +104,9 @@ Deno.test("a checkpoint without a configuration that fits is refused before the 
 Deno.test("a resumed model keeps its validation labels, and needs no earlier weights", () =>
   withFolder(async (folder) => {
     const { at, prepare } = await pairScene(folder);
+    const validation = await samplePackage(at("held"), 2);
     const config = configOf("centroid")
-      .replace("{}", `{val_labels_path: [${JSON.stringify(at("fly.pkg.slp"))}]}`)
+      .replace("{}", `{val_labels_path: [${JSON.stringify(validation)}]}`)
       .replace("  head_configs", "  pretrained_head_weights: /gone/best.ckpt\n  head_configs");
     await Deno.writeTextFile(at("models/b/training_config.yaml"), config);
     await using job = await prepare({ resume: at("models/b") });

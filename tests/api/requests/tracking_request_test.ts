@@ -1,6 +1,6 @@
 /** Tests how `track` turns its arguments into a request. */
 
-import { deepEqual, ok, partialDeepStrictEqual, rejects } from "node:assert/strict";
+import { deepEqual, match, ok, partialDeepStrictEqual, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
 import {
@@ -8,6 +8,7 @@ import {
   type TrackingOptions,
 } from "../../../lib/api/requests/tracking_request.ts";
 import { trackCommand } from "../../../lib/cli/track.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { isUsageError, samplePackage } from "./request_scene.ts";
 
@@ -85,6 +86,21 @@ Deno.test("a prediction uses all models in a results folder", () =>
     await Deno.writeTextFile(video, "frames");
     await using onVideo = await prepareTracking({ ...flags, file: video });
     deepEqual([onVideo.spec.package, onVideo.spec.videos], ["clip.mp4", undefined]);
+    // A range may reach past the last frame, but not start there.
+    const short = { ...flags, file: fixture("flies.mp4") };
+    await using atEnd = await prepareTracking({ ...short, frames: "7-99" });
+    deepEqual(atEnd.spec["frames"], "7-99");
+    await rejects(
+      prepareTracking({ ...short, frames: "50-60,8" }),
+      isUsageError(3, /--frames starts at 8, but the last frame of .*flies\.mp4 is 7\./),
+    );
+    // Without an index, the header may count too few frames.
+    const mkv = { ...flags, file: fixture("videos/sound.mkv"), frames: "5000-6000" };
+    await using unsure = await prepareTracking(mkv);
+    match(
+      unsure.facts.at(-1) ?? "",
+      /^Warning: --frames starts at 5000, .* if its header is right/,
+    );
   }));
 
 const models: [string, readonly string[], readonly string[]][] = [

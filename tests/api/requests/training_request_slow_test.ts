@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { runNameOf } from "../../../lib/api/requests/input_option.ts";
+import { runNameOf } from "../../../lib/protocol/given_name.ts";
 import {
   prepareTraining,
   type TrainingOptions,

@@ -21,12 +21,18 @@ class Project {
   constructor(readonly folder: string) {}
 
   /** Writes labels, and beside them their videos of `bytes` each. */
-  async labels(name: string, videos: (string | string[])[], bytes = 8_000): Promise<string> {
+  async labels(
+    name: string,
+    videos: (string | string[])[],
+    bytes = 8_000,
+    frame = 0,
+  ): Promise<string> {
     const path = join(this.folder, name);
     await Deno.mkdir(dirname(path), { recursive: true });
-    await writeOutsideLabels(path, videos);
+    await writeOutsideLabels(path, videos, frame);
     for (const video of videos.flat()) {
       using file = Deno.createSync(join(dirname(path), video));
+      file.writeSync(new TextEncoder().encode(join(dirname(path), video)));
       file.truncateSync(bytes);
     }
     return path;
@@ -80,7 +86,7 @@ function test(what: string, body: (project: Project) => Promise<void>): void {
 
 test("small videos are uploaded once, in the form that older workers take", async (project) => {
   const file = await project.labels("train.slp", ["v.mp4"]);
-  const valLabels = [await project.labels("val.slp", ["v.mp4"])];
+  const valLabels = [await project.labels("val.slp", ["v.mp4"], 8_000, 1)];
   const { spec, uploads, told } = await project.deliver({ file, valLabels });
   deepEqual([spec.videos, spec.video_sources, uploads], [["v.mp4"], undefined, ["v.mp4"]]);
   equal(told, "Uploading 1 video (8.0 kB)");
@@ -112,7 +118,9 @@ test("large videos are packed into temporary packages, for every labels file", a
   const file = await project.labels("labels.slp", ["v.mp4"], 40e6);
   await project.labels("new.slp", ["unseen.mp4"]);
   const configs = await project.config("test_file_path: new.slp");
-  const job = await project.deliver({ file, moreFiles: [file], valLabels: [file], configs }, PACKS);
+  const moreFiles = [await project.labels("more/labels.slp", ["v.mp4"])];
+  const valLabels = [await project.labels("val/labels.slp", ["v.mp4"])];
+  const job = await project.deliver({ file, moreFiles, valLabels, configs }, PACKS);
   const { spec, packagePath, others, uploads } = job;
   deepEqual([spec.package, spec["more_packages"], spec["val_packages"], uploads], [
     "labels.pkg.slp",

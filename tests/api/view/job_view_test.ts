@@ -6,8 +6,8 @@ import { jobViews, type ViewSources } from "../../../lib/api/view/job_view.ts";
 import { type JobView, stateLabel } from "../../../lib/api/view/task_view.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
-import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
-import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { jobIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
 import { list, view, waiting } from "../../client/job/waiting_room.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
@@ -156,18 +156,52 @@ for (const [filter, expected] of FILTERS) {
 const BATCH_NAMES = [
   ["its folder", ["day1/a.mp4", "day1/b.mp4"], "day1"],
   ["the folder that holds all its videos", ["D:\\flies\\mon\\a.mp4", "D:\\flies\\b.mp4"], "flies"],
-  ["its first video if there is no such folder", ["./a.mp4", "./b.mp4"], "a.mp4"],
+  ["the study if all videos have one name", ["study/a/top.mp4", "study/b/top.mp4"], "study"],
+  ["its size if there is no such folder", ["./a.mp4", "./b.mp4"], "2 videos"],
   ["--run-name", ["day1/a.mp4", "day1/b.mp4"], "chosen"],
 ] as const;
 
+function videos(inputs: readonly string[], info: Partial<TaskInfo> = {}): Task[] {
+  return inputs.map((name, at) =>
+    task(HELD, {
+      ...{ id: taskIdIn(INFO.id, at + 1), kind: "track", count: inputs.length, name },
+      run_name: name.replace(/.*[/\\]/, ""),
+      ...info,
+    })
+  );
+}
+
 for (const [what, inputs, expected] of BATCH_NAMES) {
   Deno.test(`job view: a batch is named after ${what}`, () => {
-    const tasks = inputs.map((name, at) => {
-      const run_name = expected === "chosen" ? expected : name.slice(-5);
-      return task(HELD, { id: taskIdIn(INFO.id, at + 1), count: 2, name, run_name });
-    });
+    const tasks = videos(inputs, expected === "chosen" ? { run_name: expected } : {});
     const [job] = rows(tasks);
-    assert.equal(job?.folderName ?? job?.runName, expected);
+    assert.equal(job?.title ?? job?.runName, expected);
     assert.equal(job?.runName, tasks[0]?.info.run_name);
+    assert.deepEqual(job?.tasks.map(({ title }) => title), inputs);
   });
 }
+
+Deno.test("job view: a study with one subfolder keeps its name, and names its model", () => {
+  const [job] = rows(videos(["study/ctrl/top.mp4"], { subfolder: "ctrl", model_name: "flies-v2" }));
+  assert.deepEqual([job?.title, job?.model, job?.tasks[0]?.model], [
+    "study",
+    "flies-v2",
+    "flies-v2",
+  ]);
+});
+
+Deno.test("job view: a single video is named by its path, also in shards, unless it has a run name", () => {
+  const path = "/data/study/ctrl/day1/top.mp4";
+  const title = (...given: Parameters<typeof rows>) => rows(...given)[0]?.title;
+  assert.equal(title(videos([path], { id: INFO.id })), "…/ctrl/day1/top.mp4");
+  assert.equal(title(videos([path], { id: INFO.id, run_name: "chosen" })), undefined);
+  const part = { role: "shard", job_name: "top.mp4" } as const;
+  const shards = videos(["shard 1 of 2", "shard 2 of 2"], { run_name: "top.mp4", part });
+  const submission = {
+    ...{ version: 1, job_id: INFO.id, room_id: roomIdSchema.parse("abcdefghijkl") } as const,
+    ...{ run_name: "top.mp4", submitted_at_ms: 0, is_batch: false },
+    tasks: shards.map(({ info: { id, name } }) => ({ id, name, package: path, output_folder: "" })),
+  };
+  assert.equal(title(shards, { submissions: [submission] }), "…/ctrl/day1/top.mp4");
+  assert.equal(title(shards), undefined);
+});

@@ -10,7 +10,6 @@ import {
   formatMemory,
   ordinal,
 } from "../../../lib/base/text/amount.ts";
-import { plotLines } from "../../../lib/cli/view/plot.ts";
 
 Deno.test("ordinal numbers", () => {
   const places = [1, 2, 3, 4, 11, 12, 13, 21, 22, 100, 101, 111].map(ordinal).join(" ");
@@ -51,15 +50,4 @@ Deno.test("a progress bar has a fixed width for any input", () => {
     [0, 0, "████"],
   ];
   for (const [done, max, wanted] of cases) equal(bar(done, max, 4), wanted);
-});
-
-Deno.test("a plot fits, falls as the loss falls, and needs two values", () => {
-  const lines = plotLines([[1, 0.5, 0.25, 0.1]], { columns: 40, height: 5, isColored: false });
-  equal(lines.length, 6);
-  equal(Math.max(...lines.map((line) => line.length)) <= 40, true);
-  equal(lines[0]?.trimStart().startsWith("1.00"), true);
-  equal(lines.at(-1)?.trimStart().startsWith("0.100"), true);
-  equal(plotLines([[1]], { columns: 40, height: 5, isColored: false }).length, 0);
-  equal(plotLines([[1, NaN, Infinity]], { columns: 40, height: 5, isColored: false }).length, 0);
-  equal(plotLines([[1, 2]], { columns: 10, height: 5, isColored: false }).length, 0);
 });

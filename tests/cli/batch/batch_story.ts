@@ -1,6 +1,6 @@
 /** Provides a batch of three videos on two workers, for display tests. */
 
-import type { BatchEvent } from "../../../lib/api/view/batch_event.ts";
+import { advanceVideo, type VideoEvent } from "../../../lib/api/view/job_event.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { VideoProgress } from "../../../lib/cli/batch/batch_progress.ts";
 import { BatchScreen } from "../../../lib/cli/batch/batch_screen.ts";
@@ -34,7 +34,7 @@ export function video(name: string, changes: Partial<VideoProgress> = {}): Video
   return { name, bytes: 1_000, predictions, state: "queued", job: EMPTY_JOB_PROGRESS, ...changes };
 }
 
-function steps(index: number, worker: string): BatchEvent[] {
+function steps(index: number, worker: string): [number, VideoEvent][] {
   const events: SubmissionEvent[] = [
     { type: "worker_chosen", worker: view(worker), available: 2 },
     { type: "uploaded", bytes: 0, bytesMax: 1_000 },
@@ -42,17 +42,17 @@ function steps(index: number, worker: string): BatchEvent[] {
     { type: "output", stream: "stdout", text: `{"n_processed": 0, "n_total": 100}` },
     { type: "output", stream: "stdout", text: `{"n_processed": 50, "n_total": 100}` },
   ];
-  return events.map((event) => ({ type: "job", video: index, event }));
+  return events.map((event) => [index, event]);
 }
 
-/** The batch's events, which are played 100 ms apart. */
-export const BATCH_STORY: readonly BatchEvent[] = [
+/** The batch's events, each after its video's index, which are played 100 ms apart. */
+export const BATCH_STORY: readonly [number, VideoEvent][] = [
   ...steps(0, "gpu-a"),
   ...steps(1, "gpu-b"),
-  { type: "predicted", video: 0, result: RESULT, found: TWO_FLIES },
-  { type: "again", video: 1, reason: "Link to gpu-b closed" },
-  { type: "paused", video: 1, reason: "the room has no workers", forMs: 30_000 },
-  { type: "failed", video: 1, error: new Failure("job_failed", "No such codec") },
+  [0, { type: "predicted", result: RESULT, found: TWO_FLIES, warnings: [] }],
+  [1, { type: "again", reason: "Link to gpu-b closed" }],
+  [1, { type: "paused", reason: "the room has no workers", forMs: 30_000 }],
+  [1, { type: "failed", error: new Failure("job_failed", "No such codec") }],
 ];
 
 /** Plays the first `events` events, and returns the output and each video's progress. */
@@ -69,10 +69,11 @@ export function showBatch(
     verbose,
     clock: { now: () => now },
   });
-  screen.watch({ type: "videos", from: 0, videos: names.map((name) => video(name)) });
-  for (const event of BATCH_STORY.slice(0, events)) {
+  screen.watch({ event: { type: "videos", from: 0, videos: names.map((name) => video(name)) } });
+  for (const [index, event] of BATCH_STORY.slice(0, events)) {
     now += 100;
-    screen.watch(event);
+    const before = screen.videos[index];
+    if (before) screen.watch({ task: { ...advanceVideo(before, event), index }, event });
   }
   screen.close();
   return { io, videos: screen.videos };

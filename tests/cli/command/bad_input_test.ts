@@ -22,7 +22,7 @@ async function execute(args: readonly string[], run: (given: object) => unknown 
       await run(given);
       return 0;
     },
-  }).execute(args, io);
+  }).execute(args, io, { name: "track", purpose: "" });
   return { code, told: io.errLines.join("\n") };
 }
 

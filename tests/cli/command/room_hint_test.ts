@@ -3,7 +3,8 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { printFailure } from "../../../lib/cli/command/command.ts";
-import { roomHints, shellWord, withRoomFlags } from "../../../lib/cli/command/room_hint.ts";
+import { roomHints, withRoomFlags } from "../../../lib/cli/command/room_hint.ts";
+import { shellWord } from "../../../lib/os/shell_word.ts";
 import { fakeIo } from "../fake_io.ts";
 
 const JOB = "job-abcdefghijkl";

@@ -230,6 +230,18 @@ const LISTED: JobView = {
   queueStatus: undefined,
 };
 
+Deno.test("the jobs table names the study, the model, each video, and the epochs of a pair", () => {
+  const screen = { columns: 120, isColored: false };
+  const counts = { total: 2, succeeded: 0, running: 2, queued: 0, failed: 0, cancelled: 0 };
+  const study = { ...LISTED, title: "study", model: "flies-v2", counts, tasks: [] };
+  const pair = { ...LISTED, counts, tasks: [LISTED, { ...LISTED, epochs: 3 }] };
+  const lines = jobLines([study, pair], 90_000, screen);
+  match(lines[1] ?? "", / study +flies-v2 .* ago +- +you$/);
+  match(lines[2] ?? "", / fly +- .* ago +7, 3 +you$/);
+  const video = { ...LISTED, title: `study/${"x".repeat(40)}/day1/top.mp4` };
+  match(jobLines([video], 90_000, screen, "task")[1] ?? "", / …x{18}\/day1\/top\.mp4 /);
+});
+
 Deno.test("the jobs table shows the known fields and fits the screen", () => {
   const stranger: JobView = {
     ...LISTED,

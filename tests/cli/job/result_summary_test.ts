@@ -130,3 +130,22 @@ Deno.test("a model's metrics appear in text and in JSON", () =>
     deepEqual(io.errLines.slice(1), ["  Error: median 2.0 px, 95th percentile 7.0 px"]);
     equal(JSON.parse(io.outLines[1] ?? "").job.metrics[0].error_p95_px, 7);
   }));
+
+Deno.test("the report of a pair has a line for each model, and no figures of only one", () =>
+  withFolder(async (folder) => {
+    const logs = { centroid: "0,0.6,0.5\n", centered_instance: "0,0.9,0.8\n1,0.7,0.6\n" };
+    for (const [name, rows] of Object.entries(logs)) {
+      await Deno.mkdir(join(folder, name));
+      const text = `epoch,train_loss,val_loss\n${rows}`;
+      await Deno.writeTextFile(join(folder, name, "training_log.csv"), text);
+    }
+    const files = Object.keys(logs).map((name) => fileOf(`${name}/training_log.csv`));
+    const result = resultOf(folder, { files, epochs: 2, isStoppedEarly: true });
+    const io = fakeIo();
+    await printResults(result, (one, found) => jobReport(one, false, found), false, io);
+    deepEqual(io.outLines, [`Stopped early: job-12345678 on gpu, results in ${folder}`]);
+    deepEqual(io.errLines.slice(0, 2), [
+      "centroid: 1 epoch, val_loss 0.5000",
+      "centered_instance: 2 epochs, val_loss 0.8000 → 0.6000",
+    ]);
+  }));

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { gpuSetup, type GpuSetupOptions } from "../../../lib/cli/option/gpu_setup.ts";
 import { gpuLines } from "../../../lib/cli/view/gpu_view.ts";
-import { isAvailable, statusText } from "../../../lib/cli/view/worker_table.ts";
+import { isAvailable } from "../../../lib/api/view/room_gpus.ts";
+import { statusText } from "../../../lib/cli/view/worker_table.ts";
 import { healthOf } from "../../../lib/client/doctor/worker_check.ts";
 import { chooseWorkers } from "../../../lib/client/job/worker_choice.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
@@ -200,8 +201,11 @@ test("GPUs that no job can use", async (on) => {
     await using setup = await start(options);
     const worker = await listed(setup.slots);
     equal(isAvailable(worker), false);
-    const { is, says } = healthOf(worker);
-    deepEqual([is, says], ["warning", "Another program is using the GPU on gpu in exclusive mode"]);
+    const { result, says } = healthOf(worker);
+    deepEqual([result, says], [
+      "warning",
+      "Another program is using the GPU on gpu in exclusive mode",
+    ]);
     // Earlier releases read only these two.
     const { gpu_in_use_by_others, gpu_memory_free_mb } = worker.metadata.properties;
     deepEqual([gpu_in_use_by_others, gpu_memory_free_mb], [true, 0]);

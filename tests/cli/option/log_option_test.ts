@@ -64,3 +64,14 @@ Deno.test("elections are logged on a terminal only on request, and always as JSO
     equal(io.errLines.length, expected);
   }
 });
+
+Deno.test("a terminal shows neither the completed mesh nor the codes of events", async () => {
+  const io = fakeIo({ isTerminal: true });
+  const { log, stop } = await openLog({ verbose: false, logLevel: undefined }, io, "info");
+  log.write("info", "Connected", { event: "mesh_complete", workers: 1 });
+  log.write("info", "A worker has left", { event: "peer_left", peer_id: "a" });
+  stop();
+  deepEqual(io.errLines.map((line) => line.replace(/^\S+ info +/, "")), [
+    "A worker has left peer_id=a",
+  ]);
+});

@@ -4,13 +4,13 @@ import { deepEqual, doesNotMatch, equal, match, ok, rejects } from "node:assert/
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { enter } from "../../../lib/cli/dispatch.ts";
-import { renderService } from "../../../lib/cli/service/service_file.ts";
+import { renderService } from "../../../lib/service/service_file.ts";
 import {
   type Host,
   installService,
   servicePath,
   uninstallService,
-} from "../../../lib/cli/service/service_manager.ts";
+} from "../../../lib/service/service_manager.ts";
 import { planService, type ServiceRequest } from "../../../lib/cli/service/service_plan.ts";
 import { signalCommand } from "../../../lib/cli/signal.ts";
 import { lockFile } from "../../../lib/os/platform/file_lock.ts";
@@ -258,21 +258,29 @@ test("a service that could not start is not installed", async ({ run, calls }) =
   deepEqual(calls(), []);
 });
 
-test("a watch is checked first, and keeps its folder and room", async ({ host, run, calls }) => {
-  const [videos, model] = [join(host.root, "videos"), join(host.root, "model")];
-  for (const folder of [videos, model]) await Deno.mkdir(folder);
+test("a watch is checked first, and keeps its folder, room and model", async ({ host, run, calls }) => {
+  const [videos, model] = [join(host.root, "videos"), join(host.root, "models", "model")];
+  for (const folder of [videos, model]) await Deno.mkdir(folder, { recursive: true });
+  await Deno.writeTextFile(join(host.root, "flies.slp"), "");
   await Deno.writeTextFile(join(model, "training_config.yaml"), "model_config: {}\n");
   await Deno.writeTextFile(join(model, "best.ckpt"), "weights");
   const invite = join(host.root, "ann.invite");
   await Deno.writeTextFile(invite, encodeInvite(INVITE), { mode: 0o600 });
   const options = `--model ${model} --invite-file ${invite}`;
   const { out, err } = await run(`install track ${videos} ${options} --print`);
-  match(out, /^ExecStart=.* track \S+videos --model \S+model --invite-file \S+ --watch$/m, err);
+  const [, pin] =
+    /^ExecStart=.* track \S+videos --invite-file \S+ --model \S+model (--model-digest \w{64}) --watch$/m
+      .exec(out) ?? [];
+  ok(pin, err);
+  const named = `install track ${videos} --watch --model=latest --invite-file ${invite} --print`;
+  ok((await run(named)).out.includes(` --model ${model} ${pin} --watch\n`));
+  await Deno.writeTextFile(join(model, "best.ckpt"), "retrain");
   ok(out.includes(`\nWorkingDirectory=${Deno.cwd()}\n`));
   doesNotMatch(out, /KillMode|OOMPolicy|LimitNOFILE/);
   for (
     const [line, problem] of [
       [`${videos} --model ${model}`, /room/],
+      [`${videos} ${options} ${pin}`, /has changed since the watch was set up/],
       [`${videos}/absent ${options}`, /needs a folder/],
       [`${videos} --model ${videos} --invite-file ${invite}`, /model/],
       [`${videos} ${options} --dry-run`, /--dry-run cannot be used/],

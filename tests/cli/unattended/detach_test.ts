@@ -6,9 +6,12 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import type { JobHandOver } from "../../../lib/api/submit/hand_over.ts";
-import { backgroundPid, becomeBackground } from "../../../lib/cli/ticket/launch.ts";
-import { isTakenOver, takeOver, tryWork } from "../../../lib/cli/ticket/locks.ts";
-import { type Ticket, Tickets } from "../../../lib/cli/ticket/ticket.ts";
+import { backgroundPid, becomeBackground } from "../../../lib/downloader/launch.ts";
+import { isTakenOver, takeOver, tryWork } from "../../../lib/downloader/locks.ts";
+import {
+  type PendingDownload,
+  PendingDownloads,
+} from "../../../lib/downloader/pending_downloads.ts";
 import { handOverLines } from "../../../lib/cli/unattended/hand_over_text.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -22,7 +25,7 @@ const room = {
   token: "token",
   secret: "secret",
 };
-const TICKET: Ticket = {
+const DOWNLOAD: PendingDownload = {
   version: 1,
   created_at_ms: 0,
   job_id: INFO.id,
@@ -54,40 +57,40 @@ Deno.test("detach: the computer may be switched off only if workers keep every t
 
 Deno.test("detach: there is one background process, and its ID ends with it", () =>
   withFolder(async (home) => {
-    const tickets = new Tickets(home);
+    const downloads = new PendingDownloads(home);
     {
-      using first = await becomeBackground(tickets);
+      using first = await becomeBackground(downloads);
       ok(first);
-      equal(await becomeBackground(tickets), undefined);
-      equal(await backgroundPid(tickets), Deno.pid);
+      equal(await becomeBackground(downloads), undefined);
+      equal(await backgroundPid(downloads), Deno.pid);
     }
-    equal(await backgroundPid(tickets), undefined);
+    equal(await backgroundPid(downloads), undefined);
   }));
 
 Deno.test("detach: taking over one task waits until the background process releases its job", () =>
   withFolder(async (home) => {
-    const tickets = new Tickets(home);
-    const work = await tryWork(tickets, TICKET);
-    await tickets.write("1-1", TICKET);
+    const downloads = new PendingDownloads(home);
+    const work = await tryWork(downloads, DOWNLOAD);
+    await downloads.write("1-1", DOWNLOAD);
     let isTaken = false;
-    const taking = takeOver(tickets, [taskIdIn(INFO.id, 2)]).finally(() => isTaken = true);
-    while (!await isTakenOver(tickets, TICKET)) equal(isTaken, false);
+    const taking = takeOver(downloads, [taskIdIn(INFO.id, 2)]).finally(() => isTaken = true);
+    while (!await isTakenOver(downloads, DOWNLOAD)) equal(isTaken, false);
     work?.[Symbol.dispose]();
     {
       using _taken = await taking;
-      equal(await tryWork(tickets, TICKET), undefined);
+      equal(await tryWork(downloads, DOWNLOAD), undefined);
     }
-    using again = await tryWork(tickets, TICKET);
+    using again = await tryWork(downloads, DOWNLOAD);
     ok(again);
   }));
 
-Deno.test("detach: a ticket from a later release stays, and hides no other", () =>
+Deno.test("detach: a download from a later release stays, and hides no other", () =>
   withFolder(async (home) => {
-    const tickets = new Tickets(home);
-    await Deno.mkdir(tickets.folder);
-    await tickets.write("2-2", TICKET);
-    await Deno.writeTextFile(join(tickets.folder, "1-1.json"), `{"version":2}`);
-    await rejects(tickets.read("1-1"), /Cannot read .*1-1\.json/);
-    deepEqual([...await tickets.all()], [["2-2", TICKET]]);
-    deepEqual(await tickets.names(), ["1-1", "2-2"]);
+    const downloads = new PendingDownloads(home);
+    await Deno.mkdir(downloads.folder);
+    await downloads.write("2-2", DOWNLOAD);
+    await Deno.writeTextFile(join(downloads.folder, "1-1.json"), `{"version":2}`);
+    await rejects(downloads.read("1-1"), /Cannot read .*1-1\.json/);
+    deepEqual([...await downloads.all()], [["2-2", DOWNLOAD]]);
+    deepEqual(await downloads.names(), ["1-1", "2-2"]);
   }));

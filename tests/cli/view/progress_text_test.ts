@@ -59,6 +59,9 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
   const screen = new JobScreen(io, { json: false, clock: { now: () => now }, timers });
   for (const event of [started(), predicted(12)]) screen.watch(event);
   for (now of [10 * MINUTE, 20 * MINUTE]) timers.ring();
+  screen.watch({ type: "output", stream: "stdout", text: "Writing csv" });
+  now = 21 * MINUTE;
+  timers.ring();
   screen.watch({ type: "trained", durationMs: 21 * MINUTE });
   equal(timers.isSet(), false);
   deepEqual(io.outLines, [
@@ -67,6 +70,8 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
     "Now finishing the tracks and writing the file; this can be slow for long videos",
     "Still finishing the tracks and writing the file, for 10m",
     "Still finishing the tracks and writing the file, for 20m",
+    "Now writing csv; `stop` would keep the predictions",
+    "Still writing csv, for 1m",
     "Predicted in 21m",
   ]);
   screen.close();

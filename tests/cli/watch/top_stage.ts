@@ -119,6 +119,7 @@ export function fullRoom(rest: Partial<TopView> = {}): TopView {
         receivedPerS: undefined,
       },
     ],
+    reported: new Map(),
     progress: new Map([
       [job("job-12345678"), { runName: "centroid", epochs: 12, lastLoss: 0.00123 }],
     ]),

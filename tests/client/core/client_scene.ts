@@ -6,10 +6,11 @@ import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/cli
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import { ClientJob } from "../../../lib/client/core/client_job.ts";
 import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
-import type { WorkerJobMessage } from "../../../lib/client/core/job_question.ts";
+import type { WorkerJobMessage } from "../../../lib/client/core/job_requests.ts";
 import { JobState } from "../../../lib/client/core/job_state.ts";
+import { NOT_STARTED } from "../../../lib/protocol/compat/sentences.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
-import { type JobRefusal, NOT_STARTED_REASON } from "../../../lib/protocol/link/job_message.ts";
+import { type JobRefusal } from "../../../lib/protocol/link/job_message.ts";
 import { peer } from "../../mesh/peers.ts";
 import { jobOf } from "../../mesh/queued.ts";
 import { INPUTS, SPEC } from "../../worker/core/slot/slot_scene.ts";
@@ -113,7 +114,7 @@ export class ClientScene {
     if (said === "following") return { type: "job_following", ...stamp, after_sequence: sequence };
     if (has(ANSWERS, said)) return { ...ANSWERS[said], ...stamp };
     if (said === "not started") {
-      return { type: "job_refused", ...stamp, code: "unsuitable", reason: NOT_STARTED_REASON };
+      return { type: "job_refused", ...stamp, code: "unsuitable", reason: NOT_STARTED };
     }
     return { type: "job_refused", ...stamp, code: said, reason: "So" };
   }

@@ -55,7 +55,8 @@ async function withWorker(
   }
 }
 
-const parts = (findings: readonly Finding[]) => findings.map(({ is, part }) => `${is} ${part}`);
+const parts = (findings: readonly Finding[]) =>
+  findings.map(({ result, part }) => `${result} ${part}`);
 
 Deno.test("doctor: an invite with the wrong token", () =>
   SignalingLab.with(async ({ room }) => {

@@ -15,10 +15,10 @@ async function findingsAt(server: string, authority?: string): Promise<Finding[]
 
 /** Asserts each finding's level and part, such as `ok server`, and its text. */
 function assertFound(findings: readonly Finding[], ...wanted: [what: string, says: RegExp][]) {
-  deepEqual(findings.map(({ is, part }) => `${is} ${part}`), wanted.map(([what]) => what));
+  deepEqual(findings.map(({ result, part }) => `${result} ${part}`), wanted.map(([what]) => what));
   for (const [index, [, says]] of wanted.entries()) {
     const finding = findings[index];
-    match(finding?.is === "ok" ? finding.says : `${finding?.says}; ${finding?.next}`, says);
+    match(finding?.result === "ok" ? finding.says : `${finding?.says}; ${finding?.next}`, says);
   }
 }
 

@@ -50,7 +50,7 @@ Deno.test("doctor: a NAT with a fixed port, and a symmetric NAT", async () => {
       found.says,
       /public address 203\.0\.113\.7 and a fixed port, so direct connections can work/,
     );
-    deepEqual([found.is, found.figures], ["ok", { nat: "one_port" }]);
+    deepEqual([found.result, found.figures], ["ok", { nat: "one_port" }]);
   });
   await withServers([at(4_000), at(4_001)], async (places) => {
     const found = await checkUdp(places.map((place) => ({ url: `stun:${place}` })));
@@ -58,7 +58,7 @@ Deno.test("doctor: a NAT with a fixed port, and a symmetric NAT", async () => {
       found.says,
       /through a router with the public address .*, which uses a different port for each destination \(symmetric NAT\)/,
     );
-    deepEqual([found.is, found.figures], ["warning", { nat: "port_each" }]);
+    deepEqual([found.result, found.figures], ["warning", { nat: "port_each" }]);
   });
 });
 
@@ -67,7 +67,7 @@ Deno.test("doctor: one STUN server cannot determine the NAT type", () =>
     // A duplicate address and a TCP-only server add no information.
     const urls = [`stun:${place}`, `turn:${place}`, "turn:127.0.0.1:9?transport=tcp"];
     const found = await checkUdp(urls.map((url) => ({ url })));
-    deepEqual([found.is, found.figures], ["ok", { nat: "unknown" }]);
+    deepEqual([found.result, found.figures], ["ok", { nat: "unknown" }]);
   }));
 
 Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
@@ -78,7 +78,7 @@ Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
   match((await checkUdp(servers)).says, /UDP reaches 127\.0\.0\.1 directly \(no NAT\)/);
   await port.close();
   const blocked = await checkUdp(servers);
-  deepEqual(blocked.is, "warning");
+  deepEqual(blocked.result, "warning");
   match(blocked.says, /No UDP response from 127\.0\.0\.1, port \d+/);
   match(
     (await checkUdp([])).says,

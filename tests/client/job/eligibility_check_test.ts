@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { Failure } from "../../../lib/base/failure.ts";
-import type { JobRefusedAnswer } from "../../../lib/client/core/job_question.ts";
+import type { JobRefusedAnswer } from "../../../lib/client/core/job_requests.ts";
 import {
   ASK_AGAIN_MS,
   EligibilityCheck,

@@ -222,7 +222,7 @@ test("a stranger can do nothing with the job", LEARNS, async (scene) => {
   ) {
     const { kind, message } = await failureOf(attempt());
     equal(kind, "job_refused");
-    match(message, / or (the job )?belongs to someone else/);
+    match(message, /^job-\w+ belongs to someone else \(\S+\)\. Ask them/);
   }
   equal(scene.worker.status, "busy");
 });

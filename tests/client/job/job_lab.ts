@@ -1,14 +1,15 @@
 /** Provides real in-process workers over werift, and functions to submit and follow jobs. */
 
 import { join } from "node:path";
-import type { Observer, RoomOptions } from "../../../lib/api/connection/job_context.ts";
+import type { RoomOptions } from "../../../lib/api/connection/job_context.ts";
 import type { FollowOptions } from "../../../lib/api/follow/following.ts";
 import { Room } from "../../../lib/api/room.ts";
 import type { EndedTask } from "../../../lib/api/tasks/job_ending.ts";
 import { resultOf } from "../../../lib/api/view/job_end.ts";
+import { onlyProgress } from "../../../lib/api/view/job_event.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import { type ProgressWatcher, type SubmissionEvent } from "../../../lib/client/job/event.ts";
 import type { JobResult } from "../../../lib/client/job/following.ts";
 import { JobRecords } from "../../../lib/client/job/job_records.ts";
 import type { JobRequest } from "../../../lib/client/job/job_request.ts";
@@ -64,8 +65,7 @@ export class InProcessWorker {
       runners,
       clock: systemClock,
       log: SILENT_LOG,
-      queueObjection: (client, { job_id: jobId }, slot) =>
-        this.peer.objectionTo(client, jobId, slot),
+      queueRefusal: (client, { job_id: jobId }, slot) => this.peer.refusalOf(client, jobId, slot),
       status: (slots) => {
         this.statuses.push(...slots.map(({ status }) => status));
         this.peer.tell(slots);
@@ -199,7 +199,7 @@ export async function submit(signaling: SignalingLab, request: LabRequest): Prom
 }
 
 /** A command's room options and event observer. */
-export type AttachOptions = RoomOptions & Observer;
+export type AttachOptions = RoomOptions & { readonly watch: ProgressWatcher };
 
 /** Builds the options for reattaching to a job from {@linkcode submit}. */
 export function attachOptionsOf(
@@ -236,7 +236,9 @@ export async function followJob(
   { watch, ...options }: AttachOptions,
 ): Promise<JobResult> {
   await using room = new Room(options);
-  return resultOf(await room.jobWithId(jobId).follow({ ...request, output, watch }));
+  return resultOf(
+    await room.jobWithId(jobId).follow({ ...request, output, watch: onlyProgress(watch) }),
+  );
 }
 
 /** Downloads what an earlier job has left, as a new command would. */

@@ -35,6 +35,7 @@ for (const [what, path, place] of given) {
       const before = path === "empty" ? await names(join(folder, "empty")) : [];
       deepEqual(before, []);
       await results.complete(manifestOf("weights"));
+      await results.finish();
       equal(await Deno.readTextFile(join(folder, place, "model.json")), "weights");
       deepEqual(
         (await names(join(folder, place, ".."))).filter((name) => name.startsWith(".")),
@@ -72,6 +73,7 @@ Deno.test("result folder: one client holds it at a time, and the next finds the 
     await Deno.writeTextFile(join(one.files, "model.json"), "weights");
     equal(await other.find(manifest), undefined);
     await one.complete(manifest);
+    await one.finish();
     await hold[Symbol.asyncDispose]();
     {
       await using next = await other.tryLock();
@@ -146,7 +148,9 @@ async function bring(folder: string, jobId: JobId, text: string) {
     await Deno.mkdir(dirname(join(place.files, path)), { recursive: true });
     await Deno.writeTextFile(join(place.files, path), text);
   }
-  return { place, results, home: await place.complete(results) };
+  const home = await place.complete(results);
+  await place.finish();
+  return { place, results, home };
 }
 
 Deno.test("result folder: a model and predictions are saved beside a project's existing ones", () =>

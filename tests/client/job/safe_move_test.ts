@@ -7,7 +7,8 @@ import {
   requestFactsSchema,
   saveProvenance,
 } from "../../../lib/client/job/provenance.ts";
-import { saveWithoutOverwriting } from "../../../lib/client/job/safe_move.ts";
+import { moveIfAbsent, saveWithoutOverwriting } from "../../../lib/client/job/safe_move.ts";
+import { replaceText, withStagingFile } from "../../../lib/client/job/staging_file.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -55,4 +56,47 @@ Deno.test("the record of results that were moved away is kept next to the new on
       ["a.slp.provenance.job-aaaaaaaa.json", "job-aaaaaaaa"],
       ["a.slp.provenance.json", "job-bbbbbbbb"],
     ]);
+  }));
+
+Deno.test("without hard links, a move takes over the claim of a killed one, and no other file", () =>
+  withFolder(async (folder) => {
+    const at = (name: string) => join(folder, name);
+    const { link } = Deno;
+    Deno.link = () => Promise.reject(new Deno.errors.NotSupported("No hard links"));
+    try {
+      const texts = { new: "results", claimed: "", taken: "mine" };
+      for (const [name, text] of Object.entries(texts)) await Deno.writeTextFile(at(name), text);
+      equal(await moveIfAbsent(at("new"), at("taken")), false);
+      equal(await moveIfAbsent(at("new"), at("claimed")), true);
+      equal(await Deno.readTextFile(at("claimed")), "results");
+      equal(await Deno.readTextFile(at("taken")), "mine");
+    } finally {
+      Deno.link = link;
+    }
+  }));
+
+Deno.test("the next writer removes the temporary file of one that never finished", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, `${"long".repeat(62)}.csv`);
+    const writers = [() => saveWithoutOverwriting(path, "job", "a"), () => replaceText(path, "b")];
+    for (const write of writers) {
+      await new Promise((resolve) =>
+        withStagingFile(path, (staged) => {
+          resolve(Deno.writeTextFile(staged, "half"));
+          return new Promise(() => {});
+        })
+      );
+      await write();
+      deepEqual(await namesIn(folder), [basename(path)]);
+    }
+  }));
+
+Deno.test("simultaneous writers of one name each save their text, and leave nothing else", () =>
+  withFolder(async (folder) => {
+    const texts = [..."abcdefgh"];
+    const paths = await Promise.all(
+      texts.map((text) => saveWithoutOverwriting(join(folder, "sweep.csv"), "job", text)),
+    );
+    deepEqual(paths.map((path) => Deno.readTextFileSync(path)), texts);
+    equal((await namesIn(folder)).length, texts.length);
   }));

@@ -1,12 +1,14 @@
 /** Tests invites, member removal and rotation, with a real server and in-memory links. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { SECOND_MS } from "../../../lib/base/time.ts";
 import { FOR_EVERYONE, RoomOwner } from "../../../lib/client/room/room_owner.ts";
+import { Session } from "../../../lib/client/room/session.ts";
 import { fetchMembers } from "../../../lib/net/room/member_api.ts";
 import type { Invite } from "../../../lib/protocol/signal/invite.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
-import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
+import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { Process } from "../../net/room/worker_process.ts";
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
@@ -72,6 +74,27 @@ test("an invite admits only its number of machines, and readmits known ones", as
   equal(present.length, 2);
 });
 
+test("a computer's second key shares its place, its rotation and its removal", async ({ owner }) => {
+  const room = accessBy(await owner.invite(ANN));
+  const enter = (identity: PeerIdentity) =>
+    Session.open({ room, identity, log: SILENT_LOG, signal: SIGNAL });
+  const [computer, stranger] = [temporaryIdentity(), temporaryIdentity()];
+  const dashboard = { ...temporaryIdentity(), sponsor: computer };
+  await (await enter(computer)).close();
+  await rejects(enter({ ...dashboard, sponsor: stranger }), /limit of computers/);
+  const forged = { publicKey: computer.publicKey, sign: stranger.sign };
+  await rejects(enter({ ...dashboard, sponsor: forged }), /not signed/);
+  const session = await enter(dashboard);
+  try {
+    equal((await owner.rotate()).staying, 1);
+  } finally {
+    await session.close();
+  }
+  await (await enter(dashboard)).close();
+  await owner.revokeMembers(["ann"]);
+  await rejects(enter(dashboard), /was revoked/);
+});
+
 test("a user invite cannot start a worker, and the attempt does not count as a use", async (scene) => {
   const user = scene.begin("ann", accessBy(await scene.owner.invite({ ...ANN, role: "user" })));
   await until("a refusal", () => user.failures.length > 0);
@@ -114,8 +137,8 @@ test("removing a machine also closes its invite to new machines", async (scene) 
   equal(one.failures.length, 0);
   equal((await fetchMembers({ ...access, machine: stays }, SIGNAL)).present.length, 1);
   const liar = { publicKey: stays.publicKey, sign: (bytes: Uint8Array) => goes.sign(bytes) };
-  for (const ticket of [access, { ...access, machine: goes }, { ...access, machine: liar }]) {
-    await rejects(fetchMembers(ticket, SIGNAL), /ROOM_REFUSED/);
+  for (const credentials of [access, { ...access, machine: goes }, { ...access, machine: liar }]) {
+    await rejects(fetchMembers(credentials, SIGNAL), /ROOM_REFUSED/);
   }
 });
 

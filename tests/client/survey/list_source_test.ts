@@ -2,7 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { BLANK_LIST } from "../../../lib/client/room/room_change.ts";
-import { betterList, isListWanted } from "../../../lib/client/survey/list_source.ts";
+import { betterList, isListWanted } from "../../../lib/client/monitor/list_source.ts";
 import { peerCalled } from "../../web/made_up_room.ts";
 
 function listOf(name: string | undefined, { at = 0, stale = false } = {}) {

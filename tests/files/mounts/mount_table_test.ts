@@ -53,8 +53,6 @@ test("a file is found by its path, its label and its tail", async (table, folder
   deepEqual(await table.find(file.path), file);
   deepEqual(await table.find("lab:fly/day1/clip.mp4"), file);
   deepEqual(await table.find("lab:/fly/../fly/day1/clip.mp4"), file);
-  deepEqual(await table.findTail("day1/clip.mp4"), []);
-  deepEqual(await table.findTail("fly/day1/clip.mp4"), [file]);
 });
 
 test("a symlink within the mount resolves to its target", async (table, folder) => {
@@ -101,7 +99,6 @@ for (const tail of outside) {
   test(`nothing is at ${JSON.stringify(tail.slice(0, 60))}`, async (table, folder) => {
     equal(await table.find(`lab:${tail}`), undefined);
     equal(await table.find(`${folder}/lab/${tail}`), undefined);
-    deepEqual(await table.findTail(tail), []);
   });
 }
 

@@ -17,6 +17,8 @@ export class SchedulerBench {
   readonly scheduler: TaskScheduler;
   readonly effects: SchedulerEffect[] = [];
   workers = [A];
+  /** A worker that answers no query. */
+  silent: PeerId | undefined;
   #now = 0;
 
   constructor(self: PeerId | undefined, tasks: readonly Task[], workers = [A]) {
@@ -35,7 +37,9 @@ export class SchedulerBench {
   step(input: SchedulerInput): void {
     for (const effect of this.scheduler.step(input, this.#now)) {
       this.effects.push(effect);
-      if (effect.type === "query") this.step({ ...effect, type: "synced", unknown: [] });
+      if (effect.type === "query" && effect.worker !== this.silent) {
+        this.step({ ...effect, type: "synced", unknown: [] });
+      }
     }
   }
 

@@ -6,9 +6,9 @@ import {
   EMPTY_RECORD,
   isSameRecord,
   mergeRecords,
-  OFFLINE,
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
+import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import {
   type TaskRecord,
   taskRecordSchema,

@@ -1,17 +1,17 @@
 /** Tests the election step by step: claims, verification, stale terms, gossip and partitions. */
 
 import assert from "node:assert/strict";
-import type { PeerId } from "../../../lib/base/id.ts";
 import type { Decision } from "../../../lib/mesh/election/decision.ts";
 import { Election } from "../../../lib/mesh/election/election.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
+import type { ServerRecord } from "../../../lib/mesh/step/server_record.ts";
 import { MESH_TIMING } from "../../../lib/mesh/step/timing.ts";
-import { peer } from "../peers.ts";
+import { peer, serverRecord } from "../peers.ts";
 
 /** The election as seen by w2. w1 outranks w2, w2 outranks w3, and so on. */
 class Scene {
   readonly election = new Election(peer("w2"), MESH_TIMING);
-  server: { adminPeerId: ReturnType<typeof peer> | undefined } | undefined;
+  server: ServerRecord | undefined;
 
   /** Reconciles with the given live workers, and summarizes the decisions. */
   at(now: number, living: string, inGrace = ""): string {
@@ -41,8 +41,23 @@ function leading(admin: string, term: number): Parameters<Election["onReport"]>[
     term,
     agreedTerm: term,
     partitioned: false,
+    seeksWitness: false,
     noted: new Set(),
   };
+}
+
+/** Builds the report of a worker that lost its majority in `term`. */
+function cutOff(term: number, seeksWitness = false): Parameters<Election["onReport"]>[1] {
+  return { ...leading("w0", term), adminPeerId: undefined, partitioned: true, seeksWitness };
+}
+
+/** Returns a scene in which w2 has followed w0 in term 1 of a room of five. */
+function follower(): Scene {
+  const scene = new Scene();
+  scene.election.onReport(peer("w0"), leading("w0", 1));
+  assert.equal(scene.at(0, "w0 w1 w2 w3 w4"), "follow w0 in 1");
+  scene.election.rejoin(["w0", "w1", "w2", "w3", "w4"].map(peer), [], 1);
+  return scene;
 }
 
 function brief(decision: Decision): string {
@@ -57,8 +72,8 @@ function brief(decision: Decision): string {
       return `follow ${decision.peerId} in ${decision.term}`;
     case "demote":
       return "demote";
-    case "partition":
-      return decision.partitioned ? "partitioned" : "healed";
+    case "quorum":
+      return { none: "partitioned", majority: "healed", witness: "witness" }[decision.quorum];
   }
 }
 
@@ -106,6 +121,7 @@ Deno.test("a report from the candidate, or from its follower in the highest term
       term,
       agreedTerm: 0,
       partitioned,
+      seeksWitness: false,
       noted: new Set(),
     });
     assert.equal(scene.at(0, "w1 w2 w3"), decided, `${from} in ${term}`);
@@ -170,9 +186,7 @@ Deno.test("after the server loses its term, claims continue above ours unless th
     const scene = new Scene();
     scene.election.onServerTerm(term - 1, undefined);
     assert.equal(scene.at(0, "w2 w3"), `claim ${term}`);
-    const noted = new Set<PeerId>();
-    const cutOff = { adminPeerId: undefined, term, agreedTerm: term, partitioned: true, noted };
-    scene.election.onReport(peer("w3"), cutOff);
+    scene.election.onReport(peer("w3"), cutOff(term));
     scene.election.onClaimRefused(0, undefined);
     assert.equal(scene.at(500, "w2 w3"), "", "not at once");
     assert.equal(scene.at(1_000, "w2 w3"), `claim ${claim}`);
@@ -185,7 +199,7 @@ Deno.test("without a quorum nothing is decided, and the partition's start and en
   scene.w1Leads(1);
   assert.equal(scene.at(0, "w1 w2 w3"), "follow w1 in 1");
   assert.equal(scene.at(5_000, "w2", "w1 w3"), "partitioned");
-  assert.equal(scene.election.majority.partitionedSince, 5_000);
+  assert.equal(scene.election.partitionedSince, 5_000);
   assert.equal(scene.at(60_000, "w2"), "");
   assert.equal(scene.at(61_000, "w2 w3"), "healed; claim 2");
 });
@@ -219,22 +233,51 @@ Deno.test("a newcomer neither leads nor reports a partition until it has had tim
   assert.equal(scene.at(MESH_TIMING.deadVoterGraceMs, "w2"), "partitioned");
 });
 
-Deno.test("in an even split, the half with the server's admin keeps its quorum", () => {
-  for (const [admin, decided] of [["w1", "partitioned"], ["w2", ""], [undefined, ""]] as const) {
-    const scene = new Scene();
-    scene.at(0, "w2 w3");
-    scene.at(1, "w2 w3 w4 w5");
-    scene.server = { adminPeerId: admin === undefined ? undefined : peer(admin) };
-    assert.equal(scene.at(2, "w2 w3", "w4 w5"), decided);
+Deno.test("a minority claims a vacant role, and leads only while the server confirms its term", () => {
+  const scene = follower();
+  scene.server = serverRecord("w0", 1, "w0");
+  assert.equal(scene.at(6_000, "w2"), "partitioned");
+  scene.server = serverRecord(undefined, 1, "w0");
+  assert.equal(scene.at(7_000, "w2"), "witness; claim 2");
+  assert.deepEqual([scene.election.claims, scene.election.leads], [true, false]);
+  scene.server = serverRecord("w2", 2, "w0");
+  assert.equal(scene.at(7_010, "w2"), "");
+  assert.ok(scene.election.leads);
+  scene.server = undefined;
+  assert.equal(scene.at(11_000, "w2"), "partitioned");
+  assert.ok(!scene.election.leads);
+});
+
+Deno.test("a minority waits for its best worker, unless that one does not seek a witness", () => {
+  for (const [seeksWitness, decided] of [[true, "witness"], [false, "witness; claim 2"]] as const) {
+    const scene = follower();
+    scene.server = serverRecord(undefined, 1, "w1");
+    scene.election.onReport(peer("w1"), cutOff(1, seeksWitness));
+    assert.equal(scene.at(1_000, "w1 w2"), decided);
+  }
+});
+
+Deno.test("a minority follows the admin that the server names, without verifying it", () => {
+  const scene = follower();
+  scene.election.onServerTerm(2, peer("w1"));
+  scene.server = serverRecord("w1", 2, "w1");
+  assert.equal(scene.at(1_000, "w1 w2"), "witness; follow w1 in 2");
+});
+
+Deno.test("after a minute with a witness, only the voters that the server lists still count", () => {
+  for (const [listed, decided] of [["w9", "healed"], ["w3", ""]] as const) {
+    const scene = follower();
+    scene.server = serverRecord(undefined, 1, listed);
+    assert.equal(scene.at(1_000, "w2"), "witness; claim 2");
+    assert.equal(scene.at(60_999, "w2"), "");
+    assert.equal(scene.at(61_000, "w2"), decided);
   }
 });
 
 Deno.test("a worker that meets a partitioned member of a later term is partitioned too", () => {
   const scene = new Scene();
   assert.equal(scene.at(0, "w2"), "claim 1");
-  const noted = new Set<PeerId>();
-  const says = { adminPeerId: undefined, term: 5, agreedTerm: 5, partitioned: true, noted };
-  scene.election.onReport(peer("w3"), says);
+  scene.election.onReport(peer("w3"), cutOff(5));
   assert.equal(scene.at(100, "w2 w3", ""), "partitioned");
   assert.deepEqual(scene.election.majority.cutOff, [peer("w3")]);
   assert.equal(scene.at(2_000, "w2", "w3"), "healed; claim 6", "its room is gone with it");

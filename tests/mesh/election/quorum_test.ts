@@ -1,52 +1,35 @@
-/** Tests quorums, and that the server's tie-break never gives both halves of a room one. */
+/** Tests majorities, and which group of workers has the server as its witness. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
-import type { PeerId } from "../../../lib/base/id.ts";
-import { isMajority } from "../../../lib/mesh/election/quorum.ts";
-import { peer, peers } from "../peers.ts";
+import { hasWitness, isMajority } from "../../../lib/mesh/election/quorum.ts";
+import { peers, serverRecord } from "../peers.ts";
 
-Deno.test("a quorum is a majority of live voters, or half of them with the server's tie-break", () => {
-  const none = { adminPeerId: undefined };
-  const w4 = { adminPeerId: peer("w4") };
-  const table: [string, string, { adminPeerId: PeerId | undefined } | undefined, boolean][] = [
-    ["w1", "w1", undefined, true],
-    ["w1 w2 w3", "w1 w2", undefined, true],
-    ["w1 w2 w3", "w3", undefined, false],
-    ["w1 w2 w3", "w3 w9", undefined, false],
-    ["w1 w2", "w1", undefined, false],
-    ["w1 w2", "w2", undefined, false],
-    ["w1 w2", "w2", none, true],
-    ["w1 w2 w3 w4", "w1 w2", w4, false],
-    ["w1 w2 w3 w4", "w3 w4", w4, true],
+Deno.test("a majority is more than half of the voters", () => {
+  const table: [voters: string, living: string, boolean][] = [
+    ["w1", "w1", true],
+    ["w1 w2 w3", "w1 w2", true],
+    ["w1 w2 w3", "w3", false],
+    ["w1 w2 w3", "w3 w9", false],
+    ["w1 w2", "w1", false],
+    ["w1 w2 w3 w4", "w3 w4", false],
   ];
-  for (const [agreed, living, server, majority] of table) {
-    const quorum = { agreed: peers(agreed), living: peers(living), server };
-    assert.equal(isMajority(quorum), majority, `${living} of ${agreed}`);
+  for (const [voters, living, expected] of table) {
+    assert.equal(isMajority(peers(voters), peers(living)), expected, `${living} of ${voters}`);
   }
 });
 
-Deno.test("at most one of two partitions has a quorum, whichever of them reach the server", () => {
-  const names = ["w1", "w2", "w3", "w4", "w5", "w6"];
-  fc.assert(
-    fc.property(
-      fc.subarray(names, { minLength: 2 }),
-      fc.subarray(names),
-      fc.constantFrom(...names),
-      fc.boolean(),
-      fc.boolean(),
-      (agreed, side, adminName, oneHears, otherHears) => {
-        const one = side.filter((name) => agreed.includes(name));
-        const other = agreed.filter((name) => !side.includes(name));
-        if (!agreed.includes(adminName)) return;
-        const decides = (part: string[], hears: boolean) =>
-          isMajority({
-            agreed: peers(agreed.join(" ")),
-            living: peers(part.join(" ")),
-            server: hears ? { adminPeerId: peer(adminName) } : undefined,
-          });
-        assert.ok(!(decides(one, oneHears) && decides(other, otherHears)), `${one} and ${other}`);
-      },
-    ),
-  );
+Deno.test("the server is the witness of the group that contains its admin, however small", () => {
+  const server = serverRecord("w4", 1, "w1 w2 w3 w4");
+  assert.ok(hasWitness(server, peers("w4"), 0));
+  assert.ok(!hasWitness(server, peers("w1 w2 w3"), 60_000));
+  assert.ok(!hasWitness(undefined, peers("w4"), 0));
+});
+
+Deno.test("a vacancy is open to an outnumbered group only after two seconds", () => {
+  const server = serverRecord(undefined, 1, "w2 w3 w4");
+  assert.ok(hasWitness(server, peers("w1 w2"), 0));
+  assert.deepEqual([1_999, 2_000].map((now) => hasWitness(server, peers("w1"), now)), [
+    false,
+    true,
+  ]);
 });

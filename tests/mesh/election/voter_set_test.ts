@@ -55,7 +55,7 @@ Deno.test("a newcomer never completes a quorum, and counts against one while unr
   for (const [living, counted, majority] of table) {
     const agreed = voters.counted(peers(living));
     assert.equal(names(agreed), counted, living);
-    assert.equal(isMajority({ agreed, living: peers(living), server: undefined }), majority);
+    assert.equal(isMajority(agreed, peers(living)), majority);
   }
 });
 
@@ -88,7 +88,7 @@ Deno.test("invented workers cannot grow the voter set beyond what a heartbeat ca
   assert.ok(voters.settled.size + voters.joining.size <= 64);
 });
 
-Deno.test("at most one of two partitions has a quorum, whichever newcomers each has made voters", () => {
+Deno.test("at most one of two partitions has a majority, whichever newcomers each has made voters", () => {
   const old = ["w1", "w2", "w3", "w4", "w5"];
   const joining = ["w6", "w7", "w8"];
   const everybody = [...old, ...joining];
@@ -100,8 +100,7 @@ Deno.test("at most one of two partitions has a quorum, whichever newcomers each 
       fc.subarray(joining),
       fc.subarray(joining),
       fc.subarray(joining),
-      fc.boolean(),
-      (members, side, settled, other, knownHere, knownThere, hasServer) => {
+      (members, side, settled, other, knownHere, knownThere) => {
         // A voter that one partition has settled was acknowledged by a majority, so the other
         // partition knows of it.
         const parts = [
@@ -112,16 +111,13 @@ Deno.test("at most one of two partitions has a quorum, whichever newcomers each 
             known: [...knownThere, ...settled],
           },
         ];
-        const decides = parts.map(({ has, settled: mine, known }, index) => {
+        const decides = parts.map(({ has, settled: mine, known }) => {
           const self = everybody.find(has);
           if (self === undefined) return false;
           const voters = new VoterSet(peer(self));
           voters.adopt([...members, ...mine].map(peer), known.map(peer));
           const living = new Set(everybody.filter(has).map(peer));
-          const agreed = voters.counted(living);
-          // One partition reaches the server, which would grant it a claim.
-          const server = (index === 0) === hasServer ? { adminPeerId: undefined } : undefined;
-          return isMajority({ agreed, living, server });
+          return isMajority(voters.counted(living), living);
         });
         assert.ok(!decides.every(Boolean), `${side.join(" ")} and the others`);
       },

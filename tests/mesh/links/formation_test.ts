@@ -43,7 +43,7 @@ class Subject {
   /** Advances time by `forMs` with no message from any worker. */
   silence(forMs: number): void {
     for (const end = this.#now + forMs; this.#now < end; this.#now += 500) {
-      this.#membership.advance(this.#now, this.#links.isEmpty);
+      this.#membership.advance(this.#now, () => !this.#links.isEmpty);
     }
   }
 

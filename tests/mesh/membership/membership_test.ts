@@ -23,7 +23,7 @@ class Told {
   }
 
   at(now: number): Liveness {
-    this.membership.advance(now, this.alone);
+    this.membership.advance(now, () => !this.alone);
     const member = this.membership.get(W2);
     assert.ok(member);
     return this.membership.livenessOf(member, now);
@@ -68,7 +68,7 @@ Deno.test("a suspect is declared dead after 1 s, or after the full timeout if we
     told.membership.recordDirect(W2, 1_000);
     assert.ok(told.membership.suspect(W2, 1_500));
     assert.ok(!told.membership.suspect(W2, 1_600), "one check at a time");
-    assert.equal(told.membership.nextAt(alone), deadAt);
+    assert.equal(told.membership.nextAt(() => !alone), deadAt);
     assert.equal(told.at(1_500), "suspect");
     assert.equal(told.at(deadAt - 1), "suspect");
     assert.equal(told.at(deadAt), "dead");

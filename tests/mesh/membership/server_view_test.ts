@@ -1,8 +1,8 @@
-/** Tests when the server's view of the admin may break a tie. */
+/** Tests when the server's record is fresh, and when it is pinged. */
 
 import assert from "node:assert/strict";
 import { ServerView } from "../../../lib/mesh/membership/server_view.ts";
-import { peer } from "../peers.ts";
+import { peer, serverRecord } from "../peers.ts";
 
 /** Returns a server that was last heard at time 0 and considers w1 the admin of term 4. */
 function heardServer(): ServerView {
@@ -12,40 +12,32 @@ function heardServer(): ServerView {
   return server;
 }
 
-Deno.test("the server breaks ties only while it has been heard recently", () => {
+Deno.test("the server's record counts only while it has been heard recently", () => {
   const server = heardServer();
-  const word = { adminPeerId: peer("w1") };
-  assert.deepEqual(server.tieBreaker(4, 3_000), word);
-  assert.equal(server.tieBreaker(4, 3_001), undefined);
+  const record = serverRecord("w1", 4, "w1");
+  assert.deepEqual(server.freshRecord(3_000), record);
+  assert.equal(server.freshRecord(3_001), undefined);
   server.heard(5_000);
-  assert.deepEqual(server.tieBreaker(4, 6_000), word);
+  assert.deepEqual(server.freshRecord(6_000), record);
   server.lost();
-  assert.equal(server.tieBreaker(4, 6_000), undefined);
+  assert.equal(server.freshRecord(6_000), undefined);
 });
 
 Deno.test("the server is pinged periodically, unless it was just heard", () => {
   const server = heardServer();
-  assert.deepEqual([999, 1_000].map((now) => server.isPingDue(now)), [false, true]);
-  server.pingSent(1_000);
-  assert.deepEqual([1_999, 2_000].map((now) => server.isPingDue(now)), [false, true]);
-  server.heard(1_800);
-  assert.deepEqual([2_000, 2_800].map((now) => server.isPingDue(now)), [false, true]);
+  const pings = (...times: number[]) => times.filter((now) => server.takePing(false, now));
+  assert.deepEqual(pings(999, 1_000, 1_999, 2_000), [1_000, 2_000]);
+  server.heard(2_800);
+  assert.deepEqual(pings(3_000, 3_800), [3_800]);
   server.lost();
-  assert.equal(server.isPingDue(9_000), false);
+  assert.deepEqual(pings(9_000), []);
 });
 
-Deno.test("a server whose term is behind ours breaks no tie, unless we have claimed that term", () => {
+Deno.test("a check of the admin is sent at once, and then periodically whatever the server says", () => {
   const server = heardServer();
-  server.adminChanged(null, 4);
-  assert.deepEqual(server.tieBreaker(4, 0), { adminPeerId: undefined });
-  assert.equal(server.tieBreaker(5, 0), undefined);
-  server.claimSent(5);
-  assert.deepEqual(server.tieBreaker(5, 0), { adminPeerId: undefined }, "our own claim of 5");
-});
-
-Deno.test("a server whose term is behind ours breaks no tie until it names an admin in that term", () => {
-  const server = heardServer();
-  assert.equal(server.tieBreaker(5, 0), undefined);
-  server.adminChanged(peer("w2"), 5);
-  assert.deepEqual(server.tieBreaker(5, 0), { adminPeerId: peer("w2") });
+  const checks = [10, 500, 1_010].filter((now) => {
+    server.heard(now);
+    return server.takePing(true, now);
+  });
+  assert.deepEqual(checks, [10, 1_010]);
 });

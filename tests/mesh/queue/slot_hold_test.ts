@@ -1,7 +1,7 @@
 /** Tests which request a worker holds a slot for: queue order, fit and expiry. */
 
 import assert from "node:assert/strict";
-import { HOLD_MS, type HoldFacts, SKIP_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
+import { HOLD_MS, type HoldInfo, SKIP_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
 import { requestsIn } from "../../../lib/mesh/queue/waiting_list.ts";
 import type { SlotEntry, WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { metadataOf, peer } from "../peers.ts";
@@ -13,7 +13,7 @@ interface Scene {
 }
 
 /** Builds the facts that worker w1 decides on. */
-function facts(rows: Written, scene: Scene = {}): HoldFacts {
+function facts(rows: Written, scene: Scene = {}): HoldInfo {
   const { slot = entry("w1"), others = [] } = scene;
   const entries = new Map([slot, ...others].map((one) => [one.peer_id, one]));
   const requests = requestsIn({ rows: rowsOf(rows), entries, isLiving: () => true });
@@ -119,7 +119,7 @@ Deno.test("a request that has left the queue is not marked as skipped", () => {
 });
 
 Deno.test("a hold ends at once when its request no longer needs it", () => {
-  const ends: [string, HoldFacts][] = [
+  const ends: [string, HoldInfo][] = [
     ["withdrawn", facts([B])],
     ["its client went away", facts([["w1", "a", row({ standing: "away" })], B])],
     ["it runs elsewhere", facts([A, B], { others: [entry("w2", serving("busy", "a", "anna"))] })],
@@ -151,7 +151,7 @@ Deno.test("if two workers hold a slot for one request, the better one keeps it",
 
 Deno.test("nobody jumps the queue", () => {
   const asks = (hold: SlotHold, client: string, job: string) =>
-    hold.objectionTo(peer(client), jobOf(job), 0);
+    hold.refusalOf(peer(client), jobOf(job), 0);
   const held = new SlotHold();
   held.reconcile(facts([A, B]), 0);
   assert.equal(asks(held, "anna", "a"), undefined);
@@ -172,8 +172,8 @@ Deno.test("nobody jumps the queue", () => {
 Deno.test("a refusal counts only the jobs that are ahead", () => {
   const hold = new SlotHold();
   hold.reconcile(facts([A, B, ["w1", "c", row({ client_id: peer("cleo"), ticket: 3 })]]), 0);
-  assert.match(hold.objectionTo(peer("ben"), jobOf("b"), 0) ?? "", /; 1 job is ahead of yours/);
-  assert.match(hold.objectionTo(peer("cleo"), jobOf("c"), 0) ?? "", /; 2 jobs are ahead of yours/);
+  assert.match(hold.refusalOf(peer("ben"), jobOf("b"), 0) ?? "", /; 1 job is ahead of yours/);
+  assert.match(hold.refusalOf(peer("cleo"), jobOf("c"), 0) ?? "", /; 2 jobs are ahead of yours/);
 });
 
 const BUSY = serving("busy", "z");
@@ -219,7 +219,7 @@ for (const [what, rows, gpus, expected, other = [BUSY]] of machines) {
     assert.deepEqual(hold.reconcile(scene, 1), []);
     const found = gpus.map((_, slot) =>
       hold.held.get(slot)?.job_id.at(-1) ??
-        (hold.objectionTo(peer("new"), jobOf("n"), slot) ? "!" : ".")
+        (hold.refusalOf(peer("new"), jobOf("n"), slot) ? "!" : ".")
     );
     assert.equal(found.join(""), expected);
   });

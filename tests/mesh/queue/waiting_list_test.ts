@@ -6,13 +6,13 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
-  nextTicket,
-  type QueueFacts,
+  nextQueueNumber,
+  type QueueInfo,
   requestsIn,
   ROWS_MAX,
   waitingIn,
 } from "../../../lib/mesh/queue/waiting_list.ts";
-import { type QueueRow, TICKET_MAX } from "../../../lib/protocol/worker/queue_message.ts";
+import { QUEUE_NUMBER_MAX, type QueueRow } from "../../../lib/protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { peer, peers } from "../peers.ts";
 import { entry, jobOf, row, rowsOf, serving, type Written } from "../queued.ts";
@@ -21,7 +21,7 @@ function factsOf(
   written: Written,
   living: string,
   entries: readonly WorkerEntry[] = [],
-): QueueFacts {
+): QueueInfo {
   return {
     rows: rowsOf(written),
     entries: new Map(entries.map((one) => [one.peer_id, one])),
@@ -33,7 +33,7 @@ function factsOf(
  * Formats the queue: `a` for a job whose client is connected, and `(a)` for one whose client is
  * not.
  */
-function told(facts: QueueFacts): string {
+function told(facts: QueueInfo): string {
   return waitingIn(facts).map(({ job_id, is_present }) => {
     const name = job_id.replace(/^job-0*/, "");
     return is_present ? name : `(${name})`;
@@ -120,10 +120,10 @@ Deno.test("the list does not depend on the order in which rows came", () => {
 
 Deno.test("a new ticket is the highest, and never exceeds the maximum", () => {
   const written: Written = [["w1", "a", row({ ticket: 7 })], ["w2", "b", row({ ticket: 3 })]];
-  assert.equal(nextTicket(requestsIn(factsOf(written, "w1"))), 8);
-  assert.equal(nextTicket([]), 1);
-  const last: Written = [["w1", "a", row({ ticket: TICKET_MAX })]];
-  assert.equal(nextTicket(requestsIn(factsOf(last, "w1"))), TICKET_MAX);
+  assert.equal(nextQueueNumber(requestsIn(factsOf(written, "w1"))), 8);
+  assert.equal(nextQueueNumber([]), 1);
+  const last: Written = [["w1", "a", row({ ticket: QUEUE_NUMBER_MAX })]];
+  assert.equal(nextQueueNumber(requestsIn(factsOf(last, "w1"))), QUEUE_NUMBER_MAX);
 });
 
 Deno.test("only a worker's first rows count, so one worker cannot flood the queue", () => {

@@ -10,7 +10,7 @@ import type {
   Certificates,
   Link,
   LinkBackend,
-  LinkFacts,
+  LinkInfo,
   LinkOptions,
 } from "../../../lib/net/link/lifecycle/link.ts";
 import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
@@ -56,7 +56,7 @@ class MemoryLink implements Link {
     return this.life.drainedTo(bytes);
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const { bytesSent, bytesReceived } = this.life;
     const isOpen = this.life.phase === "open";
     const [path, rttMs] = isOpen ? ["host", 0] as const : ["unknown", undefined] as const;

@@ -197,12 +197,31 @@ Deno.test("a link does not move to a path that closes together with the old one"
   const direct = await scene.further("native");
   direct.say("on");
   const best = await scene.further("tls");
-  relay.leave();
   best.leave();
+  relay.say("last");
   await settled();
   deepEqual([best.heard, scene.closed, scene.link.backend], [["closed"], "", "native"]);
   scene.link.close("Over");
   await settled();
+});
+
+Deno.test("losing the old path during a move closes the link at once, unless all of it was read", async () => {
+  for (const ours of ["offerer", "answerer"] as const) {
+    for (const arrived of ["nothing", "on", "last"] as const) {
+      const scene = new Scene(ours);
+      const relay = await scene.theirs(scene.first);
+      relay.say(ours === "offerer" ? "on" : "here");
+      const direct = await scene.further("native");
+      if (ours === "answerer") direct.say("here");
+      if (arrived !== "nothing") (arrived === "on" ? direct : relay).say(arrived);
+      await settled();
+      relay.leave();
+      await settled();
+      equal(scene.closed === "", arrived === "last", `${ours}, after ${arrived}`);
+      scene.link.close("Over");
+      await settled();
+    }
+  }
 });
 
 Deno.test("a third peer that joins a path in place of the other end is refused, and the link stays open", async () => {

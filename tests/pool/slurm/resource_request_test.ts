@@ -3,12 +3,12 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import {
   parsePlacement,
-  type ResourceFacts,
+  type ResourceInfo,
   resourceOptions,
   smallAllocationWarning,
 } from "../../../lib/pool/slurm/resource_request.ts";
 
-const SITE: ResourceFacts = {
+const SITE: ResourceInfo = {
   options: ["--gres", "gpu:1", "--mem-bind=local", "--constraint=a100"],
   environment: { SBATCH_ACCOUNT: "lab", SBATCH_MEM_PER_NODE: "" },
   gpus: 1,
@@ -19,7 +19,7 @@ const SITE: ResourceFacts = {
 };
 const [CPUS, MEMORY] = ["--cpus-per-task=4", "--mem=16384M"];
 
-const CASES: [string, Partial<ResourceFacts>, string[]][] = [
+const CASES: [string, Partial<ResourceInfo>, string[]][] = [
   ["small defaults", {}, [CPUS, MEMORY]],
   ["a core with two threads", { cpus: 2 }, [CPUS, MEMORY]],
   ["two GPUs", { gpus: 2 }, ["--cpus-per-task=8", "--mem=32768M"]],

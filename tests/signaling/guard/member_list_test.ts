@@ -37,3 +37,14 @@ Deno.test("a user invite admits clients until it expires, and never a worker", (
     equal(checkInvite({ passes, removals: [] }, roomKey.publicKey, newcomer)?.ok, isAdmitted);
   }
 });
+
+Deno.test("a computer vouches for its second key after the invite has expired, but not as a worker", () => {
+  const roomKey = roomKeyOf("room");
+  const [key, computer] = [roomKeyOf("ann").publicKey, roomKeyOf("laptop").publicKey];
+  const facts = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
+  const pass = signPass({ ...facts, expires_at: 100 }, roomKey);
+  const list = { passes: [{ pass, machines: [{ key: computer, since: 2 }] }], removals: [] };
+  const second = { memberKey: key, machineKey: key, sponsorKey: computer, atSeconds: 200 };
+  equal(checkInvite(list, roomKey.publicKey, { ...second, role: "client" })?.ok, true);
+  equal(checkInvite(list, roomKey.publicKey, { ...second, role: "worker" })?.ok, false);
+});

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { type Log, SILENT_LOG } from "../../../lib/base/log.ts";
 import { type SignalingOptions, startSignaling } from "../../../signaling/server.ts";
+import { CONFIG_OPTION } from "../../support/deno_config.ts";
 import { frameHead, openStranger, writeAll } from "../../system/harness/stranger.ts";
 import { eventually } from "../lab_peer.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../test_certificate.ts";
@@ -158,7 +159,7 @@ Deno.test({
     const folder = await Deno.makeTempDir();
     const command = 'ulimit -n 150 && exec "$0" eval --no-check "$@"';
     const server = new Deno.Command("sh", {
-      args: ["-c", command, Deno.execPath(), POOR_SERVER, folder],
+      args: ["-c", command, Deno.execPath(), CONFIG_OPTION, POOR_SERVER, folder],
       stdout: "piped",
     }).spawn();
     const reader = server.stdout.getReader();

@@ -10,6 +10,7 @@ import {
   CreateUserPoolCommand,
   ListUsersCommand,
 } from "@aws-sdk/client-cognito-identity-provider";
+import { DOWNLOAD_VARIABLES } from "../../support/isolation.ts";
 
 /**
  * Kept out of `deno.json`, so that users do not download its 100 MB. A separate lock file pins its
@@ -72,7 +73,7 @@ export async function startCognito(): Promise<CognitoStandIn> {
     new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-config", "--lock", LOCK, "--frozen", PACKAGE],
       cwd: folder,
-      env: { HOST: "127.0.0.1", PORT: String(port) },
+      env: { ...DOWNLOAD_VARIABLES, HOST: "127.0.0.1", PORT: String(port) },
       stdin: "null",
       stdout: "null",
       stderr: "null",

@@ -88,3 +88,20 @@ Deno.test("metrics: untrusted labels create a bounded number of series", async (
   const other = 'sleap_rtc_legacy_uses_total{feature="GET /discover-workers",client="other"}';
   assert.equal(new Map(series).get(other), 968);
 });
+
+Deno.test("metrics: message counters keep their totals across scrapes", async () => {
+  const metrics = new Metrics(() => LIVE);
+  for (const total of [2, 4]) {
+    for (const _ of [1, 2]) {
+      metrics.count({ kind: "frame_sent", type: "pong", bytes: 15 });
+      metrics.count({ kind: "relayed", type: "peer_message" });
+    }
+    await read(metrics);
+    const found = await read(metrics);
+    assert.deepEqual([
+      found.get('sleap_rtc_frames_total{direction="out",type="pong"}'),
+      found.get('sleap_rtc_frame_bytes_total{direction="out",type="pong"}'),
+      found.get('sleap_rtc_relays_total{type="peer_message"}'),
+    ], [total, 15 * total, total]);
+  }
+});

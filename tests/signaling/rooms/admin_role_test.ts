@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
-import { only, ROOM, RoomsWorld, sentTo } from "./rooms_world.ts";
+import { type Arrival, only, ROOM, RoomsWorld, sentTo } from "./rooms_world.ts";
 
 Deno.test("rooms: an admin that reconnects with the same incarnation keeps its role", () => {
   const world = new RoomsWorld();
@@ -135,4 +135,41 @@ Deno.test("rooms: an election is logged with the time that the room had no admin
   world.now = 9_250;
   const next = { ...fields, admin_peer_id: "w2", term: 2, num_workers: 1 };
   assert.deepEqual(electionOf(w2.socket, 2), [{ ...next, election_time_ms: 250 }]);
+});
+
+/** Returns a room whose admin is w1, and a function with which `asker` has it checked. */
+function checkedRoom(asker: Arrival = {}) {
+  const world = new RoomsWorld();
+  const [admin, other] = [world.join("w1").socket, world.join("p2", asker).socket];
+  world.say(admin, { type: "claim_admin", term: 1 });
+  /** Returns the types of the messages that the admin gets. */
+  const checkAt = (now: number) => {
+    world.now = now;
+    const effects = world.say(other, { type: "ping", check_admin: true });
+    only("pong", other, effects);
+    return sentTo(admin, effects).map(({ type }) => type).join();
+  };
+  return { world, admin, checkAt };
+}
+
+Deno.test("rooms: an admin that ignores a check is deposed, and may reclaim its term", () => {
+  const { world, admin, checkAt } = checkedRoom();
+  assert.deepEqual([10_000, 11_499, 11_500].map(checkAt), ["ping", "", "admin_changed"]);
+  assert.equal(world.rooms.workerList(ROOM, {}, world.now).admin_peer_id, null);
+  const effects = world.say(admin, { type: "claim_admin", term: 1 });
+  assert.equal(only("admin_changed", admin, effects).admin_peer_id, "w1");
+});
+
+Deno.test("rooms: an admin that answers a check keeps its role until it is silent for 5.5 s", () => {
+  const { world, admin, checkAt } = checkedRoom();
+  assert.equal(checkAt(10_000), "ping");
+  world.say(admin, { type: "pong" });
+  const answers = [10_499, 11_000, 15_499, 15_500].map(checkAt);
+  assert.deepEqual(answers, ["", "ping", "", "admin_changed"]);
+});
+
+Deno.test("rooms: a client or a standalone worker cannot have the admin checked", () => {
+  for (const asker of [{ role: "client" }, { registry: false }] as const) {
+    assert.deepEqual([10_000, 20_000].map(checkedRoom(asker).checkAt), ["", ""]);
+  }
 });

@@ -50,6 +50,7 @@ async function world(verify: (idToken: string) => Promise<TokenCheck>) {
     relay: { open: () => undefined, size: 0 },
     keepsRegistry: () => true,
     keepRoom: () => {},
+    cpuMs: () => 0,
   });
   /** Registers, and returns the server's answer and the socket. */
   const enter = async (changes: Readonly<Record<string, unknown>>) => {

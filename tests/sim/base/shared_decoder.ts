@@ -3,15 +3,15 @@
  */
 
 import { decodeChange } from "../../../lib/mesh/replica/automerge.ts";
-import type { ChangeFacts } from "../../../lib/mesh/replica/change_facts.ts";
+import type { ChangeInfo } from "../../../lib/mesh/replica/change_facts.ts";
 
 /** Enough for the changes of several seeds. */
 const REMEMBERED_MAX = 4_096;
 
-const remembered = new Map<string, ChangeFacts | undefined>();
+const remembered = new Map<string, ChangeInfo | undefined>();
 
 /** A memoized `decodeChange`. */
-export function decodeOnce(text: string): ChangeFacts | undefined {
+export function decodeOnce(text: string): ChangeInfo | undefined {
   const facts = remembered.get(text) ?? decodeChange(text);
   if (remembered.size >= REMEMBERED_MAX) remembered.clear();
   remembered.set(text, facts);

@@ -10,7 +10,7 @@ import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
-import type { JobConditions } from "../../../lib/worker/core/jobs/job_question.ts";
+import type { JobConditions } from "../../../lib/worker/core/jobs/pending_request.ts";
 import { JobExecutor } from "./job_executor.ts";
 import { JobReplays } from "./job_replays.ts";
 import type { JobSurroundings, SimulatedJobs } from "./job_surroundings.ts";
@@ -230,8 +230,8 @@ export class SimulatedJobService implements WatchedJobService {
 
   #conditionsFor(client: PeerId, jobId: JobId): JobConditions {
     const gpus = this.#options.gpus();
-    const queueObjections = gpus.map((_, slot) => this.#options.objectionTo(client, jobId, slot));
-    return { gpus, queueObjections };
+    const queueRefusals = gpus.map((_, slot) => this.#options.refusalOf(client, jobId, slot));
+    return { gpus, queueRefusals };
   }
 
   #run({ jobId, slots, reported: told }: Effect<"run">): void {

@@ -38,7 +38,7 @@ export interface JobSurroundings {
   readonly known?: () => Shown | undefined;
   readonly settledAt: () => Instant;
   /** Returns why the queue denies a free slot to the client's job, if it does. */
-  readonly objectionTo: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
+  readonly refusalOf: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
   /** The current properties of each GPU. */
   readonly gpus: () => readonly Properties[];
   /** Whether the machine lacks a file that the job needs. */

@@ -17,6 +17,11 @@ Deno.test("each end receives a prefix of what was sent, however the paths change
   assert.ok(sum.whole >= 6 && sum.lost >= 1 && sum.moves >= 12, JSON.stringify(sum));
 });
 
+Deno.test("a link closes if its busy relay fails just before it moves to a better path", async () => {
+  const { violation, isWhole } = await simulateLink({ seed: 1459448 });
+  assert.deepEqual({ violation, isWhole }, { violation: undefined, isWhole: false });
+});
+
 Deno.test("links: the same seed gives the same digest, another seed another", async () => {
   const [one, again, other] = [
     await simulateLink({ seed: 7 }),

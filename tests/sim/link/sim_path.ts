@@ -12,7 +12,7 @@ import type {
   Certificates,
   Link,
   LinkBackend,
-  LinkFacts,
+  LinkInfo,
   LinkOptions,
 } from "../../../lib/net/link/lifecycle/link.ts";
 import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
@@ -180,7 +180,7 @@ class SimLink implements Link {
     return this.life.drainedTo(bytes);
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.life;
     const path = phase === "open" ? "host" : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

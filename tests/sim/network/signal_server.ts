@@ -9,7 +9,7 @@ import type { Instant } from "../../../lib/base/time.ts";
 import type { FromServer, ToServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { Metadata } from "../../../lib/protocol/worker/worker.ts";
 import type { Registration, RoomsEffect, RoomsInput } from "../../../signaling/rooms/room_event.ts";
-import { Rooms } from "../../../signaling/rooms/rooms.ts";
+import { Rooms, type RoomsLimits } from "../../../signaling/rooms/rooms.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { Network, Path } from "./network.ts";
 import { WireCheck } from "./wire_check.ts";
@@ -38,6 +38,13 @@ interface Line {
   readonly up: Path<() => void>;
 }
 
+export interface ServerOptions {
+  /** Creates the state of each server process. Default: that of this release. */
+  readonly createRooms?: ((limits: RoomsLimits) => Rooms) | undefined;
+  /** Watches every message that the server sends. */
+  readonly serverSent?: (message: FromServer) => void;
+}
+
 /** The interval at which the server checks its deadlines. */
 const TICK_MS = 2_000;
 
@@ -47,16 +54,25 @@ export class SignalServer {
   readonly #roomId: RoomId;
   readonly #wire: WireCheck;
   readonly #lines = new Map<number, Line>();
-  #rooms = newRooms();
+  readonly #options: ServerOptions;
+  #rooms: Rooms;
   #up = true;
   #startedAt: Instant = 0;
   #sockets = 0;
 
-  constructor(timeline: Timeline, network: Network, roomId: RoomId, wire: WireCheck) {
+  constructor(
+    timeline: Timeline,
+    network: Network,
+    roomId: RoomId,
+    wire: WireCheck,
+    options: ServerOptions = {},
+  ) {
     this.#timeline = timeline;
     this.#network = network;
     this.#roomId = roomId;
     this.#wire = wire;
+    this.#options = options;
+    this.#rooms = newRooms(options);
     this.#tick();
   }
 
@@ -89,7 +105,7 @@ export class SignalServer {
       down.send(() => user.lose());
     }
     this.#lines.clear();
-    this.#rooms = newRooms();
+    this.#rooms = newRooms(this.#options);
   }
 
   /** When it was last started. */
@@ -144,6 +160,7 @@ export class SignalServer {
       if (effect.kind === "send") {
         const line = this.#lines.get(effect.socket);
         const message = this.#wire.fromServer(effect.message);
+        this.#options.serverSent?.(message);
         line?.down.send(() => line.user.hear(message));
       } else if (effect.kind === "close") {
         const line = this.#lines.get(effect.socket);
@@ -165,6 +182,6 @@ export class SignalServer {
   }
 }
 
-function newRooms(): Rooms {
-  return new Rooms({ pingIntervalMs: 15_000, silenceMs: 45_000 });
+function newRooms({ createRooms = (limits) => new Rooms(limits) }: ServerOptions): Rooms {
+  return createRooms({ pingIntervalMs: 15_000, silenceMs: 45_000 });
 }

@@ -1,11 +1,19 @@
 /** Lists the code that the plan simulation tests. A planted fault replaces part of it. */
 
+import { TaskFollower } from "../../../lib/api/follow/core/task_follower.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { originRuns, validResults } from "../../../lib/keeper/core/task_decision.ts";
 import { taskExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
 import { workersNeeded } from "../../../lib/pool/core/demand.ts";
 
 /** The real code. */
-export const PLAN_CODE = { TaskScheduler, originRuns, validResults, taskExpiryMs, workersNeeded };
+export const PLAN_CODE = {
+  TaskScheduler,
+  TaskFollower,
+  originRuns,
+  validResults,
+  taskExpiryMs,
+  workersNeeded,
+};
 /** The code under test. */
 export type PlanCode = typeof PLAN_CODE;

@@ -20,6 +20,9 @@
  *  5. No keeper deletes a result that was neither downloaded nor cancelled before the day shown.
  *  6. A free GPU goes to a person who has no more GPUs than any other who waits for it, and in a calm
  *     room the pool's demand covers every task that could start.
+ *  7. Workers that are replaced in an orderly way lose no published model, no waiting task and no
+ *     result. They report a task that must not move.
+ *  8. Once faults end, a command that follows a task exits, and agrees with the task's record.
  *
  * A permanent loss is final in three cases. A task waits if its dependency was downloaded and every
  * machine with that result is lost, or if its inputs have changed and either a lost machine has the

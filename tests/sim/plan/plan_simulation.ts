@@ -8,14 +8,17 @@ import type { JobId } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, type Instant, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
-import { isClosedTask, OFFLINE, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { isClosedTask, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { Violation } from "../referee/violation.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
 import { type History, PlanReferee, report } from "./plan_referee.ts";
+import { type ReplacedWorld, replaceWorkers } from "./rolling_replacement.ts";
+import { SimCommands } from "./sim_commands.ts";
 import { hostId, type Role, SimHost } from "./sim_host.ts";
-import { SimKeeper, type Stage } from "./sim_keeper.ts";
+import { SimKeeper } from "./sim_keeper.ts";
 import { SimRoom } from "./sim_room.ts";
 
 const TROUBLE_S = 240;
@@ -39,10 +42,20 @@ const POOL_PROPERTIES = {
   pool_gpu_memory_mb: null,
 };
 
+/** Returns whether the laptops of a seed run the real follower. */
+export function followsTasks(seed: number): boolean {
+  return seed % 7 === 2 || seed % 7 === 4;
+}
+
 export interface PlanOptions {
   readonly seed: number;
   readonly code?: PlanCode;
   readonly trace?: ((line: string) => void) | undefined;
+}
+
+/** Returns whether a seed replaces all workers after the faults. */
+export function replacesWorkers(seed: number): boolean {
+  return seed % 7 === 5;
 }
 
 /** Runs one seed. `virtualMs` excludes the days on which every machine is off. */
@@ -60,7 +73,7 @@ export function simulatePlans(
   }
 }
 
-class PlanWorld implements Stage {
+class PlanWorld implements ReplacedWorld {
   readonly room: SimRoom;
   readonly code: PlanCode;
   readonly referee: PlanReferee;
@@ -74,7 +87,10 @@ class PlanWorld implements Stage {
   /** The tasks whose results the owner leaves to expire. */
   readonly #neglected = new Set<JobId>();
   readonly #hasInputFaults: boolean;
+  readonly #isReplaced: boolean;
   #isTroubled = true;
+  /** Present if the laptops follow their tasks from the start, instead of only downloading them. */
+  readonly #commands: SimCommands | undefined;
   #wantsResults: boolean;
   #jobs = 0;
 
@@ -82,7 +98,9 @@ class PlanWorld implements Stage {
     const room = this.room = new SimRoom(seed, trace);
     this.code = code;
     this.#hasInputFaults = seed % 4 === 3;
+    this.#isReplaced = replacesWorkers(seed);
     this.referee = new PlanReferee(room);
+    this.#commands = followsTasks(seed) ? new SimCommands(this) : undefined;
     this.viewLag = room.between(1, 8);
     this.#slurmWaitMs = room.between(5, room.oneIn(3) ? 300 : 30) * SECOND_MS;
     this.#wantsResults = room.oneIn(2);
@@ -111,6 +129,7 @@ class PlanWorld implements Stage {
     this.#phase("calm, without the owners");
     for (const host of this.#hosts(({ isClient }) => isClient)) this.crash(host);
     for (const host of room.hosts) this.#mend(host);
+    if (this.#isReplaced) replaceWorkers(this);
     this.#await(() => referee.unfinished());
     if (room.oneIn(4)) this.#skipDays(room.between(1, KEEP_DAYS_DEFAULT / 2 - 1));
 
@@ -124,12 +143,17 @@ class PlanWorld implements Stage {
     const isFound = !room.oneIn(3);
     for (const host of this.#hosts(({ state }) => state === "lost" && isFound)) host.state = "off";
     this.#startAll(() => true);
-    this.#await(() => this.#undelivered("laptop") ?? referee.disagreement() ?? this.#unrest());
+    this.#commands?.calm();
+    this.#await(() =>
+      this.#commands?.running() ?? this.#undelivered("laptop") ?? referee.disagreement() ??
+        this.#unrest()
+    );
 
     this.#phase("everything expires");
     this.#skipDays(KEEP_DAYS_DEFAULT + 1);
     for (const { name, journal } of this.#hosts(({ state }) => state === "on")) {
       for (const task of journal.values()) {
+        if (task.info.model !== undefined) continue;
         const isWaiting = referee.isStranded(referee.of(task.info));
         if (!isWaiting) throw new Violation(`${name} never forgets ${task.info.id}`);
       }
@@ -150,10 +174,10 @@ class PlanWorld implements Stage {
     if (host.role === "seat" && room.oneIn(2)) {
       for (const store of [host.journal, host.inputs, host.copies]) store.clear();
     }
-    if (this.#isTroubled) this.#later(() => this.#start(host));
+    if (this.#isTroubled) this.#later(() => this.start(host));
   }
 
-  #start(host: SimHost): void {
+  start(host: SimHost): void {
     if (host.state !== "off" || (host.role === "seat" && !this.#pending.delete(host))) return;
     this.room.note(`### ${host.name} starts`);
     host.boot();
@@ -165,7 +189,7 @@ class PlanWorld implements Stage {
   }
 
   #startAll(isChosen: (host: SimHost) => boolean): void {
-    for (const host of this.#hosts(isChosen)) if (host.role !== "seat") this.#start(host);
+    for (const host of this.#hosts(isChosen)) if (host.role !== "seat") this.start(host);
   }
 
   #hosts(isChosen: (host: SimHost) => boolean): SimHost[] {
@@ -196,14 +220,16 @@ class PlanWorld implements Stage {
       for (let left = times; left > 0; left--) {
         const at = (pick(submissions, room.random) ?? 0) +
           room.between(0, 2 ** room.between(11, 18));
-        if (at < TROUBLE_S * SECOND_MS) room.timeline.at(at, action);
+        if (at < TROUBLE_S * SECOND_MS) room.timeline.at(at, () => this.#isTroubled && action());
       }
     };
     plan(room.between(0, 16), () => this.#fault());
     plan(room.between(-1, 3), () => this.#cancel());
     plan(room.oneIn(3) ? 0 : 1, () => this.#lose());
     if (this.#hasInputFaults) plan(room.between(1, 4), () => this.#inputFault());
-    for (let second = 0; second < TROUBLE_S; second++) this.#tick();
+    // A replacement begins while tasks are still waiting.
+    const seconds = this.#isReplaced ? Math.max(...submissions) / SECOND_MS + 15 : TROUBLE_S;
+    for (let second = 0; second < seconds; second++) this.tick();
     this.#isTroubled = false;
   }
 
@@ -354,7 +380,7 @@ class PlanWorld implements Stage {
     host.isShareAway = false;
     this.#move([host], 0);
     if (host.state === "paused") host.resume();
-    if (!host.isClient && host.role !== "seat") this.#start(host);
+    if (!host.isClient && host.role !== "seat") this.start(host);
   }
 
   /** Turns all machines off for some days. They sweep their disks when they restart. */
@@ -365,7 +391,7 @@ class PlanWorld implements Stage {
     this.#pending.clear();
     room.timeline.run(room.now + days * DAY_MS);
     this.#startAll((host) => running.includes(host));
-    this.#tick();
+    this.tick();
   }
 
   #await(pending: () => string | undefined): void {
@@ -373,11 +399,11 @@ class PlanWorld implements Stage {
       const reason = pending();
       if (reason === undefined) return;
       if (second >= CALM_S_MAX) throw new Violation(reason);
-      for (let ticks = 0; ticks < 5; ticks++) this.#tick();
+      for (let ticks = 0; ticks < 5; ticks++) this.tick();
     }
   }
 
-  #tick(): void {
+  tick(): void {
     const { room, referee } = this;
     room.timeline.run(room.now + SECOND_MS);
     this.virtualMs += SECOND_MS;
@@ -387,7 +413,9 @@ class PlanWorld implements Stage {
       keeper.tick();
       if (!host.isClient || host.state !== "on") continue;
       if (room.oneIn(host.role === "desktop" ? 30 : 120)) keeper.list();
-      if (this.#wantsResults) keeper.download((id) => !this.#neglected.has(id));
+      const isWanted = (id: JobId) => !this.#neglected.has(id);
+      if (this.#commands && host.role === "laptop") this.#commands.tick(host, keeper, isWanted);
+      else if (this.#wantsResults) keeper.download(isWanted);
     }
     room.grant((...facts) => referee.granted(...facts));
     if (this.virtualMs % (5 * SECOND_MS) === 0) this.#runPool();
@@ -411,7 +439,7 @@ class PlanWorld implements Stage {
     for (const [at, seat] of seats.filter(({ state }) => state === "off").entries()) {
       const startAt = this.#pending.get(seat) ?? now + this.#slurmWaitMs;
       if (at >= needed) this.#pending.delete(seat);
-      else if (now >= startAt) this.#start(seat);
+      else if (now >= startAt) this.start(seat);
       else this.#pending.set(seat, startAt);
     }
   }
@@ -451,7 +479,7 @@ class PlanWorld implements Stage {
       if (host.work !== undefined) return `${host.name} still runs ${host.work.info.id}`;
       for (const task of scheduler.tasks) {
         const { id } = task.info;
-        if (this.referee.isStranded(this.referee.of(task.info))) continue;
+        if (!task.info.model && this.referee.isStranded(this.referee.of(task.info))) continue;
         // A run that is only presumed lost may still turn up at its pool.
         const operation = scheduler.operationsOf(id).find((one) =>
           one.type !== "collect" || one.run.end?.reason !== OFFLINE

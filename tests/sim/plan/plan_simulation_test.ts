@@ -1,10 +1,19 @@
 /** Runs a small sample of the plan simulation. `deno task simulate --plans` runs more. */
 
 import assert from "node:assert/strict";
-import { simulatePlans } from "./plan_simulation.ts";
+import { replacesWorkers, simulatePlans } from "./plan_simulation.ts";
 
 Deno.test("plans: 30 seeds keep the invariants", () => {
   for (let seed = 1; seed <= 30; seed++) {
+    const { violation } = simulatePlans({ seed });
+    assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
+  }
+});
+
+Deno.test("plans: 20 more seeds replace all workers, and lose nothing", () => {
+  const seeds = Array.from({ length: 140 }, (_, at) => 31 + at).filter(replacesWorkers);
+  assert.equal(seeds.length, 20);
+  for (const seed of seeds) {
     const { violation } = simulatePlans({ seed });
     assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
   }

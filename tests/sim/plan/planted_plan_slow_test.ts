@@ -8,9 +8,11 @@ import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
 import { simulatePlans } from "./plan_simulation.ts";
 
 const SEEDS = 300;
+const FOLLOWER = "api/follow/core/task_follower.ts";
 const MODULES: Record<string, string[]> = {
   "keeper/core": ["scheduler.ts", "task_decision.ts", "task_expiry.ts"],
   "pool/core": ["demand.ts"],
+  "api/follow/core": ["task_follower.ts"],
 };
 
 /** The fault's name, its file in `lib`, the original and faulty text, and the first seed to try. */
@@ -60,8 +62,8 @@ const PLANTED: Record<number, Planted[]> = {
     [
       "origins are not compared",
       "keeper/core/task_decision.ts",
-      "digest === origins?.[at]",
-      "true",
+      "digest !== run.origins?.[at]",
+      "false",
       36,
     ],
     [
@@ -119,6 +121,50 @@ const PLANTED: Record<number, Planted[]> = {
     ],
     ["keepers state no backlog", "keeper/core/scheduler.ts", "backlog > 0 &&", "false &&", 336],
     ["pools ignore the backlog", "pool/core/demand.ts", "(needs.backlog ?? 0)", "0", 336],
+  ],
+  7: [
+    [
+      "a leaving worker offers nothing",
+      "keeper/core/handover.ts",
+      "this.isWanted = this.#isHeld &&",
+      "this.isWanted = false &&",
+    ],
+    [
+      "two leaving workers rely on each other",
+      "keeper/core/scheduler.ts",
+      "!input.isLeaving",
+      "true",
+      677,
+    ],
+    [
+      "a task's record counts as its result",
+      "keeper/core/handover.ts",
+      "!hasResult || withResult.includes(worker)",
+      "worker !== self",
+    ],
+  ],
+  8: [
+    ["a download is not recorded", FOLLOWER, "now, { is_fetched: true });", "now);"],
+    [
+      "a presumed loss hides a success",
+      FOLLOWER,
+      "known && hasRunEnded(known)",
+      "known?.end",
+      2221,
+    ],
+    [
+      "a pool's refusal is final",
+      FOLLOWER,
+      "run.end !== undefined || presence.isAlive(run.worker)",
+      "true",
+      1535,
+    ],
+    [
+      "a failed task is awaited",
+      FOLLOWER,
+      'if (state === "failed") {',
+      'if (state === "failed") {return;',
+    ],
   ],
 };
 

@@ -10,6 +10,7 @@ import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { runIdOf } from "../../../lib/protocol/job/run.ts";
 import type { Run, RunOutcome, TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
+import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
 import type { Properties } from "../../../lib/protocol/worker/worker.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -56,6 +57,8 @@ export class SimHost {
   readonly copies = new Set<SimRun>();
   /** The runs that it has executed. */
   readonly runs: SimRun[] = [];
+  /** The successful runs of its current process whose results nobody had fetched when it left. */
+  readonly lastResults = new Set<SimRun>();
   state: "off" | "on" | "paused" | "lost" = "off";
   /**
    * Hosts reach those on the same side of a partition. Side 0 has the server, and a negative side
@@ -77,6 +80,7 @@ export class SimHost {
   readonly #timeline: Timeline;
   readonly #deferred: (() => void)[] = [];
   #incarnation = 0;
+  #isLeaving = false;
   #work: SimRun | SimRequest | undefined;
   #entry: SeenWorker | undefined;
 
@@ -108,10 +112,20 @@ export class SimHost {
     this.#entry = undefined;
   }
 
+  /** Whether its process takes no more runs, and is about to exit. */
+  get isLeaving(): boolean {
+    return this.#isLeaving;
+  }
+
+  set isLeaving(isLeaving: boolean) {
+    this.#isLeaving = isLeaving;
+    this.#entry = undefined;
+  }
+
   /** Its entry in the room state. The object is replaced when the entry changes. */
   get entry(): SeenWorker {
     const work = this.#work;
-    const idle = this.hasGpu ? "available" : "maintenance";
+    const idle = this.hasGpu && !this.#isLeaving ? "available" : "maintenance";
     return this.#entry ??= {
       peer_id: this.id,
       incarnation: this.#incarnation,
@@ -124,9 +138,10 @@ export class SimHost {
       metadata: {
         tags: [],
         properties: {
-          capabilities: ["tasks"],
+          capabilities: ["tasks", "models"],
           machine: this.traits.machine,
           ...this.traits.properties,
+          ...(this.#isLeaving && LEAVING_PROPERTIES),
         },
       },
     };
@@ -159,7 +174,7 @@ export class SimHost {
   boot(): void {
     this.state = "on";
     this.#incarnation++;
-    this.#entry = undefined;
+    this.isLeaving = false;
     this.#deferred.length = 0;
     this.steadySince = this.returnedAt = this.#timeline.now;
   }

@@ -3,6 +3,7 @@
 import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { HOUR_MS, type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import type {
@@ -58,6 +59,7 @@ export class SimKeeper implements Member {
   readonly #view = new Map<SimHost, SeenWorker>();
   readonly #staleSince = new Map<SimHost, Instant>();
   readonly #works = new Map<number, Work>();
+  readonly #startedAt: Instant;
   #sweptAt: Instant = -Infinity;
   #isDownloading = false;
 
@@ -65,6 +67,7 @@ export class SimKeeper implements Member {
     this.#stage = stage;
     this.#room = stage.room;
     this.#host = host;
+    this.#startedAt = stage.room.now;
     this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id);
   }
 
@@ -110,6 +113,36 @@ export class SimKeeper implements Member {
   /** Submits a task for the room to keep. */
   submit(info: TaskInfo): void {
     this.#take({ info, record: EMPTY_RECORD }, { hasInputs: true, isNew: true });
+  }
+
+  /** Takes a published model from its owner. */
+  publish(info: TaskInfo): void {
+    this.#take({ info, record: EMPTY_RECORD }, { hasInputs: true });
+  }
+
+  /** Takes no more runs, and starts to hand over. */
+  leave(departure: Departure): void {
+    this.#room.note(`### ${this.#host.name} leaves: ${departure}`);
+    this.#host.isLeaving = true;
+    this.#look(true);
+    this.step({ type: "leaving", departure });
+  }
+
+  /** Adopts the results that no keeper has fetched from it, and returns the state of the handover. */
+  handovers(): TaskScheduler["handovers"] {
+    const host = this.#host;
+    this.#look(true);
+    for (const real of host.runs) {
+      const { info, number, end } = real;
+      const isFetched = this.#room.hosts.some(({ copies }) => copies.has(real)) ||
+        this.#stage.referee.of(info).downloads.has(real);
+      if (end?.state !== "succeeded" || end.at_ms < this.#startedAt || isFetched) continue;
+      if (host.lastResults.has(real)) continue;
+      host.lastResults.add(real);
+      const runs = [{ number, worker: host.id, at_ms: end.at_ms, copies: [] }];
+      this.#take({ info, record: { holders: [], runs } }, { hasInputs: false });
+    }
+    return this.scheduler.handovers;
   }
 
   /** Starts a job's first run directly, without a keeper. */
@@ -256,6 +289,7 @@ export class SimKeeper implements Member {
     switch (effect.type) {
       case "save":
         host.journal.set(effect.task.info.id, effect.task);
+        if (effect.task.info.model !== undefined) return;
         this.#stage.referee.saved(host, effect.task);
         for (const client of host.isClient ? [] : room.hosts) {
           if (isOwner(client, effect.task.info)) this.#tell(client, effect.task);
@@ -292,7 +326,8 @@ export class SimKeeper implements Member {
     if (!to.isClient) this.step({ type: "queried", worker: to.id });
     const unknown = ids.filter((id) => this.scheduler.get(id) === undefined);
     for (const task of ids.flatMap((id) => this.scheduler.get(id) ?? [])) this.#tell(to, task);
-    this.#send(to, { type: "synced", worker: this.#host.id, query, unknown });
+    const { isLeaving } = this.scheduler;
+    this.#send(to, { type: "synced", worker: this.#host.id, query, unknown, isLeaving });
   }
 
   /**
@@ -454,13 +489,13 @@ export class SimKeeper implements Member {
     return "done";
   }
 
-  *#replicate(task: Task, { to }: OperationOf<"replicate">): Work {
+  *#replicate(task: Task, { to, isRecordOnly }: OperationOf<"replicate">): Work {
     const room = this.#room;
     const host = this.#host;
     const { id } = task.info;
     const target = room.host(to);
     const sent = { info: task.info, record: task.record };
-    const hasInputs = this.scheduler.get(id)?.hasInputs === true;
+    const hasInputs = this.scheduler.get(id)?.hasInputs === true && !isRecordOnly;
     if (target === undefined || !host.reaches(target) || !room.link(host, target)) return "failed";
     const keeper = this.#stage.keepers.get(target);
     yield room.between(10, room.oneIn(4) ? 10_000 : 500);

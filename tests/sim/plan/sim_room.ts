@@ -145,7 +145,9 @@ export class SimRoom {
   /** Gives each free GPU to the first request that waits for it. */
   grant(onGrant: (request: SimRequest, rivals: SimRequest[], worker: SimHost) => void): void {
     if (this.requests.size === 0) return;
-    const free = this.hosts.filter((host) => host.hasGpu && host.state === "on" && !host.work);
+    const free = this.hosts.filter((host) =>
+      host.hasGpu && host.state === "on" && !host.work && !host.isLeaving
+    );
     for (const worker of shuffle(free, this.random)) {
       const [first, ...rivals] = this.queueAt(worker).map(({ request }) => request)
         .filter(({ grantedBy, from }) => !grantedBy && this.members.get(from)?.sees(worker));

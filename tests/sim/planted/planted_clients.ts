@@ -47,7 +47,7 @@ export const PLANTED_IN_CLIENTS: readonly PlantedFault[] = [
   {
     name: "a client that reattaches replays the job from the start",
     replacements: [{
-      file: "next_request.ts",
+      file: "client_job.ts",
       sound: 'return { type: "job_follow", after_sequence: sequence };',
       faulty: 'return { type: "job_follow", after_sequence: sequence * 0 };',
     }],
@@ -74,7 +74,7 @@ export const PLANTED_IN_CLIENTS: readonly PlantedFault[] = [
   {
     name: "results that were lost on the way are not fetched again",
     replacements: [{
-      file: "next_request.ts",
+      file: "client_job.ts",
       sound:
         '    case "running":\n      return { type: "job_follow", after_sequence: sequence };\n' +
         '    case "done":\n      return undefined;',

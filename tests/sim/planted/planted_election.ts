@@ -26,18 +26,28 @@ export const PLANTED_IN_ELECTIONS: readonly PlantedFault[] = [
     name: "every partition has a quorum",
     replacements: [{
       file: "election/quorum.ts",
-      sound: "if (!isHalf(agreed, living)) return countOf(agreed, living) * 2 > agreed.size;",
-      faulty: "if (countOf(agreed, living) > 0) return true;",
+      sound: "voters.intersection(living).size * 2 > voters.size;",
+      faulty: "living.size > 0;",
     }],
     report: /lead at the same time/,
     firstSeed: 16,
   },
   {
+    name: "a minority leads before the server has granted its claim",
+    replacements: [{
+      file: "election/election.ts",
+      sound: 'this.claims && (this.#quorum === "majority" || isGranted);',
+      faulty: "this.claims;",
+    }],
+    report: /without a majority or a grant/,
+    firstSeed: 12,
+  },
+  {
     name: "partition never left",
     replacements: [{
-      file: "election/majority.ts",
-      sound: "this.#partitionedSince = partitioned ? now : undefined;",
-      faulty: "this.#partitionedSince ??= partitioned ? now : undefined;",
+      file: "election/election.ts",
+      sound: "    this.#quorum = quorum;",
+      faulty: '    if (before !== "none") this.#quorum = quorum;',
     }],
     report: /partitioned|view says/,
     firstSeed: 3,
@@ -45,17 +55,17 @@ export const PLANTED_IN_ELECTIONS: readonly PlantedFault[] = [
   {
     name: "partition flag set after its handler",
     replacements: [{
-      file: "election/majority.ts",
-      sound: "    this.#partitionedSince = partitioned ? now : undefined;",
-      faulty: "    this.#late = partitioned ? now : undefined;",
+      file: "election/election.ts",
+      sound: "    this.#quorum = quorum;",
+      faulty: "    this.#late = quorum;",
     }, {
-      file: "election/majority.ts",
-      sound: "  #partitionedSince: Instant | undefined;",
-      faulty: "  #partitionedSince: Instant | undefined;\n  #late: Instant | undefined;",
+      file: "election/election.ts",
+      sound: "  #server: ServerRecord | undefined;",
+      faulty: '  #server: ServerRecord | undefined;\n  #late = "majority";',
     }, {
-      file: "election/majority.ts",
-      sound: "    const inMajority = isMajority({",
-      faulty: "    this.#partitionedSince = this.#late;\n    const inMajority = isMajority({",
+      file: "election/election.ts",
+      sound: "    this.#server = situation.server;",
+      faulty: "    this.#server = situation.server;\n    this.#quorum = this.#late;",
     }],
     report: /its own view says otherwise/,
   },
@@ -88,14 +98,28 @@ export const PLANTED_IN_ELECTIONS: readonly PlantedFault[] = [
     report: /\bterm\b|server holds|Threw/,
     firstSeed: 57,
   },
+];
+
+/** Faults in the server's part of an election, relative to `signaling/rooms`. */
+export const PLANTED_IN_WITNESS: readonly PlantedFault[] = [
   {
-    name: "a term is bounded by the last that was heard",
+    name: "the server passes on a replaced admin's answers",
     replacements: [{
-      file: "election/term.ts",
-      sound: "return term <= Math.max(this.#held + 1, this.#serverTerm + GOSSIP_JUMP_MAX);",
-      faulty: "return term <= this.#held + TERM_JUMP_MAX;",
+      file: "request_handler.ts",
+      sound: "if (room.admin !== member) {",
+      faulty: "if (room.admin === undefined) {",
     }],
-    report: /\bterm\b|server holds/,
-    firstSeed: 456,
+    report: /passes on an answer/,
+    firstSeed: 12,
+  },
+  {
+    name: "the server grants a term twice",
+    replacements: [{
+      file: "admin_role.ts",
+      sound: "(isHeld && term === this.#term)",
+      faulty: "term === this.#term",
+    }],
+    report: /grants term/,
+    firstSeed: 5,
   },
 ];

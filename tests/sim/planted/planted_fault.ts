@@ -11,6 +11,7 @@ import type { PeerLink } from "../../../lib/net/link/peer_link.ts";
 import type { WorkerJobs } from "../../../lib/worker/core/jobs/worker_jobs.ts";
 import type { ClusterNode } from "../../../signaling/ownership/node.ts";
 import type { ClusterNodeOptions } from "../../../signaling/ownership/step.ts";
+import type { Rooms, RoomsLimits } from "../../../signaling/rooms/rooms.ts";
 import type { ClientJobFactory } from "../client/job_errand.ts";
 import type { JobsFactory } from "../job/job_surroundings.ts";
 import type { LinkFactory } from "../link/sim_end.ts";
@@ -103,6 +104,19 @@ export async function withPlantedCluster<T>(
       pathToFileURL(join(folder, "node.ts")).href
     );
     return use((options) => new copy.ClusterNode(options));
+  });
+}
+
+/** Calls `use` with a factory of faulty server rooms, which is valid until `use` returns. */
+export async function withPlantedRooms<T>(
+  replacements: readonly Replacement[],
+  use: (createRooms: (limits: RoomsLimits) => Rooms) => T,
+): Promise<T> {
+  return await withCopy("signaling/rooms", replacements, async (folder) => {
+    const copy: { Rooms: typeof Rooms } = await import(
+      pathToFileURL(join(folder, "rooms.ts")).href
+    );
+    return use((limits) => new copy.Rooms(limits));
   });
 }
 

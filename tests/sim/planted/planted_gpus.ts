@@ -34,7 +34,7 @@ export const PLANTED_IN_GPUS: readonly PlantedFault[] = [
   {
     name: "a job starts on fewer GPUs than it asked for",
     replacements: [{
-      file: "jobs/slot_choice.ts",
+      file: "jobs/job_slots.ts",
       sound: "free.length >= count",
       faulty: "free.length > 0",
     }],
@@ -43,7 +43,7 @@ export const PLANTED_IN_GPUS: readonly PlantedFault[] = [
   {
     name: "a job gets the small GPU of a machine that has a large one",
     replacements: [{
-      file: "jobs/slot_choice.ts",
+      file: "jobs/job_slots.ts",
       sound: "{ min_gpu_memory_mb, free",
       faulty: "{ min_gpu_memory_mb: 0, free",
     }],
@@ -70,7 +70,7 @@ export const PLANTED_IN_GPU_ROOMS: readonly PlantedFault[] = [
       faulty: "able.length < 0",
     }],
     report: /takes job-\S+ before/,
-    firstSeed: 16,
+    firstSeed: 25,
   },
   {
     name: "a worker holds one slot at a time",

@@ -9,10 +9,10 @@ export const PLANTED_IN_QUEUES: readonly PlantedFault[] = [
       file: "queue.ts",
       sound: "others: this.#livingOthers(now),\n      requests",
       faulty: "others: this.#livingOthers(now),\n      requests: " +
-        "(this.#parts.election.majority.partitionedSince === undefined ? this.#requests(now) : [])",
+        '(this.#parts.election.quorum === "majority" ? this.#requests(now) : [])',
     }],
     report: /is free, and does not take/,
-    firstSeed: 10,
+    firstSeed: 14,
   },
   {
     name: "the queue in the order of arrival instead of tickets",

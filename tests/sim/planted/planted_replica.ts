@@ -38,7 +38,7 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
       faulty: "    if (author.length > 0) return;\n",
     }],
     report: /room state/,
-    firstSeed: 40,
+    firstSeed: 88,
   },
   {
     name: "a busy worker's entry omits its job",

@@ -133,7 +133,7 @@ export class JobWorker {
       },
       shown: () => this.#shown,
       settledAt: () => 0,
-      objectionTo: () => undefined,
+      refusalOf: () => undefined,
       gpus: () => this.#gpus,
       lacksFileOf: (jobId) => this.#lacksFileOf(jobId),
       drained: () => this.crash(false),

@@ -49,6 +49,7 @@ export function pending(world: World): string | undefined {
     const view = life.view;
     const name = life.name;
     if (view.partitioned) return `${name} believes that it is partitioned`;
+    if (view.quorum === "witness") return `${name} needs the server as its witness`;
     if (view.admin !== best) return `${name} follows ${view.admin ?? "nobody"}, not ${best}`;
     if (view.leads !== (name === best)) {
       return `${name} ${view.leads ? "leads" : "does not lead"}, but ${best} is the best`;

@@ -12,12 +12,10 @@
  * 5. A node counts exactly its open links. A late close of an old link has no effect.
  * 6. An entry holds only values that its owner set, and the owner's replica holds the latest.
  * 7. No node sets timers or sends messages in a busy loop.
- * 8. If one of two leaders knows the other, they overlap only for as long as it takes to detect a
- *    partition.
- * 9. A query is answered if the admin and the server are healthy, or, on a link, if that worker is.
- * 10. Candidates are verified concurrently, and the view shows a partition by the time it is
- *     logged.
- * 11. A replica holds no change that no worker wrote. Waiting changes, remembered workers and
+ * 8. A query is answered if the admin and the server are healthy, or, on a link, if that worker is.
+ * 9. Candidates are verified concurrently, and the view shows a partition by the time it is
+ *    logged.
+ * 10. A replica holds no change that no worker wrote. Waiting changes, remembered workers and
  *     pending timers are bounded.
  */
 
@@ -38,15 +36,9 @@ import type { World } from "../world/world.ts";
 import { excessOf } from "./bounds.ts";
 import { shownBy, statusesOf } from "./convergence.ts";
 import { ElectionWatch } from "./election_watch.ts";
-import { givenUp, hearsWell, PATIENCE_MS } from "./hearing.ts";
-import { isHermit, knowsOf } from "./hermit.ts";
+import { givenUp, hearsWell } from "./hearing.ts";
 import { Violation } from "./violation.ts";
 
-/**
- * The time allowed for one of two leaders to notice that it has lost its quorum. Failure detection
- * takes 5.5 s, the server's tie-break stays valid for 3 s, and delayed messages can extend either.
- */
-const TWO_LEADERS_MS = 9_500;
 /** The most timer events per second. Heartbeats and deadlines need only a few. */
 const WAKES_MAX = 40;
 /** The most messages per second. An admin sends a few hundred when ten workers join. */
@@ -67,8 +59,6 @@ export class Referee {
   readonly #contents = new Map<string, string>();
   readonly #seenChanges = new WeakSet<SignedChange>();
   readonly #everSet = new Map<string, Set<string>>();
-  /** Since when there has been more than one leader. */
-  #rivalsSince: Instant | undefined;
   /** When the server's admin or term last changed. */
   #adminAt: Instant = 0;
   #adminKnown = "";
@@ -133,7 +123,6 @@ export class Referee {
   inspect(): void {
     const world = this.#world();
     this.#noteAdmin();
-    this.#checkRivals();
     for (const life of world.lives) {
       const book = this.#books.get(life);
       const view = life.view;
@@ -258,24 +247,6 @@ export class Referee {
     if (reports && life.view.partitioned !== (event === "partitioned")) {
       throw new Violation(`${life.name} reports ${event}, but its own view says otherwise`);
     }
-  }
-
-  #checkRivals(): void {
-    const { lives, timeline } = this.#world();
-    const leaders = lives.filter((life) => life.state === "running" && life.view.leads);
-    // A worker that has just started or resumed needs time to notice what it missed.
-    const ripe = leaders.filter((life) => timeline.now - life.unsettledAt > PATIENCE_MS);
-    const rulers = ripe.filter((life) => !isHermit(life, lives));
-    // Two leaders that never met each lead their own room. The same holds once one has said goodbye
-    // to the other.
-    const met = rulers.some((life) => rulers.some((other) => knowsOf(life, other)));
-    if (!met) {
-      this.#rivalsSince = undefined;
-      return;
-    }
-    this.#rivalsSince ??= timeline.now;
-    if (timeline.now - this.#rivalsSince <= TWO_LEADERS_MS) return;
-    throw new Violation(`${rulers.map((life) => life.name).join(" and ")} lead at the same time`);
   }
 
   #checkPace(life: WorkerLife, book: Book, input: Input, effects: readonly Effect[]): void {

@@ -8,7 +8,11 @@ import type { SeedReport } from "./crew.ts";
 
 const port = parentPort;
 if (port === null) throw new Error("Expected to run as a thread of `deno task simulate`");
-const options = z.object({ workers: z.int().optional(), isPlansOnly: z.boolean().optional() })
+const options = z.object({
+  workers: z.int().optional(),
+  isPlansOnly: z.boolean().optional(),
+  release: z.object({ commit: z.string(), folder: z.string() }).optional(),
+})
   .parse(workerData);
 // Listen immediately, because a message that arrives while Automerge loads would be lost.
 port.on("message", async (message: unknown) => {

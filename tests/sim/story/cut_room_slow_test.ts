@@ -37,38 +37,26 @@ Deno.test("without the server neither half of an even split leads, and they merg
   lab.until(() => pending(lab.world) === undefined, 40_000);
 });
 
-Deno.test("a half that has lost the server does not lead on a stale tie-break", () => {
-  using lab = new Lab(4);
-  lab.world.trouble(between(["w0", "w1"], ["w2", "w3", SERVER]), 30_000);
-  lab.pass(15_000);
-  // The server still considers w0 the admin, so the other half cannot claim a term either.
-  assert.equal(lab.admins("w0", "w1", "w2", "w3"), "(w0) (w0) (w0) (w0)");
-  lab.until(() => pending(lab.world) === undefined, 40_000);
-});
-
-/**
- * Splits four workers in half, and returns the leaders. The half without w0 reaches the server,
- * which eventually drops w0.
- */
+/** Splits four workers in half, and returns the leaders. Only the half without w0 reaches the server. */
 function leadersOfHalves(createNode?: NodeFactory): string {
   using lab = new Lab(4, { createNode });
-  lab.world.trouble(between(["w0", "w1"], ["w2", "w3", SERVER]), 90_000);
-  lab.pass(70_000);
-  return lab.world.lives.filter(({ view }) => view.leads).map(({ name }) => name).join(" ");
+  lab.world.trouble(between(["w0", "w1"], ["w2", "w3", SERVER]), 30_000);
+  lab.pass(10_000);
+  return lab.leaders;
 }
 
-Deno.test("the half that reaches the server leads once the server drops the old admin", () => {
-  assert.equal(leadersOfHalves(), "w2");
+Deno.test("the half that reaches the server leads, and the half with the old admin does not", () => {
+  assert.equal(leadersOfHalves(), "w2*");
 });
 
-Deno.test("planted fault is found: without the server, the half with the smallest ID leads", async () => {
+Deno.test("planted fault is found: a stale record of the server is a witness", async () => {
   const faults = [{
-    file: "election/quorum.ts",
-    sound: "if (server === undefined) return false;",
-    faulty: "if (server === undefined) return living.has([...agreed].toSorted()[0]);",
+    file: "membership/server_view.ts",
+    sound: "!this.#reachable || now - this.#heardAt > this.#timing.freshMs",
+    faulty: "!this.#reachable",
   }];
   await withPlantedFault(faults, (createNode) => {
-    assert.equal(leadersOfHalves(createNode), "w0 w2");
+    assert.equal(leadersOfHalves(createNode), "w0* w2*");
   });
 });
 
@@ -85,30 +73,30 @@ Deno.test("a half that has silently lost the server does not assume that its cla
   const [half, rest] = [names.slice(0, 5), names.slice(5)];
   lab.world.trouble(between(rest, [...half, SERVER]), 60_000);
   lab.pass(12_000);
-  const leaders = lab.world.lives.filter(({ view }) => view.leads).map(({ name }) => name);
-  assert.deepEqual(leaders, ["w0"]);
+  assert.equal(lab.leaders, "w0*");
 });
 
 /**
- * Partitions a room just before or after w3 joins on w0's side. Returns the leaders in each second
- * of the partition.
+ * Partitions a room just before or after w3 and w4 join on w0's side. Returns the leaders that have a
+ * majority in each second of the partition.
  */
 function leadersInCut(serverWith: string, afterMs: number, createNode?: NodeFactory): string[] {
-  using lab = new Lab(3, { later: 1, createNode });
-  if (afterMs < 0) lab.start("w3");
+  using lab = new Lab(3, { later: 2, createNode });
+  const join = () => ["w3", "w4"].forEach((name) => lab.start(name));
+  if (afterMs < 0) join();
   lab.pass(Math.max(0, -afterMs));
-  const [side, others] = [["w0", "w3"], ["w1", "w2"]];
+  const [side, others] = [["w0", "w3", "w4"], ["w1", "w2"]];
   (serverWith === "w0" ? side : others).push(SERVER);
   lab.world.trouble(between(side, others), 60_000);
   if (afterMs >= 0) {
     lab.pass(afterMs);
-    lab.start("w3");
+    join();
   }
   lab.pass(9_500);
   const leaders: string[] = [];
   for (let second = 0; second < 40; second++) {
     leaders.push(
-      lab.world.lives.filter(({ view }) => view.leads).map(({ name }) => name).join(" "),
+      lab.leaders.split(" ").filter((name) => !name.endsWith("*")).join(" "),
     );
     lab.pass(1_000);
   }
@@ -117,12 +105,12 @@ function leadersInCut(serverWith: string, afterMs: number, createNode?: NodeFact
   return leaders;
 }
 
-Deno.test("a newcomer known to only one side of a partition does not give that side a quorum", () => {
+Deno.test("newcomers known to only one side of a partition do not give that side a majority", () => {
   const starts = { w0: [-300, -50, 0, 300, 1_000, 2_000, 4_000], w1: [-50, 300] };
   for (const [serverWith, startsMs] of Object.entries(starts)) {
     for (const afterMs of startsMs) {
       const rivals = leadersInCut(serverWith, afterMs).filter((names) => names.includes(" "));
-      assert.deepEqual(rivals, [], `w3 after ${afterMs} ms, the server with ${serverWith}`);
+      assert.deepEqual(rivals, [], `joining after ${afterMs} ms, the server with ${serverWith}`);
     }
   }
 });
@@ -138,26 +126,48 @@ Deno.test("planted fault is found: a newcomer counts as a voter at once", async 
   });
 });
 
-Deno.test("a minority that reaches the server has no quorum, however long the partition lasts", () => {
+Deno.test("a minority that reaches the server leaves the role to a majority that does too", () => {
   using lab = new Lab(5);
-  lab.world.trouble(between(["w0", "w1", SERVER], ["w2", "w3", "w4"]), 200_000);
-  lab.until(() => lab.admins("w2", "w3", "w4") === "w2 w2 w2", 10_000);
-  for (let second = 0; second < 180; second++) {
-    lab.pass(1_000);
-    assert.equal(lab.admins("w0", "w1"), "(w0) (w0)", `after ${second} s`);
-  }
-  lab.pass(20_000);
+  lab.world.trouble(between(["w0", "w1"], ["w2", "w3", "w4"]), 200_000);
+  lab.until(() => lab.admins("w0", "w1", "w2", "w3", "w4") === "(w0) (w0) w2 w2 w2", 10_000);
+  const before = lab.world.server.admin;
+  lab.pass(180_000);
+  assert.deepEqual([lab.leaders, lab.world.server.admin], ["w2", before]);
+  lab.until(() => pending(lab.world) === undefined, 50_000);
+});
+
+Deno.test("a majority that is cut off from the server keeps its admin, whom the server has fenced", () => {
+  using lab = new Lab(5);
+  lab.world.trouble(between(["w0", "w1", "w2"], ["w3", "w4", SERVER]), 200_000);
+  lab.pass(10_000);
+  assert.deepEqual([lab.leaders, lab.world.server.admin.peerId], ["w0 w3*", "w3"]);
+  lab.pass(190_000);
   lab.until(() => pending(lab.world) === undefined, 30_000);
 });
 
-Deno.test("after a majority dies without a goodbye, the room waits until one of them returns", () => {
+Deno.test("without the server, a room that loses its majority waits for the server or a worker", () => {
   using lab = new Lab(5);
+  lab.world.serverDown(200_000);
   for (const name of ["w0", "w1", "w2"]) lab.worker(name).kill(true);
-  lab.pass(180_000);
+  lab.pass(199_000);
   assert.equal(lab.admins("w3", "w4"), "(w0) (w0)");
-  lab.start("w1");
-  lab.until(() => lab.admins("w1", "w3", "w4") === "w1 w1 w1", 15_000);
-  lab.pass(15_000);
-  lab.worker("w4").kill(true);
-  lab.until(() => lab.admins("w1", "w3") === "w1 w1", 1_000);
+  lab.until(() => lab.admins("w3", "w4") === "w3 w3", 10_000);
+});
+
+Deno.test("survivors depend on the server for a minute, and are then a majority themselves", () => {
+  for (const [afterMs, admins] of [[55_000, "(w3) (w3)"], [65_000, "w3 w3"]] as const) {
+    using lab = new Lab(5);
+    for (const name of ["w0", "w1", "w2"]) lab.worker(name).kill();
+    lab.pass(afterMs);
+    lab.world.serverDown(60_000);
+    lab.pass(30_000);
+    assert.equal(lab.admins("w3", "w4"), admins);
+  }
+});
+
+Deno.test("a survivor that cannot reach the server leaves the role to one that can", () => {
+  using lab = new Lab(5);
+  lab.world.trouble(between(["w3"], [SERVER]), 60_000);
+  for (const name of ["w0", "w1", "w2"]) lab.worker(name).kill();
+  lab.until(() => lab.leaders === "w4*", 8_000);
 });

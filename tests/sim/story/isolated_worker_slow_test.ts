@@ -5,7 +5,6 @@
 
 import assert from "node:assert/strict";
 import { automergeReady } from "../base/automerge.ts";
-import { SERVER } from "../network/signal_server.ts";
 import { withPlantedFault } from "../planted/planted_fault.ts";
 import type { NodeFactory } from "../world/surroundings.ts";
 import { between, Lab } from "./story_lab.ts";
@@ -48,40 +47,31 @@ Deno.test("workers that join an unreachable first worker minutes apart elect an 
   lab.until(() => lab.admins("w0", "w1", "w2", "w3") === "w0 w0 w0 w0", 60_000);
 });
 
-Deno.test("an unreachable newcomer does not disturb the room's admin or its succession", () => {
-  using lab = new Lab(3, { later: 1 });
+/** Returns who leads after the admin of a room with an unreachable newcomer is killed. */
+function successor(createNode?: NodeFactory): string {
+  using lab = new Lab(3, { later: 1, createNode });
   lab.world.trouble(between(["w3"], ["w0", "w1", "w2"]), ALWAYS_MS);
   lab.start("w3");
   lab.pass(60_000);
   assert.equal(lab.admins("w0", "w1", "w2", "w3"), "w0 w0 w0 (-)");
   lab.worker("w0").kill();
-  lab.until(() => lab.admins("w1", "w2") === "w1 w1", 20_000);
-});
-
-/**
- * Returns the leaders after 40 s, when newcomers cannot reach a room that has just lost the server.
- */
-function leadersBeside(newcomers: number, createNode?: NodeFactory): string {
-  using lab = new Lab(3, { later: newcomers, createNode });
-  const [old, names] = [["w0", "w1", "w2"], ["w3", "w4", "w5", "w6"].slice(0, newcomers)];
-  lab.world.trouble(between(old, [SERVER, ...names]), ALWAYS_MS);
-  for (const name of names) lab.start(name);
-  // The server still holds the old workers' sockets, because they may only be slow.
-  lab.pass(40_000);
-  return lab.world.lives.filter(({ view }) => view.leads).map(({ name }) => name).join(" ");
+  lab.pass(5_000);
+  return lab.leaders;
 }
 
-Deno.test("newcomers do not form their own room while the server lists the old admin", () => {
-  for (const newcomers of [2, 4]) assert.equal(leadersBeside(newcomers), "w0");
+Deno.test("an unreachable newcomer does not disturb the room's admin or its succession", () => {
+  assert.equal(successor(), "w1*");
 });
 
-Deno.test("planted fault is found: newcomers do not ask the server who leads", async () => {
-  const faults = [{
-    file: "election/majority.ts",
-    sound: "server !== undefined && server.adminPeerId === undefined",
-    faulty: "living.size > 1",
-  }];
-  await withPlantedFault(faults, (createNode) => {
-    assert.equal(leadersBeside(4, createNode), "w0 w3");
-  });
+Deno.test("planted fault is found: an outnumbered worker claims a vacancy at once", async () => {
+  const faults = [{ file: "election/quorum.ts", sound: "!isOutnumbered ||", faulty: "true ||" }];
+  await withPlantedFault(faults, (createNode) => assert.equal(successor(createNode), "w3*"));
+});
+
+Deno.test("newcomers that cannot reach a room do not take the role from an admin that answers", () => {
+  using lab = new Lab(3, { later: 2 });
+  lab.world.trouble(between(["w0", "w1", "w2"], ["w3", "w4"]), ALWAYS_MS);
+  for (const name of ["w3", "w4"]) lab.start(name);
+  lab.pass(90_000);
+  assert.deepEqual([lab.leaders, lab.events("admin_elected")], ["w0", []]);
 });

@@ -2,10 +2,13 @@
 
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../../lib/base/random.ts";
+import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
 import { automergeReady } from "../base/automerge.ts";
+import { withPlantedFault } from "../planted/planted_fault.ts";
 import { pending } from "../referee/convergence.ts";
 import { drawMalice } from "../trouble/malice.ts";
 import { recover } from "../trouble/recovery.ts";
+import type { NodeFactory } from "../world/surroundings.ts";
 import { World } from "../world/world.ts";
 import { Lab } from "./story_lab.ts";
 
@@ -75,7 +78,7 @@ Deno.test("a lying member cannot cause a second admin, a false death or a false 
   }
 });
 
-Deno.test("a false claim of a later term blocks the others until the liar retracts it", () => {
+Deno.test("a false claim of a later term makes the others depend on the server until it is retracted", () => {
   using lab = new Lab(3);
   const { world } = lab;
   const liar = lab.worker("w2");
@@ -86,7 +89,36 @@ Deno.test("a false claim of a later term blocks the others until the liar retrac
     liar.falseReports.note(linkId);
   }
   lab.pass(20_000);
-  assert.equal(lab.admins("w0", "w1"), "(w0) (w0)");
-  assert.ok(recover(world, new SeededRandom(1)) < 5_000);
+  assert.equal(lab.leaders, "w0*");
+  assert.ok(recover(world, new SeededRandom(1), false) < 5_000);
   assert.equal(lab.admins("w0", "w1", "w2"), "w0 w0 w0");
+});
+
+/** Returns the honest admin's term after a member has raised it in steps that each look plausible. */
+function termAfterFalseSteps(createNode?: NodeFactory): number {
+  using lab = new Lab(3, { createNode });
+  const { world } = lab;
+  for (let step = 1; step <= 3; step++) {
+    const lie = { ages: [0, 0], term: step * TERM_JUMP_MAX };
+    for (const { linkId } of world.links.endsOf(lab.worker("w2"))) {
+      world.links.send(lab.worker("w2"), linkId, world.wire.mesh({ type: "heartbeat", ...lie }));
+    }
+  }
+  lab.pass(1_000);
+  return lab.worker("w0").view.term;
+}
+
+Deno.test("a member cannot raise the term beyond what the server would grant", () => {
+  assert.ok(termAfterFalseSteps() < TERM_JUMP_MAX);
+});
+
+Deno.test("planted fault is found: a term is bounded by the last that was heard", async () => {
+  const faults = [{
+    file: "election/term.ts",
+    sound: "return term <= Math.max(this.#held + 1, this.#serverTerm + GOSSIP_JUMP_MAX);",
+    faulty: "return term <= this.#held + TERM_JUMP_MAX;",
+  }];
+  await withPlantedFault(faults, (createNode) => {
+    assert.ok(termAfterFalseSteps(createNode) >= TERM_JUMP_MAX);
+  });
 });

@@ -35,10 +35,8 @@ Deno.test("workers that restart during a long partition lead their own room unti
   lab.world.trouble(between(["w0", "w1", "w2"], ["w3", "w4", SERVER]), 80_000);
   for (const name of ["w3", "w4"]) lab.worker(name).kill();
   for (const name of ["w3", "w4"]) lab.start(name);
-  lab.pass(20_000);
-  assert.equal(lab.admins("w0", "w3", "w4"), "w0 (-) (-)");
-  lab.until(() => lab.admins("w0", "w3", "w4") === "w0 w3 w3", 60_000);
-  lab.until(() => pending(lab.world) === undefined, 60_000);
+  lab.until(() => lab.admins("w0", "w3", "w4") === "w0 w3 w3", 15_000);
+  lab.until(() => pending(lab.world) === undefined, 100_000);
   assert.equal(lab.admins("w0", "w3", "w4"), "w0 w0 w0");
 });
 
@@ -48,9 +46,7 @@ Deno.test("workers that restart after the majority has died elect an admin", () 
   lab.world.trouble(between(["w0", "w1", "w2"], ["w3", "w4", SERVER]), 80_000);
   for (const name of ["w0", "w1", "w2", "w3", "w4"]) lab.worker(name).kill();
   for (const name of ["w3", "w4"]) lab.start(name);
-  lab.pass(20_000);
-  assert.equal(lab.admins("w3", "w4"), "(-) (-)");
-  lab.until(() => lab.admins("w3", "w4") === "w3 w3", 60_000);
+  lab.until(() => lab.admins("w3", "w4") === "w3 w3", 15_000);
 });
 
 Deno.test("ten workers form a mesh of 45 links within three seconds", () => {

@@ -21,23 +21,36 @@ function replaced(): Lab {
   for (const name of ["w0", "w1"]) lab.worker(name).kill(true);
   lab.pass(20_000);
   for (const name of ["w3", "w4"]) lab.start(name);
-  lab.pass(60_000);
+  lab.until(() => lab.admins("w2", "w3", "w4") === "w2 w2 w2", 3_000);
   return lab;
 }
 
-Deno.test("a room whose majority is permanently gone elects an admin after `room forget`", () => {
+/** Returns that room after it has lost the server too. */
+function replacedWithoutServer(): Lab {
+  const lab = replaced();
+  lab.pass(5_000);
+  lab.world.serverDown(600_000);
+  lab.pass(60_000);
+  assert.equal(lab.admins("w2", "w3", "w4"), "(w2) (w2) (w2)");
+  return lab;
+}
+
+Deno.test("a room whose majority is replaced converges by itself", () => {
   using lab = replaced();
-  assert.equal(lab.admins("w2", "w3", "w4"), "(w0) (-) (-)");
+  lab.until(() => pending(lab.world) === undefined, 60_000);
+});
+
+Deno.test("without the server, that room elects an admin after `room forget`", () => {
+  using lab = replacedWithoutServer();
   const gone = ["w0", "w1"].map((name) => lab.worker(name).peerId);
   // One worker is told, and passes it on.
   lab.worker("w3").take({ type: "forget_asked", peerIds: gone });
   lab.until(() => lab.admins("w2", "w3", "w4") === "w2 w2 w2", 5_000);
-  lab.until(() => pending(lab.world) === undefined, 5_000);
-  assert.deepEqual(lab.events("forgotten").toSorted(), ["w2"]);
+  assert.deepEqual(lab.events("forgotten").toSorted(), ["w2", "w3", "w4"]);
 });
 
 Deno.test("`room forget` reaches a worker that has no link to the one that received it", () => {
-  using lab = replaced();
+  using lab = replacedWithoutServer();
   lab.world.trouble(between(["w2"], ["w4"]), 600_000);
   lab.until(() => lab.worker("w2").view.links.length === 1, 15_000);
   const gone = ["w0", "w1"].map((name) => lab.worker(name).peerId);
@@ -83,7 +96,7 @@ Deno.test("a worker that was wrongly forgotten rejoins when it is reachable", ()
   lab.until(() => pending(lab.world) === undefined, 60_000);
 });
 
-Deno.test("a room whose majority is permanently gone still runs queued jobs", () => {
+Deno.test("partitioned workers still run queued jobs", () => {
   const referee: JobReferee = new JobReferee(() => world.timeline.now);
   const world: World = new World({
     seed: 5,
@@ -92,17 +105,15 @@ Deno.test("a room whose majority is permanently gone still runs queued jobs", ()
     jobWatcher: referee,
   });
   try {
-    const [lost, later] = [world.machines.slice(0, 2), world.machines.slice(3)];
-    for (const machine of world.machines.slice(0, 3)) world.start(machine);
+    world.startAll();
     world.timeline.run(10_000);
-    for (const { life } of lost) life?.kill(true);
-    world.timeline.run(30_000);
-    for (const machine of later) world.start(machine);
+    // The majority keeps the server and the admin role, but no client can reach it.
+    const clients = world.queuers.map(({ name }) => name);
+    world.trouble(between(["w0", "w1", "w2"], ["w3", "w4", ...clients]), 600_000);
     world.timeline.run(100_000);
-    assert.ok(world.lives.every(({ view }) => view.partitioned));
     const before = referee.tally.heardOut;
     world.timeline.run(280_000);
-    assert.ok(world.lives.every(({ view }) => view.partitioned));
+    assert.ok(["w3", "w4"].every((name) => world.worker(name).view.partitioned));
     assert.ok(
       referee.tally.heardOut > before + 10,
       `${referee.tally.heardOut - before} jobs ended`,

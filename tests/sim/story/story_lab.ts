@@ -82,6 +82,12 @@ export class Lab {
     }).join(" ");
   }
 
+  /** Formats the leaders, each that has no majority followed by `*`. */
+  get leaders(): string {
+    return this.world.lives.filter(({ view, state }) => view.leads && state === "running")
+      .map(({ name, view }) => view.quorum === "majority" ? name : `${name}*`).join(" ");
+  }
+
   events(event: string): string[] {
     return this.logged.filter((logged) => logged.event === event).map(({ who }) => who);
   }

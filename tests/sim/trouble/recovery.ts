@@ -14,8 +14,8 @@ import type { World } from "../world/world.ts";
 /** The time allowed to converge. Dead workers are forgotten within 75 s. */
 const QUIET_MS = 100_000;
 /**
- * How long a room gets to recover by itself before its missing workers, which may be a majority,
- * are started.
+ * How long a room with workers of an earlier release gets to recover by itself before its missing
+ * workers, which may be a majority, are started.
  */
 const MISSED_MS = 70_000;
 /** Extra time per waiting client, because a single remaining worker serves them in turn. */
@@ -30,7 +30,7 @@ const LASTING_MS = 4_000;
  *
  * @throws {Violation} If it takes too long.
  */
-export function recover(world: World, random: Random): number {
+export function recover(world: World, random: Random, isMixed: boolean): number {
   const startedAt = world.timeline.now;
   world.mend();
   for (const life of world.lives) life.falseReports.retract();
@@ -41,7 +41,7 @@ export function recover(world: World, random: Random): number {
   settleQueue(world);
   const waiting = world.queuers.filter(({ request }) => request !== undefined).length;
   const quietMs = QUIET_MS + SERVED_MS * waiting;
-  let isWhole = false;
+  let needsHelp = isMixed;
   let reason = pending(world);
   // Convergence can be temporary, because a dial, an expiry or a late close may still follow.
   let restingSince: Instant | undefined;
@@ -52,11 +52,12 @@ export function recover(world: World, random: Random): number {
     if (restingSince !== undefined && now - restingSince >= LASTING_MS) {
       return restingSince - startedAt;
     }
-    // A minority waits for the others indefinitely, and must not become a majority meanwhile.
+    // A minority of an earlier release waits for the others indefinitely.
     if (
-      !isWhole && now - startedAt > MISSED_MS && world.lives.some((life) => life.view.partitioned)
+      needsHelp && now - startedAt > MISSED_MS &&
+      world.lives.some(({ view }) => view.quorum !== "majority")
     ) {
-      isWhole = true;
+      needsHelp = false;
       world.startAll();
       const told = pick(world.lives, random);
       if (told !== undefined) world.tellGone(told);

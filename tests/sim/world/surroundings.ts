@@ -16,7 +16,7 @@ import type { Workshop } from "./workshop.ts";
 /** The part of `MeshNode` that a simulation uses. */
 export type SimulatedNode = Pick<
   MeshNode,
-  "step" | "view" | "presence" | "entries" | "objectionTo" | "dispose"
+  "step" | "view" | "presence" | "entries" | "refusalOf" | "dispose"
 >;
 /** Creates a node: the real one, or one with a planted fault. */
 export type NodeFactory = (options: NodeOptions) => SimulatedNode;

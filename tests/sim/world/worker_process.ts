@@ -14,12 +14,13 @@ export class WorkerProcess {
   readonly #timeline: Timeline;
   /** Each machine's monotonic clock has its own random origin. */
   #clockOffset: number;
-  /** Actions buffered during a pause. */
+  /** Unprocessed inputs, in order of arrival. */
   readonly #inbox: (() => void)[] = [];
   /** The delay before each input is processed, as on a busy machine. */
   #slowMs = 0;
   #busyUntil: Instant = 0;
-  #delayed = 0;
+  /** How many inputs fell due during the current pause. */
+  #overdue = 0;
   #stops = 0;
   #state: "running" | "paused" | "dead" = "running";
   #unsettledAt: Instant;
@@ -46,22 +47,14 @@ export class WorkerProcess {
 
   /** Whether it has processed all its inputs. */
   get caughtUp(): boolean {
-    return this.#delayed === 0 && this.#inbox.length === 0;
+    return this.#inbox.length === 0;
   }
 
   /** Runs `turn` immediately, or later if the process is slow or paused. */
   enqueue(turn: () => void): void {
     if (this.#state === "dead") return;
-    if (this.#state === "paused") return void this.#inbox.push(turn);
-    // Inputs that arrived while it was slow go first.
-    this.#busyUntil = Math.max(this.#busyUntil, this.#timeline.now + this.#slowMs);
-    if (this.#busyUntil <= this.#timeline.now) return turn();
-    this.#delayed++;
-    this.#timeline.at(this.#busyUntil, () => {
-      this.#delayed--;
-      if (this.#state === "running") turn();
-      else if (this.#state === "paused") this.#inbox.push(turn);
-    });
+    this.#inbox.push(turn);
+    this.#scheduleNext();
   }
 
   /** Runs `action` at a time on its own clock, whatever the state of the process. */
@@ -97,8 +90,9 @@ export class WorkerProcess {
     if (this.#state !== "paused" || --this.#stops > 0) return;
     this.#state = "running";
     this.#unsettledAt = this.#timeline.now;
-    // Enqueue each one again, because any of them may end the process.
-    for (const turn of this.#inbox.splice(0)) this.enqueue(turn);
+    const overdue = this.#overdue;
+    this.#overdue = 0;
+    for (let n = 0; n < overdue; n++) this.#scheduleNext();
   }
 
   /**
@@ -114,5 +108,18 @@ export class WorkerProcess {
     this.#state = "dead";
     this.#unsettledAt = this.#timeline.now;
     this.#inbox.length = 0;
+  }
+
+  #scheduleNext(): void {
+    if (this.#state !== "running") return this.#runNext();
+    this.#busyUntil = Math.max(this.#busyUntil, this.#timeline.now + this.#slowMs);
+    if (this.#busyUntil <= this.#timeline.now) this.#runNext();
+    else this.#timeline.at(this.#busyUntil, () => this.#runNext());
+  }
+
+  /** Always takes the oldest input, so that a socket's messages stay in order. */
+  #runNext(): void {
+    if (this.#state === "paused") this.#overdue++;
+    else this.#inbox.shift()?.();
   }
 }

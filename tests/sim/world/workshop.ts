@@ -49,7 +49,7 @@ export class Workshop {
       shown: () => life.slots,
       known: () => life.entry,
       settledAt: () => life.state === "running" ? life.unsettledAt : Infinity,
-      objectionTo: (client, jobId, slot) => life.node.objectionTo(client, jobId, slot),
+      refusalOf: (client, jobId, slot) => life.node.refusalOf(client, jobId, slot),
       gpus: () => life.gpus,
       lacksFileOf: () => false,
       drained: () => {},

@@ -17,14 +17,14 @@ import type { JobsFactory } from "../job/job_surroundings.ts";
 import { type JobWatcher, NOBODY } from "../job/job_watcher.ts";
 import { LinkLayer } from "../network/link_layer.ts";
 import { Network, type Trouble } from "../network/network.ts";
-import { SERVER, SignalServer } from "../network/signal_server.ts";
+import { SERVER, type ServerOptions, SignalServer } from "../network/signal_server.ts";
 import { WireCheck } from "../network/wire_check.ts";
 import { type Machine, newMachine } from "./machine.ts";
 import type { NodeFactory, Surroundings, Watcher } from "./surroundings.ts";
 import { WorkerLife } from "./worker_life.ts";
 import { Workshop } from "./workshop.ts";
 
-export interface WorldOptions {
+export interface WorldOptions extends ServerOptions {
   readonly seed: number;
   /** The GPU memory of each machine. The machines are named w0, w1 and so on. */
   readonly gpuMemoryMb: readonly number[];
@@ -71,7 +71,7 @@ export class World {
     const { roomId } = this;
     this.network = new Network(this.timeline, random, options.latencyMs ?? 1);
     this.links = new LinkLayer(this.timeline, this.network, random);
-    this.server = new SignalServer(this.timeline, this.network, roomId, this.wire);
+    this.server = new SignalServer(this.timeline, this.network, roomId, this.wire, options);
     this.client = new AskingClient({
       timeline: this.timeline,
       server: this.server,

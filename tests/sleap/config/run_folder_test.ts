@@ -1,7 +1,8 @@
 /** Tests the run folder that a downloaded model's configuration names. */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { checkedSpec, runNameOf } from "../../../lib/api/requests/input_option.ts";
+import { checkedSpec } from "../../../lib/api/requests/input_option.ts";
+import { runNameOf } from "../../../lib/protocol/given_name.ts";
 import { withOwnersRunFolder } from "../../../lib/sleap/config/run_folder.ts";
 import { readYaml } from "../../../lib/sleap/config/yaml_text.ts";
 import { configOf } from "../../api/requests/request_scene.ts";

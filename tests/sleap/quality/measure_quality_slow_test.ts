@@ -24,10 +24,32 @@ const JOB: Tracking = {
 const TRAINER = { python: "python", version: "0.3.5" };
 const NO_TORCH = "\nassert 'torch' not in sys.modules";
 
-/** The job has been given only the file `video.mp4`. */
-async function measure(output: string, change: Partial<Tracking> = {}): Promise<VideoQuality[]> {
+/** The flag of each video in the folder `scenes`. */
+const SCENES = {
+  night: "",
+  missed_at_night: "lost_animal",
+  empty_night: "lost_animal",
+  empty_arena: "lost_animal",
+  control: "no_animals",
+  nap: "",
+  sleep: "",
+  gray: "blank",
+  clock: "blank",
+  asleep_at_dusk: "lost_animal",
+  hung_until_gone: "frozen,lost_animal",
+  hung_over_key_frame: "frozen",
+  hung_camera: "frozen",
+};
+
+/** The job has been given only the MP4 files that `videos` names. */
+async function measure(
+  output: string,
+  change: Partial<Tracking> = {},
+  videos = ["video"],
+): Promise<VideoQuality[]> {
   const names = join(output, "names.json");
-  await Deno.writeTextFile(names, JSON.stringify([[join(output, "video.mp4"), "/laptop/a.mp4"]]));
+  const given = videos.map((name) => [join(output, `${name}.mp4`), `/laptop/${name}.mp4`]);
+  await Deno.writeTextFile(names, JSON.stringify(given));
   await Deno.writeTextFile(join(output, QUALITY_PROGRAM.name), QUALITY_PROGRAM.text);
   const paths = { inputOf: (path: string) => join(output, path), output, texts: output, names };
   const [stage] = qualityStages({ ...JOB, ...change }, paths, TRAINER);
@@ -52,6 +74,18 @@ Deno.test(
         const [row] = await measure(join(folder, "picture"));
         deepEqual(worstRanges(row), { blank: [103, 109], frozen: [200, 260] });
         partialDeepStrictEqual(row?.figures, { framesRead: 400, jumps: null, trackBreaks: null });
+      });
+
+      await test.step("dark, quiet and empty scenes are told from faults of the picture", async () => {
+        const rows = await measure(
+          join(folder, "scenes"),
+          { package: "mice.slp" },
+          Object.keys(SCENES),
+        );
+        const kinds = rows.map(({ flags }) => flags.map(({ kind }) => kind).join());
+        deepEqual(kinds, Object.values(SCENES));
+        // Only the frozen frames have a missing point, so they are in the figures.
+        equal(rows.at(-1)?.figures?.missingPoints, 0.125);
       });
 
       await test.step("a lost animal, broken tracks and swapped identities", async () => {

@@ -9,6 +9,7 @@ import {
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import { flagsText, qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
+import type { QualityFlagKind } from "../../../lib/sleap/quality/video_quality.ts";
 import { framesFrom, measured, PICTURE } from "./sample_measures.ts";
 
 type Case = readonly [name: string, change: Partial<VideoMeasures>, flags: string];
@@ -121,6 +122,32 @@ Deno.test("no video is odd in a batch whose videos all differ", () => {
   deepEqual(assessQuality(inputs).flatMap(({ flags }) => flags), []);
 });
 
+const NEST = { animals_per_frame: 1, animal_counts: [counted(1, 300, 999), counted(2, 0, 299)] };
+const DIM = { picture: { ...PICTURE, brightness: 30 } };
+const IGNORED: readonly (readonly [string, Partial<VideoMeasures>, QualityFlagKind, string])[] = [
+  ["a nest", NEST, "lost_animal", ""],
+  ["an empty arena", { animals_per_frame: 0, animal_counts: [] }, "no_animals", ""],
+  ["a night", DIM, "unlike_batch", ""],
+  ["a nest in a dim video", { ...NEST, ...DIM }, "lost_animal", "unlike_batch"],
+  ["a nest in a cut file", { ...NEST, is_file_cut: true }, "lost_animal", "truncated"],
+];
+for (const [name, change, ignored, left] of IGNORED) {
+  Deno.test(`turning off ${ignored} leaves only the other faults of ${name}`, () => {
+    const inputs = [measured("a.mp4", change), measured("b.mp4"), measured("c.mp4")];
+    ok(assessQuality(inputs)[0]?.flags.some(({ kind }) => kind === ignored));
+    equal(assessQuality(inputs, [ignored])[0]?.flags.map(({ kind }) => kind).join(), left);
+  });
+}
+
+Deno.test("the summary says if an older worker has left frames out of the figures", () => {
+  const picture = { ...PICTURE, blank: framesFrom(500, 999) };
+  const says = (change: Partial<VideoMeasures>) =>
+    qualityLines(assessQuality([measured("a.mp4", change)], ["blank"]))
+      .some((line) => line.startsWith("An older worker measured 1 video"));
+  const older = { counts_all_animals: undefined };
+  deepEqual([{ ...older, picture }, older, { picture }].map(says), [true, false, false]);
+});
+
 Deno.test("the table has a row for each video, and no name in it is a formula", () => {
   const rows = assessQuality([
     measured('=cmd("x").mp4', { picture: { ...PICTURE, blank: framesFrom(1, 12) } }),
@@ -129,11 +156,11 @@ Deno.test("the table has a row for each video, and no name in it is a formula", 
   ]);
   deepEqual(qualityCsv(rows).split("\r\n"), [
     "video,frames_expected,frames_read,animals_per_frame,missing_points,score_mean,score_p5,jumps," +
-    "tracks,track_breaks,flags,worst_first,worst_last,unmeasured",
-    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,`,
-    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,',
-    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,',
-    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed"`,
+    "tracks,track_breaks,flags,worst_first,worst_last,unmeasured,flag_names",
+    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,,"blank"`,
+    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,,',
+    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,',
+    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed","no_predictions"`,
     "",
   ]);
   equal(rows[2]?.videoIndex, 3);

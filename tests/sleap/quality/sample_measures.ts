@@ -38,6 +38,7 @@ export function measured(video: string, ...changes: Partial<VideoMeasures>[]): Q
     tracks: 2,
     track_breaks: { ...NO_FRAMES, covered: 1 },
     picture: PICTURE,
+    counts_all_animals: true,
     ...change,
   }));
   return { video, taskId: undefined, predictions: `/out/${video}.slp`, record: { videos } };

@@ -2,6 +2,7 @@
 
 import os
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -19,17 +20,22 @@ def pose(animal: int, frame: int) -> Any:
     return np.array([head, head + (-10, 3)])
 
 
-def film(name: str, shown: list[int], extension: str = "mp4") -> Any:
-    """`shown` has the moment that each frame shows, or -1 for a black one."""
+def film(
+    name: str,
+    shown: list[int],
+    extension: str = "mp4",
+    light: Callable[[int, Any], Any] = lambda _, image: image,
+) -> Any:
+    """`shown` has the moment that each frame shows, or -1 for a black one. `light` changes a frame."""
     (FOLDER / name).mkdir(exist_ok=True)
     path, (y, x) = FOLDER / name / f"video.{extension}", np.mgrid[:SIZE, :SIZE]
     with av.open(str(path), "w", options={"movflags": "faststart"}) as container:
         stream = container.add_stream("libx264", 30, {"g": "50", "preset": "ultrafast"})
         stream.width = stream.height = SIZE
-        for moment in shown:
+        for at, moment in enumerate(shown):
             points = [point for animal in range(2 * (moment >= 0)) for point in pose(animal, moment)]
             glows = (np.exp(-((x - px) ** 2 + (y - py) ** 2) / 14) for px, py in points)
-            image = (200 * sum(glows, np.zeros((SIZE, SIZE)))).astype(np.uint8)
+            image = light(at, 200 * sum(glows, np.zeros((SIZE, SIZE)))).clip(0, 255).astype(np.uint8)
             container.mux(stream.encode(av.VideoFrame.from_ndarray(image, format="gray")))
         container.mux(stream.encode())
     return sio.load_video(str(path))
@@ -56,6 +62,58 @@ def both(moment: int) -> list[Any]:
 shown = [-1 if 103 <= at <= 109 else 200 if 200 <= at <= 260 else at for at in range(FRAMES)]
 video = film("picture", shown)
 save("picture", [predicted(video, at, both(moment)) for at, moment in enumerate(shown)], [video])
+
+
+
+def scene(name: str, shown: list[int], light: Callable[[int, Any], Any], found: Any = None) -> None:
+    """Animals are found in the moments of `found`, which defaults to those that are shown."""
+    path = Path(film("scenes", shown, light=light).filename).rename(FOLDER / f"scenes/{name}.mp4")
+    video = sio.load_video(str(path))
+    for at, moment in enumerate(found or shown):
+        poses = both(moment) if moment >= 0 else []
+        if name == "hung_camera" and at >= 60:
+            poses[0][1] = np.nan
+        scenes.append(predicted(video, at, poses))
+
+
+def dusk(at: int, image: Any) -> Any:
+    return with_walls(image) if at < 60 else 10 + image / 20
+
+
+def with_walls(image: Any) -> Any:
+    return np.pad(image[4:-4, 4:-4] + 20, 4, constant_values=250)
+
+
+def with_clock(image: Any) -> Any:
+    image[2:7, 4:30:3] = 255
+    return image
+
+
+def noise(level: float) -> Any:
+    return RANDOM.normal(0, level, (SIZE, SIZE))
+
+
+scenes: list[Any] = []
+RANDOM, moving = np.random.default_rng(0), list(range(120))
+away, resting = moving[:60] + [-1] * 60, moving[:60] + [60] * 60
+scene("night", moving, dusk)
+scene("missed_at_night", moving, dusk, away)
+scene("empty_night", away, lambda at, image: with_walls(image) if at < 60 else 10 + noise(3))
+scene("empty_arena", away, lambda _, image: image + 90)
+scene("control", [-1] * 120, lambda _, image: image + 90)
+scene("nap", moving[:30] + [30] * 60 + moving[30:60], lambda _, image: image + 30)
+scene("sleep", resting, lambda _, image: image + 30)
+scene("gray", away, lambda at, image: image + (30 if at < 60 else 128))
+scene("clock", away, lambda at, image: with_clock(image + 30 * (at < 60)))
+still = moving[:20] + [20] * 40
+scene("asleep_at_dusk", still + [20] * 60, dusk, still + [-1] * 60)
+scene("hung_until_gone", still + [-1] * 60, lambda _, image: image + 90)
+# The step of five gray levels stands for a key frame shortly before the freeze ends.
+hung = still + [20] * 40 + moving[44:64]
+scene("hung_over_key_frame", hung, lambda at, image: image + 60 + 5 * (at >= 94))
+last = noise(6)
+scene("hung_camera", resting, lambda at, image: image + 30 + (noise(6) if at < 60 else last))
+save("scenes", scenes, list(dict.fromkeys(frame.video for frame in scenes)))
 
 video = film("tracks", list(range(FRAMES)))
 tracks = [sio.Track(f"track_{number}") for number in range(5)]

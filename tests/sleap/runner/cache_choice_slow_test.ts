@@ -5,9 +5,12 @@ import FRAME_CACHE from "../../../lib/sleap/python/frame_cache.py" with { type: 
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
 import { lacks } from "../../requirements.ts";
 
-/** Trains on 100 frames of 1 MB, with the configuration in its argument. Prints the pipeline. */
+/**
+ * Trains on 100 frames of 1 MB, with the configuration in its argument. Prints the pipeline, which
+ * must be saved only if that configuration names it.
+ */
 const TRAINING = `
-import json
+import io, json
 from types import SimpleNamespace
 from omegaconf import OmegaConf
 class ModelTrainer:
@@ -19,6 +22,8 @@ class ModelTrainer:
 sys.modules["sleap_nn.training.model_trainer"] = SimpleNamespace(ModelTrainer=ModelTrainer)
 cache_frames_by_default()
 trainer = ModelTrainer.get_model_trainer_from_config(OmegaConf.create(sys.argv[1]))
+OmegaConf.save(trainer.config, saved := io.StringIO())
+assert ("data_pipeline_fw" in saved.getvalue()) == ("data_pipeline_fw" in sys.argv[1])
 print(trainer.config.data_config.data_pipeline_fw)
 `;
 

@@ -1,6 +1,7 @@
 /** Tests classifying trainer errors as faults of the machine or of the job. */
 
 import { equal, match } from "node:assert/strict";
+import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import { machineFaultOf } from "../../../lib/sleap/runner/machine_fault.ts";
 
 const errors: [error: string, fault: RegExp | undefined, exitCode?: number][] = [
@@ -18,6 +19,15 @@ const errors: [error: string, fault: RegExp | undefined, exitCode?: number][] = 
   ["RuntimeError: CUDA error: uncorrectable ECC error encountered", /^gpu .*hardware error/],
   ["RuntimeError: CUDA error: unspecified launch failure", /^gpu .*its driver has failed/],
   ["CUDA error: CUDA-capable device(s) is/are busy or unavailable", /^gpu .*exclusive mode/],
+  [
+    "RuntimeError: PyTorch cannot use the job's GPU: Error 804: forward compatibility was attempted",
+    /^worker .*restart the computer/,
+  ],
+  [
+    "RuntimeError: PyTorch cannot use the job's GPU: Torch not compiled with CUDA enabled",
+    /^gpu .*CUDA enabled: check `nvidia-smi`, or .*trainer install/,
+  ],
+  [CPU_FALLBACK, /^gpu .*chose the CPU: check `nvidia-smi`/],
   ["OSError: [Errno 28] No space left on device", /^worker .*disk is full/],
   ["Cannot monitor the trainer: Input/output error (os error 5)", /^worker .*disk is failing/],
   ["Cannot start the trainer: sleap-nn needs the interpreter python", /^worker Cannot start/],

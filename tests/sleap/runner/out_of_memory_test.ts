@@ -33,6 +33,15 @@ Deno.test("the memory errors of PyTorch are recognized, and are no fault of the 
   ) equal(isOutOfGpuMemory(error), false, error);
 });
 
+Deno.test("cuDNN's errors on a full GPU earn a retry, and a failed execution stays suspicious", () => {
+  const engine = "was unable to find an engine to execute this computation";
+  const errors = [`GET ${engine}`, `FIND ${engine}`, "cuDNN error: CUDNN_STATUS_EXECUTION_FAILED"];
+  deepEqual(
+    errors.map((error) => [isOutOfGpuMemory(error), machineFaultOf(error, 1)?.part]),
+    [[true, undefined], [true, undefined], [true, "gpu"]],
+  );
+});
+
 const TRACKING: JobSpec = {
   kind: "track",
   runner: "sleap-nn",

@@ -30,7 +30,8 @@ sio.load_slp("sent.pkg.slp").extract([0]).save("run/embedded.slp", embed="user")
 
 sys.argv[1:] = [str(folder / "run")]
 with suppress(SystemExit):
-    runpy.run_path(str(programs / "restore_videos.py"))
+    prelude = runpy.run_path(str(programs / "memory_request.py"))
+    runpy.run_path(str(programs / "restore_videos.py"), prelude)
 for name in [*splits, "embedded"]:
     labels = sio.load_slp(f"run/{name}.slp")
     print(*(f"{Path(frame.video.filename).stem}:{frame.frame_idx}" for frame in labels))

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
+import EXACT_FRAMES from "../../../lib/sleap/python/exact_frames.py" with { type: "text" };
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
 import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
 import { lacks } from "../../requirements.ts";
@@ -26,8 +27,10 @@ const COUNT_FRAMES = "import sys, h5py; print(h5py.File(sys.argv[1])['tracks'].s
 const NWB_TIMES = `
 import sys, pynwb
 with pynwb.NWBHDF5IO(sys.argv[1]) as file:
-    poses = file.read().processing["SLEAP_VIDEO_000_a"]["track=untracked"]
-    print(poses.pose_estimation_series["head"].get_timestamps()[:].tolist())
+    for name, module in file.read().processing.items():
+        if name.startswith("SLEAP_VIDEO"):
+            series = module["track=untracked"].pose_estimation_series["head"]
+            print(series.get_timestamps()[:].round(4).tolist())
 `;
 /** Makes the table of b.mp4 fail after its file is created. */
 const FAILING_WRITER = `
@@ -39,13 +42,21 @@ def save_csv(labels, path, video):
 sleap_io.save_csv = save_csv
 `;
 
-async function exported(folder: string, videos: string, formats: ExportFormat[], prelude = "") {
+const frameNumbers = (video: string) =>
+  `The nwb file's times for ${video} are frame numbers, because the video has no frame rate.`;
+
+async function exported(
+  folder: string,
+  videos: string,
+  formats: ExportFormat[],
+  { prelude = "", writer = WRITE_PREDICTIONS, input = "a.mp4" } = {},
+) {
   const [output, names] = [join(folder, "output"), join(folder, "names.json")];
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, JSON.stringify([["/w", "/laptop"]]));
-  await sleapPython(WRITE_PREDICTIONS, join(output, "predictions.slp"), ...videos.split(" "));
+  await sleapPython(writer, join(output, "predictions.slp"), ...videos.split(" "));
   const paths = { inputOf: String, output, texts: "", names };
-  for (const { command } of resultStages({ export: formats }, paths, "python")) {
+  for (const { command } of resultStages({ package: input, export: formats }, paths, "python")) {
     const [, program = "", ...args] = command.args;
     await sleapPython(prelude + program, ...args);
   }
@@ -63,7 +74,10 @@ function test(name: string, body: (folder: string) => Promise<void>): void {
 
 test("the analysis file has the video's length after the animal has left", async (folder) => {
   const written = ["analysis.h5", "csv", "nwb"];
-  deepEqual(await exported(folder, "a.mp4=111", ["h5", "nwb", "csv"]), { warnings: [], written });
+  deepEqual(await exported(folder, "a.mp4=111", ["h5", "nwb", "csv"]), {
+    warnings: [frameNumbers("a.mp4")],
+    written,
+  });
   equal(await sleapPython(COUNT_FRAMES, join(folder, "output/predictions.analysis.h5")), "60");
 });
 
@@ -82,9 +96,9 @@ test("frames without animals get an analysis file, but no NWB file", async (fold
 });
 
 for (const [animals, times] of [["00101", "[2.0, 4.0]"], ["01101", "[1.0, 2.0, 4.0]"]]) {
-  test(`the times in an NWB file are the frame numbers ${times}`, async (folder) => {
+  test(`without a frame rate, the times in an NWB file are ${times}`, async (folder) => {
     deepEqual(await exported(folder, `a.mp4=${animals}`, ["nwb"]), {
-      warnings: [],
+      warnings: [frameNumbers("a.mp4")],
       written: ["nwb"],
     });
     equal(await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb")), times);
@@ -96,20 +110,72 @@ test("NWB asks for identities if there are several animals", async (folder) => {
 });
 
 test("a video without animals does not prevent the NWB file of the others", async (folder) => {
-  deepEqual(await exported(folder, "a.mp4=00 b.mp4=1", ["nwb"]), {
-    warnings: [],
+  deepEqual(await exported(folder, "a.mp4=00 12:30.mp4=1", ["nwb"]), {
+    warnings: [frameNumbers("12:30.mp4")],
     written: ["nwb"],
   });
 });
 
 test("one video's failed export leaves no partial file, and does not affect the others", async (folder) => {
   const videos = "b.mp4=1 c.mp4= 12:30.mp4=1 d.mp4=";
-  const { warnings, written } = await exported(folder, videos, ["csv"], FAILING_WRITER);
+  const { warnings, written } = await exported(folder, videos, ["csv"], {
+    prelude: FAILING_WRITER,
+  });
   deepEqual(written, ["002_12_30.csv"]);
   match(
     warnings.join("\n"),
     /^No csv file .* for b\.mp4, .* OSError: No space left on device\.\n.* for c\.mp4, d\.mp4, /,
   );
+});
+
+/**
+ * Arguments: the file, then its videos. Each has 10 frames/s and a pause of 2 s after frame 9, and
+ * an animal in frames 9 and 12, where it is also corrected. `N.pkg` is a video within a package.
+ */
+const WRITE_FORMATS = `${EXACT_FRAMES}
+import av, struct, numpy as np, sleap_io as sio
+folder, skeleton = os.path.dirname(sys.argv[1]) + "/../", sio.Skeleton(["head"])
+ticks = [index + 20 * (index > 9) for index in range(20)]
+with av.open(folder + "a.mkv", "w") as file:
+    stream = file.add_stream("libx264", rate=10, width=16, height=16)
+    for tick in ticks:
+        frame = av.VideoFrame.from_ndarray(np.zeros((16, 16, 3), np.uint8), "rgb24")
+        frame.pts = 50 + tick
+        file.mux(stream.encode(frame))
+    file.mux(stream.encode())
+with open(folder + "a.seq", "wb") as file:
+    file.write(struct.pack("<I24xiI512x9Id432x", 0xFEED, 5, 1024, 4, 4, 8, 8, 16, 100, 20, 0, 24, 10))
+    for tick in ticks:
+        file.write(bytes(16) + struct.pack("<IHH", 1_700_000_000 + tick // 10, tick % 10 * 100, 0))
+def labelled(videos):
+    def animals(at):
+        found = sio.PredictedInstance.from_numpy(np.ones((1, 2)), skeleton, score=1.0)
+        return [found] + [sio.Instance.from_numpy(np.ones((1, 2)), skeleton, from_predicted=found)] * (at > 9)
+    return sio.Labels([sio.LabeledFrame(one, at, animals(at)) for one in videos for at in (9, 12)])
+sources = [sio.load_video(folder + "a.seq") for _ in range(3)]
+describe_every_video()
+labelled(sources).save(folder + "a.pkg.slp", embed="all", verbose=False)
+packed = sio.load_slp(folder + "a.pkg.slp").videos
+videos = [packed[int(x[0])] if "pkg" in x else sio.load_video(folder + x) for x in sys.argv[2:]]
+labelled(videos).save(sys.argv[1], restore_original_videos=False)
+`;
+
+test("NWB has each video's own times, and a .seq video has all exports", async (folder) => {
+  deepEqual(await exported(folder, "a.mkv a.seq", ["h5", "nwb"], { writer: WRITE_FORMATS }), {
+    warnings: [],
+    written: ["000_a.analysis.h5", "001_a.analysis.h5", "nwb"],
+  });
+  const times = await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb"));
+  deepEqual(times.split(/\r?\n/), ["[0.9, 3.2]", "[0.9, 3.2]"]);
+});
+
+test("some videos of a package are exported, with the times of their frame rate", async (folder) => {
+  const given = { writer: WRITE_FORMATS, input: "a.pkg.slp" };
+  const { warnings, written } = await exported(folder, "1.pkg 2.pkg", ["csv", "nwb"], given);
+  deepEqual(written, ["000_a.pkg.csv", "001_a.pkg.csv", "nwb"]);
+  match(warnings.join("\n"), /^The nwb file's times for .* assume an even frame rate, .*$/);
+  const times = await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb"));
+  deepEqual(times.split(/\r?\n/), ["[0.9, 1.2]", "[0.9, 1.2]"]);
 });
 
 /** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. */

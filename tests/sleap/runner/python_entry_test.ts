@@ -4,6 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
+import { GPUS_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
 import {
   RANK_ENTRY,
   SLEAP_NN_ENTRY,
@@ -17,6 +18,7 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
       new Set([
         FRAME_CACHE_VARIABLE,
         CHECKPOINTS_VARIABLE,
+        GPUS_VARIABLE,
         LIVE_VARIABLE,
         RESUME_VARIABLE,
         STOP_REQUEST_VARIABLE,

@@ -177,7 +177,7 @@ Deno.test("a job sees the worker's GPU and no other, by its name", () => {
       ...alone,
       environment: {
         inherit: alone.environment.inherit,
-        set: { ...alone.environment.set, CUDA_VISIBLE_DEVICES: gpuUuid },
+        set: { ...alone.environment.set, CUDA_VISIBLE_DEVICES: gpuUuid, SLEAP_RTC_GPUS: "1" },
       },
     });
   }

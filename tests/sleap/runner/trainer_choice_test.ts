@@ -8,7 +8,7 @@ import {
   bindTrainer,
   boundVersion,
   rankInstallations,
-  trainerObjection,
+  trainerRefusal,
   trainerRemark,
   trainersOf,
   withTrainer,
@@ -73,7 +73,7 @@ Deno.test("a job's stages and warm process use its version's Python", () => {
 
 Deno.test("a refusal gives the command for the operator", () => {
   const refusal = (spec: JobSpec, has: string) =>
-    trainerObjection(sleapNn.jobOf(spec), spec, installed(has)) ?? "";
+    trainerRefusal(sleapNn.jobOf(spec), spec, installed(has)) ?? "";
   match(refusal(TRAIN, "0.3.3 0.3.4"), /has 0\.3\.4; run `sleap-rtc trainer install 0\.3\.5`/);
   match(
     refusal({ ...TRACK, trainer_version: "0.3.3" }, "0.3.4 0.3.5"),

@@ -1,5 +1,6 @@
 /** Runs generated projects through sleap-nn directly and through sleap-rtc, and compares what happened. */
 
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
@@ -15,6 +16,8 @@ import { type Difference, DIFFERENCES } from "./differences.ts";
 
 const PROJECTS = program("projects.py");
 const RECORDINGS = program("recordings.py");
+const DATA_SETS = program("data_sets.py");
+const UNFINISHED = program("unfinished.py");
 const SUMMARY = program("summary.py");
 const WARM_PYTHON = program("warm_python.py");
 const LIMIT_MS = 120_000;
@@ -27,7 +30,16 @@ const linesSchema = z.array(z.string());
 const differencesSchema = z.array(z.enum(DIFFERENCES));
 const projectSchema = z.object({
   direct: z.array(z.object({ args: z.array(z.string()), reading: z.string() })),
+  /** Where the commands of sleap-rtc run. */
+  folder: z.string().default("laptop"),
+  /** Its commands before `remote`. */
+  earlier: z.array(z.object({
+    args: z.array(z.string()),
+    ending: z.enum(["succeeds", "fails", "is cancelled"]),
+  })).default([]),
   remote: z.array(z.string()),
+  /** Patterns that the output of `remote` must match. */
+  said: z.array(z.string()).default([]),
   broken: z.record(z.string(), z.string()).optional(),
   traits: z.array(z.string()),
   differences: differencesSchema,
@@ -39,7 +51,7 @@ export interface Comparison {
   readonly seed: number;
   /**
    * `same`: the same frames were read and the results are equal. `refused`: the job needs a video that
-   * cannot be identified, and sleap-rtc named it without starting sleap-nn. The others are faults.
+   * cannot be identified or a model that was never finished, and sleap-rtc named it without starting sleap-nn. The others are faults.
    */
   readonly outcome: "same" | "refused" | "different" | "failed";
   readonly traits: readonly string[];
@@ -51,12 +63,13 @@ export interface Comparison {
 /**
  * Compares the project of each seed, all in one lab.
  *
+ * @param seeds Several labs may take turns at one iterator.
  * @param sleapNn The executable, as installed by uv, pip or conda.
  * @param movementPython A Python that has the `movement` package.
  * @param bin The program to test; the sources by default.
  */
 export async function* compareProjects(
-  seeds: readonly number[],
+  seeds: Iterable<number>,
   { sleapNn, movementPython, bin }: {
     readonly sleapNn: string;
     readonly movementPython: string;
@@ -72,7 +85,7 @@ export async function* compareProjects(
   await startWarmPython(python, folder, stack);
   const lab = stack.adopt(await Lab.open(folder, "auto", bin), (lab) => lab.close());
   const bench = new Bench(lab, movement, bin);
-  await bench.trainModels(seeds);
+  await Deno.mkdir(bench.path("mount"), { recursive: true });
   // A worker that cannot tell the version of its sleap-nn predicts with the older `track` command.
   await Deno.mkdir(join(folder, "bin"));
   await Deno.copyFile(join(folder, "sleap-nn"), join(folder, "bin/sleap-nn"));
@@ -168,31 +181,76 @@ class Bench {
     return join(this.#lab.folder, "project", inner);
   }
 
-  /** Trains the models that the predictions of these seeds use. */
-  async trainModels(seeds: readonly number[]): Promise<void> {
-    const { folder } = this.#lab;
-    if (seeds.some((seed) => !hasRecordings(seed))) {
-      await this.#runDirectly(await this.#generateLabels(MODEL_SEED));
-      await Deno.rename(this.path("reference/results/model"), join(folder, "model"));
-    }
-    if (seeds.some(hasRecordings)) {
-      await this.#clear();
-      await this.#python([RECORDINGS, "model"]);
-      await this.#python([join(folder, "sleap-nn"), "train", "config.yaml"]);
-      await Deno.rename(this.path("animals"), join(folder, "animals"));
-    }
+  compare(seed: number): Promise<Comparison> {
+    // Seven shares no factor with the other numbers by which seeds choose, so every kind keeps its variety.
+    if (seed % 7 === 1 || seed % 7 === 6) return this.#compareDataSet(seed);
+    if (seed % 7 === 3) return this.#compareLatest(seed);
+    return seed % 2 === 0 ? this.#compareRecordings(seed) : this.#compareLabels(seed);
   }
 
-  compare(seed: number): Promise<Comparison> {
-    return hasRecordings(seed) ? this.#compareRecordings(seed) : this.#compareLabels(seed);
+  /** Returns the folder of a model for predictions. The first call trains it in the project's folder. */
+  async #model(name: "animals" | "model"): Promise<string> {
+    const { folder } = this.#lab;
+    if (existsSync(join(folder, name))) return join(folder, name);
+    await this.#clear("reference/results");
+    if (name === "model") {
+      await this.#runDirectly(await this.#generate([PROJECTS, String(MODEL_SEED)]));
+    } else {
+      await this.#python([RECORDINGS, "model"]);
+      await this.#python([join(folder, "sleap-nn"), "train", "config.yaml"]);
+    }
+    await Deno.rename(
+      this.path(name === "model" ? "reference/results/model" : name),
+      join(folder, name),
+    );
+    return join(folder, name);
+  }
+
+  /** Compares a training on labels files that overlap with one on files that do not. */
+  async #compareDataSet(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([DATA_SETS, "generate", String(seed)]);
+    const facts = { seed, traits: project.traits, differences: project.differences };
+    const wanted = [
+      ...await this.#runDirectly(project),
+      ...await this.#summarize("reference/results"),
+    ];
+    const { code, output, unsaid } = await this.#runCommands(project);
+    if (code !== 0) return { ...facts, outcome: "failed", detail: output };
+    const reads = await this.#takeReads();
+    const got = project.direct.length === 0 ? [] : [...reads, ...await this.#summarize("results")];
+    const faults = linesSchema.parse(JSON.parse(await this.#python([DATA_SETS, "check"])));
+    return { ...facts, ...judge(wanted, [...faults, ...unsaid, ...got], output) };
+  }
+
+  /** Compares a prediction with `latest`, after unfinished trainings, with one by the last whole model. */
+  async #compareLatest(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([UNFINISHED, "generate", String(seed)]);
+    const facts = { seed, traits: project.traits, differences: project.differences };
+    const { code, output, unsaid } = await this.#runCommands(project);
+    const reads = await this.#takeReads();
+    const [direct] = project.direct;
+    if (direct === undefined && code === 3 && reads.length + unsaid.length === 0) {
+      return { ...facts, outcome: "refused" };
+    }
+    if (direct === undefined || code !== 0) return { ...facts, outcome: "failed", detail: output };
+    const models = await this.#python([UNFINISHED, "models", String(seed)]);
+    direct.args.push(...linesSchema.parse(JSON.parse(models)));
+    const wanted = [
+      ...await this.#runDirectly(project),
+      ...await this.#summarize("reference/results"),
+    ];
+    const got = [...unsaid, ...reads, ...await this.#summarize("results")];
+    return { ...facts, ...judge(wanted, got, output) };
   }
 
   /** Compares everything in the two copies of a project, after a prediction that finds animals. */
   async #compareRecordings(seed: number): Promise<Comparison> {
+    const model = await this.#model("animals");
     await this.#clear();
     const project = await this.#generate([RECORDINGS, "generate", String(seed)]);
     const { remote, traits } = project;
-    const model = join(this.#lab.folder, "animals");
     for (const { args } of project.direct) args.push("-m", model);
     await this.#runDirectly(project);
     const arranged = await this.#python([RECORDINGS, "arrange"], "reference");
@@ -202,7 +260,8 @@ class Bench {
     const { code, output } = await this.#runRemotely(
       [...remote, ...isDropIn ? ["-m", model] : ["--model", model, "--worker", "current"]],
     );
-    if (code !== 0) return { ...facts, outcome: "failed", detail: output };
+    const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
+    if (code !== wantedCode) return { ...facts, outcome: "failed", detail: output };
     const [wanted, got] = [await this.#summarize("reference"), await this.#summarize("laptop")];
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
     traits.push(hasAnimals ? "animals found" : "no animals found");
@@ -241,12 +300,12 @@ class Bench {
   }
 
   async #generateLabels(seed: number): Promise<Project> {
+    const model = await this.#model("model");
     await this.#clear("reference/results");
     const project = await this.#generate([PROJECTS, String(seed)]);
     const args = project.direct[0]?.args ?? [];
     if (args[0] === "predict") {
       // Without a threshold even an untrained model gives points and scores that depend on the frame.
-      const model = join(this.#lab.folder, "model");
       args.push("-m", model, "--peak_threshold", "0", "-o", "results/predictions.slp");
       project.remote.push("--model", model, "--peak-threshold", "0");
       if (seed % LEGACY_EVERY === 0) args[0] = "track";
@@ -270,6 +329,8 @@ class Bench {
 
   /** Runs a project's job with sleap-nn alone. Returns the frames that its last run has decoded. */
   async #runDirectly({ direct }: Project): Promise<string[]> {
+    // Otherwise the reads of the project before would count as those of a job without runs.
+    if (direct.length === 0) return [];
     for (const { args, reading } of direct) {
       await this.#takeReads();
       const command = [join(this.#lab.folder, "sleap-nn"), ...args];
@@ -278,16 +339,55 @@ class Bench {
     return await this.#takeReads();
   }
 
-  async #runRemotely(args: string[]): Promise<{ code: number; output: string }> {
+  /** Runs all commands of a project. The result, and the frames that were read, are the last one's. */
+  async #runCommands({ earlier, remote, folder, said }: Project) {
+    const worker = ["--worker", "current"];
+    for (const { args, ending } of earlier) {
+      const whileRunning = ending === "is cancelled" ? this.#cancel.bind(this) : undefined;
+      const { code, output } = await this.#runRemotely(
+        [...args, ...worker, "--json"],
+        folder,
+        whileRunning,
+      );
+      if (code !== (ending === "succeeds" ? 0 : 1)) throw new Error(`Exit code ${code}: ${output}`);
+    }
+    await this.#takeReads();
+    const output = ["--output", this.path("results")];
+    const result = await this.#runRemotely([...remote, ...worker, ...output], folder);
+    const unsaid = said.filter((pattern) => !new RegExp(pattern).test(result.output));
+    return { ...result, unsaid: unsaid.map((pattern) => `the output lacks "${pattern}"`) };
+  }
+
+  /** Cancels a training once its endless model has a checkpoint. */
+  async #cancel(training: Program): Promise<void> {
+    const { job_id: id } = await training.line(
+      ({ event }) => event === "started",
+      "the start",
+      LIMIT_MS,
+    );
+    await training.line(
+      ({ event, epoch }) => event === "epoch" && Number(epoch) > 1,
+      "an epoch",
+      LIMIT_MS,
+    );
+    await this.#runRemotely(["cancel", String(id)]);
+  }
+
+  async #runRemotely(
+    args: string[],
+    cwd = "laptop",
+    whileRunning?: (client: Program) => Promise<void>,
+  ): Promise<{ code: number; output: string }> {
     const { environment, folder } = this.#lab;
     const PATH = folder + delimiter + Deno.env.get("PATH");
     const client = new Program({
       args,
       env: { ...environment, PATH, SLEAP_RTC_OPTIONS: "--worker current" },
-      cwd: this.path("laptop"),
+      cwd: this.path(cwd),
       bin: this.#bin,
     });
-    const { code } = await client.exited(LIMIT_MS).finally(() => client.end());
+    const [{ code }] = await Promise.all([client.exited(LIMIT_MS), whileRunning?.(client)])
+      .finally(() => client.end());
     return { code, output: `${args.join(" ")}\n${client.text.stdout}${client.text.stderr}` };
   }
 
@@ -316,11 +416,6 @@ class Bench {
     if (success) return decoder.decode(stdout);
     throw new Error(`python ${args.join(" ")} failed:\n${decoder.decode(stderr)}`);
   }
-}
-
-/** Even seeds vary the recordings and options. Odd ones vary where the videos of labels are. */
-function hasRecordings(seed: number): boolean {
-  return seed % 2 === 0;
 }
 
 function judge(

@@ -12,6 +12,8 @@ export const DIFFERENCES = [
   "Worker settings",
   "Frame cache",
   "Resumed trainings",
+  "One data set",
+  "Grey and colour",
   "`track` in the drop-in",
   "Predictions in the drop-in",
 ] as const;

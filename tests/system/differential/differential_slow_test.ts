@@ -6,7 +6,7 @@ import { BIN } from "../harness/tested_program.ts";
 import { compareProjects } from "./comparison.ts";
 
 /** `deno task differential` runs a hundred seeds, and prints what each covers. */
-const SEEDS = [3, 4, 5, 7, 9, 12, 16, 18];
+const SEEDS = [1, 3, 4, 5, 9, 12, 16, 18];
 
 Deno.test({
   name: "e2e: a job writes the files that sleap-nn alone would, or is refused",

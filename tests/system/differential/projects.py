@@ -247,12 +247,14 @@ def store_paths(labels: Path, videos: list[list[str]]) -> None:
         file["videos_json"] = np.array([json.dumps(entry).encode() for entry in entries])
 
 
-def write_config(folder: Path, data: dict[str, Any], sigma: float) -> None:
+def write_config(
+    folder: Path, data: dict[str, Any], sigma: float, head: str = "single_instance", **trainer: int
+) -> None:
     config = {
         "data_config": {**data, "use_augmentations_train": False, "validation_fraction": 0.3},
         "model_config": {
             "backbone_config": {"unet": {"filters": 4, "max_stride": 8, "output_stride": 4}},
-            "head_configs": {"single_instance": {"confmaps": {"sigma": sigma, "output_stride": 4}}},
+            "head_configs": {head: {"confmaps": {"sigma": sigma, "output_stride": 4}}},
         },
         "trainer_config": {
             "seed": 1,
@@ -261,6 +263,7 @@ def write_config(folder: Path, data: dict[str, Any], sigma: float) -> None:
             "save_ckpt": True,
             "ckpt_dir": "results",
             "run_name": "model",
+            **trainer,
         },
     }
     (folder / "config.yaml").write_text(json.dumps(config, indent=1))

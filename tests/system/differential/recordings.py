@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import random
 import shutil
 import sys
@@ -53,6 +54,9 @@ TRACKERS = {
 }
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb"}
 WARNINGS = "sleap-rtc-warnings.txt"
+# Its existence tells the comparison to expect exit code 1.
+FAILED_EXPORT = "../failed_export"
+BUILD_TRACK = nwb_predictions.build_pose_estimation_container_for_track
 
 
 def pose(animal: int, phase: float) -> Any:
@@ -69,7 +73,9 @@ def draw(poses: list[Any]) -> Any:
     return image.clip(0, 255).astype(np.uint8)
 
 
-def write_video(path: Path, images: list[Any], kind: str, timing: str) -> None:
+def write_video(path: Path, images: list[Any], kind: str, timing: str) -> list[float]:
+    """Returns the time of each frame, in seconds."""
+    times = []
     path.parent.mkdir(parents=True, exist_ok=True)
     codec, options = CODECS[kind]
     has_sound = timing == "sound" and not kind.endswith("avi")
@@ -82,6 +88,7 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> None:
             frame = av.VideoFrame.from_ndarray(image, format="gray")
             lags = {"dropped frames": 4 * min(number // 7, 3), "varying rate": min(number, 25)}
             frame.pts = number + lags.get(timing, 0)
+            times.append(frame.pts / (60 if timing == "varying rate" else 30))
             file.mux(stream.encode(frame))
         file.mux(stream.encode())
         if has_sound:
@@ -89,6 +96,7 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> None:
             samples = av.AudioFrame.from_ndarray(silence, format="fltp", layout="mono")
             samples.sample_rate, samples.pts = 8000, 0
             file.mux([*sound.encode(samples), *sound.encode()])
+    return times
 
 
 def write_model_inputs() -> None:
@@ -150,6 +158,8 @@ class Job:
     remote: list[str] = field(default_factory=list)
     # For `arrange`: the predictions of each run, with their exports and the place for warnings.
     outputs: list[dict[str, Any]] = field(default_factory=list)
+    # The times of each video's frames, by its path.
+    times: dict[str, list[float]] = field(default_factory=dict)
 
     def pick(self, choices: list[str]) -> str:
         choice = self.chance.choice(choices)
@@ -172,7 +182,7 @@ class Job:
 
         images = [draw([pose(one, phase + 0.09 * n) for one in animals(n)]) for n in range(length)]
         path = stem + Path(kind).suffix
-        write_video(Path("reference", path), images, kind, timing)
+        self.times[path] = write_video(Path("reference", path), images, kind, timing)
         return Recording(path, length, timing == "even")
 
     def options(self) -> list[str]:
@@ -215,7 +225,8 @@ class Job:
         """Returns the arguments of sleap-nn for one input of `track`."""
         self.differences.update(["Result names", *["Exports"] * bool(exports)])
         warnings = output.removesuffix("predictions.slp") + WARNINGS
-        self.outputs.append({"path": output, "exports": exports, "warnings": warnings})
+        timing = {"times": self.times, "seeks": any(arg.startswith("--only_") for arg in args)}
+        self.outputs.append({"path": output, "exports": exports, "warnings": warnings, **timing})
         formats = ["--output_format", "slp", "--output_format", "analysis_h5"] * ("h5" in exports)
         return ["-i", source, "-o", f"direct/{len(self.outputs) - 1}/out.slp", *args, *formats]
 
@@ -340,8 +351,23 @@ def generate(seed: int) -> dict[str, Any]:
     return {"direct": job.direct, "remote": job.remote, **facts}
 
 
-def exports_of(written: Path, formats: list[str]) -> Iterator[tuple[str, Path | None]]:
+def picture_times(labels: Any, video: Any, output: dict[str, Any]) -> Any:
+    """Returns, by frame number, the time at which the picture that sleap-nn read was recorded."""
+    recorded = np.array(output["times"][os.path.relpath(video.filename)])
+    times = recorded.copy()
+    if output["seeks"]:
+        with av.open(video.filename) as file:
+            pictures = np.array([one.to_ndarray(format="gray") for one in file.decode(video=0)])
+        reader = sio.load_video(video.filename)
+        for index in sorted(frame.frame_idx for frame in labels.find(video)):
+            errors = np.abs(pictures - reader[index][..., 0].astype(float)).sum(axis=(1, 2))
+            times[index] = recorded[errors.argmin()]
+    return times
+
+
+def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Path | None]]:
     """Yields how each export's name ends, and its file if there is something to export."""
+    formats = output["exports"]
     labels = sio.load_slp(str(written), open_videos=False)
     shown = [video for video in labels.videos if labels.find(video)]
     stems = [Path(video.filename).stem for video in shown]
@@ -372,8 +398,17 @@ def exports_of(written: Path, formats: list[str]) -> Iterator[tuple[str, Path | 
             labels.skeleton.name = labels.skeleton.name or "animal"
             # Keeps sleap-io from rounding a rate below 1 down to 0.
             vars(nwb_predictions)["int"] = float
-            times = {"video_timestamps": np.arange(100.0)}
-            nwb_predictions.write_nwb(labels, str(written.with_suffix(".nwb")), None, times)
+            times = {id(one): picture_times(labels, one, output) for one in labels.videos}
+
+            # sleap-io takes one list of times for all videos.
+            def build(*args: Any, **options: Any) -> Any:
+                args[4]["video_timestamps"] = times[id(args[3])]
+                return BUILD_TRACK(*args, **options)
+
+            nwb_predictions.build_pose_estimation_container_for_track = build
+            nwb_predictions.write_nwb(labels, str(written.with_suffix(".nwb")))
+        elif frames:
+            Path(FAILED_EXPORT).touch()
         yield ENDINGS["nwb"], written.with_suffix(".nwb") if is_possible else None
 
 
@@ -388,7 +423,7 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
         else:
             target.parent.mkdir(parents=True, exist_ok=True)
             written = Path("direct", str(index), "out.slp")
-            files = dict(exports_of(written, output["exports"]))
+            files = dict(exports_of(written, output))
             is_complete = None not in files.values()
             for ending, file in {**files, ".slp": written}.items():
                 place = target.with_suffix(ending)

@@ -28,7 +28,7 @@ PROVENANCE = re.compile(r"(provenance|sleap-rtc-quality)\.json$|(^|/)quality\.cs
 H5_PROVENANCE = re.compile(r"^(provenance|labels_path|@video_backend_metadata)$")
 NWB_PROVENANCE = re.compile(
     r"^(specifications|identifier|file_create_date|session_start_time|timestamps_reference_time)"
-    r"|(object_id|/scorer|@\.specloc)$"
+    r"|(object_id|/scorer|@\.specloc)$|/(timestamps|starting_time)\b"
 )
 METRICS_PROVENANCE = re.compile(r"\bvideo_paths$")
 WORKER_SETTINGS = re.compile(
@@ -37,7 +37,7 @@ WORKER_SETTINGS = re.compile(
     r"|^data_config\.(train_labels_path|val_labels_path|test_file_path|cache_img_path)\b"
 )
 # The difference "Frame cache". The weights must still be equal.
-FRAME_CACHE = re.compile(r"^(data_config\.data_pipeline_fw torch_dataset)_cache_img_memory$")
+FRAME_CACHE = re.compile(r"^data_config\.data_pipeline_fw torch_dataset$")
 
 
 def digest(values: Any) -> str:
@@ -52,9 +52,10 @@ def own_path(text: str) -> str:
 
 def labels_lines(path: Path) -> Iterator[str]:
     """Opens labels as their owner would: each frame's picture comes from the video they name."""
-    labels = sio.load_slp(str(path))
     numbered = Path("remote.json")
     remote = json.loads(numbered.read_text()) if numbered.exists() else None
+    # Outside the project, sleap-io would replace a relative path with a namesake beside the labels.
+    labels = sio.load_slp(str(path), open_videos=remote is not None)
     for video in labels.videos:
         first = video.filename if isinstance(video.filename, str) else video.filename[0]
         if remote is None:
@@ -76,10 +77,20 @@ def labels_lines(path: Path) -> Iterator[str]:
         yield f"{frame.frame_idx}: {shown} {poses}"
 
 
+def times_of(series: Any) -> Any:
+    """NWB lists times, or gives their rate. Matroska rounds them, so compare ticks of 1/60 s."""
+    if "timestamps" in series:
+        return series["timestamps"][()]
+    start = series["starting_time"]
+    return start[()] + np.arange(len(series["data"])) / start.attrs["rate"]
+
+
 def hdf5_lines(path: Path, ignored: re.Pattern[str]) -> Iterator[str]:
     values: dict[str, Any] = {}
 
     def visit(name: str, item: Any) -> None:
+        if item.attrs.get("neurodata_type") == "PoseEstimationSeries":
+            values[f"{name}/ticks"] = np.rint(60 * times_of(item)).astype(int)
         values.update({f"{name}@{key}": value for key, value in item.attrs.items()})
         if isinstance(item, h5py.Dataset):
             # The difference "Exports": they are made from the .slp file, which rounds scores.
@@ -113,7 +124,8 @@ def lines_of(path: Path) -> Iterator[str]:
             yield from (f"{row['epoch']} {key} {row[key]}" for key in row if key.endswith("loss"))
     elif path.name == "training_config.yaml":
         for line in flattened("", OmegaConf.to_container(OmegaConf.load(path)), WORKER_SETTINGS):
-            yield FRAME_CACHE.sub(r"\1", line)
+            if not FRAME_CACHE.search(line):
+                yield line
     elif path.suffix == ".json":
         yield from flattened("", json.loads(path.read_text()), METRICS_PROVENANCE)
     elif path.suffix == ".ckpt":

@@ -2,7 +2,8 @@
 
 `serve FOLDER` starts that process. `run FOLDER ARGS...` behaves like `python ARGS...`.
 Every frame that a sleap-nn command decodes is appended to FOLDER/reads. The variable READING
-makes a command read as the manual says that workers do.
+makes a command read as the manual says that workers do. A training whose run name begins with
+`crashed-` fails in its second epoch.
 """
 
 import contextlib
@@ -11,6 +12,7 @@ import gc
 import importlib
 import json
 import os
+import re
 import runpy
 import select
 import signal
@@ -22,6 +24,7 @@ from typing import Any
 
 PRELOADED = [
     "cv2",
+    "data_sets",
     "imageio.plugins.ffmpeg",
     "imageio.plugins.pillow",
     "pandas",
@@ -34,10 +37,13 @@ PRELOADED = [
     "sleap_nn.inference.predictor",
     "sleap_nn.inference.run",
     "sleap_nn.legacy_predict",
+    "sleap_nn.tracking.tracker",
     "sleap_nn.train",
     "summary",
     "torch._dynamo",
+    "unfinished",
 ]
+CRASHING_RUN = re.compile(r"run_name=\W?crashed-")
 
 
 def run(folder: Path, args: list[str]) -> int:
@@ -94,8 +100,11 @@ def execute(link: socket.socket, folder: Path) -> int:
     os.chdir(cwd)
     os.environ.update(environment)
     sys.argv = ["-c", *args[2:]] if args[0] == "-c" else args
-    if sys.argv[1:2] in (["train"], ["predict"], ["track"]):
+    # A program that is a file of the job precedes the command.
+    if {"train", "predict", "track"} & set(sys.argv[1:3]):
         record_reads(folder / "reads")
+    if any(CRASHING_RUN.search(arg) for arg in sys.argv):
+        crash_in_second_epoch()
     if environment.get("READING", "plain") != "plain":
         read_from_start(is_complete=environment["READING"] == "exact and complete")
     try:
@@ -135,6 +144,20 @@ def read_from_start(is_complete: bool) -> None:
     MediaVideo._read_frame = lambda backend, index: frames_of(backend.filename)[index]
     if is_complete:
         MediaVideo.num_frames = property(lambda one: max(count(one), len(frames_of(one.filename))))
+
+
+def crash_in_second_epoch() -> None:
+    """By then the training has saved a checkpoint."""
+    from lightning.pytorch.loops.fit_loop import _FitLoop
+
+    advance = _FitLoop.advance
+
+    def crashing(loop: Any) -> None:
+        if loop.trainer.current_epoch > 0:
+            raise RuntimeError("This training was made to crash")
+        advance(loop)
+
+    _FitLoop.advance = crashing
 
 
 def record_reads(log: Path) -> None:

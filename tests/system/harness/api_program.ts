@@ -58,6 +58,7 @@ const { id: publication } = await room.publishModel("animal", { as: "animal-v1" 
 const listed = await room.models({ project: "." });
 assert.deepEqual(listed.find(({ id }) => id === training.id)?.folders, [folder]);
 assert.equal(listed.find(({ id }) => id === publication)?.published?.state, "available");
+assert.equal((await room.getModel("animal-v1", { output: "recovered" })).id, publication);
 assert.equal((await room.withdrawModel("animal-v1")).published?.state, "withdrawn");
 const withdrawn = { ...demo, files: ["a.pkg.slp"], models: ["animal-v1"] };
 await assert.rejects(room.track(withdrawn), /animal-v1 was withdrawn/);

@@ -1,15 +1,16 @@
 /** Compares a training that leaves its pipeline to the worker with one that does not cache. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { median, rounded } from "../../support/statistics.ts";
 import type { SleapNnLab } from "./sleap_nn_lab.ts";
 
 const PROGRAM = join(import.meta.dirname ?? ".", "labelled_video.py");
+const LOG_MS = 60_000;
 
 const modelSchema = z.object({
-  pipeline: z.string(),
+  pipeline: z.string().nullable(),
   weights: z.string(),
   epoch_seconds: z.array(z.number()).min(1),
 });
@@ -64,13 +65,14 @@ export async function compareCaching(
     ? await train(lab, "uncached", { data_pipeline_fw: "torch_dataset" })
     : await train(earlier, "uncached");
   const cachedMs = await train(lab, "cached");
+  const log = lab.lab.start(["logs"]);
+  await log.exited(LOG_MS);
+  match(log.text.stdout, /Caching the frames in memory/);
   const models = ["uncached", "cached"].map((name) => join(folder, name, "model"));
   const read = await lab.runPython(PROGRAM, "read", ...models);
   const [uncached, cached] = z.tuple([modelSchema, modelSchema]).parse(JSON.parse(read));
-  deepEqual([uncached.pipeline, cached.pipeline], [
-    "torch_dataset",
-    "torch_dataset_cache_img_memory",
-  ]);
+  // A saved choice of the worker would count as the user's in the next training.
+  deepEqual([uncached.pipeline, cached.pipeline], ["torch_dataset", null]);
   equal(cached.weights, uncached.weights, "The cache has changed the weights");
   const stepMs = ({ epoch_seconds }: typeof cached) => 1000 * median(epoch_seconds) / steps;
   return {

@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { createRoom, signIn } from "../../../lib/client/room/room_api.ts";
-import type { RoomTicket } from "../../../lib/net/room/server_api_call.ts";
+import type { RoomCredentials } from "../../../lib/net/room/server_api_call.ts";
 import { SignalClient } from "../../../lib/net/room/signal_client.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
@@ -29,7 +29,7 @@ export class Talker {
   readonly terms = new Set<number>();
   #lastNumber = 0;
 
-  constructor(room: RoomTicket) {
+  constructor(room: RoomCredentials) {
     const identity = temporaryIdentity();
     const lost = () => {
       if (this.isIn) this.counts.disconnected++;
@@ -95,17 +95,17 @@ export class Chatter implements AsyncDisposable {
   static async join({ rooms, workers, serverOf }: ChatterOptions): Promise<Chatter> {
     await using joining = new AsyncDisposableStack();
     const chatter = joining.use(new Chatter());
-    const tickets: RoomTicket[] = [];
+    const created: RoomCredentials[] = [];
     let idToken = "";
     for (let room = 0; room < rooms; room++) {
       const server = serverOf(room, 0);
       if (room % 50 === 0) idToken = await signIn(server, new AbortController().signal);
-      tickets.push({ ...await createRoom(server, { idToken }), server });
+      created.push({ ...await createRoom(server, { idToken }), server });
     }
     for (let worker = 0; worker < workers; worker++) {
-      for (const [room, ticket] of tickets.entries()) {
+      for (const [room, credentials] of created.entries()) {
         (chatter.rooms[room] ??= []).push(
-          new Talker({ ...ticket, server: serverOf(room, worker) }),
+          new Talker({ ...credentials, server: serverOf(room, worker) }),
         );
       }
       await chatter.allIn();

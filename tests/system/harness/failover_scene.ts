@@ -44,8 +44,11 @@ export async function inTraining(
   stage: Stage,
   trainer: readonly string[],
   args: readonly string[],
+  gpu: { gpuMemoryMb?: 0 } = {},
 ): Promise<Scene> {
-  const [first, second] = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+  const [first, second] = await stage.workers(
+    ["a", "b"].map((name) => ({ name, trainer, ...gpu })),
+  );
   assert.ok(first !== undefined && second !== undefined);
   const soon = ["--worker", "a", "--failover-after", "3", "--reattach", "1"];
   const train = onLaptop(stage, "train", ...args, ...soon, "--output", stage.results);

@@ -42,8 +42,9 @@ def read(model: Path) -> dict[str, Any]:
 
     weights = torch.load(model / "best.ckpt", weights_only=False)["state_dict"].values()
     rows = csv.DictReader((model / "training_log.csv").read_text().splitlines())
+    config = OmegaConf.load(model / "training_config.yaml")
     return {
-        "pipeline": OmegaConf.load(model / "training_config.yaml").data_config.data_pipeline_fw,
+        "pipeline": config.data_config.get("data_pipeline_fw"),
         "weights": hashlib.sha256(b"".join(one.numpy().tobytes() for one in weights)).hexdigest(),
         "epoch_seconds": [float(row["train/time"]) for row in rows if row["train/time"]],
     }

@@ -3,10 +3,11 @@
  * a released commit.
  */
 
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -79,19 +80,26 @@ export async function makeVersion(
 }
 
 /**
- * Unpacks the sources of a released commit into the new folder `folder`. Returns the program's path.
+ * Unpacks the sources of a released commit into the new folder `folder`.
  *
  * @throws {Error} If the git history lacks that commit.
  */
-export async function unpackRelease(folder: string, commit: string): Promise<string> {
+export async function unpackRelease(folder: string, commit: string): Promise<void> {
   const archive = join(folder, "sources.tar");
   await Deno.mkdir(folder);
   execFileSync("git", ["archive", "--output", archive, commit, ...SOURCES], { cwd: ROOT });
   execFileSync("tar", ["-xf", archive, "-C", folder]);
+}
+
+/** Does the same, and returns the release's launcher. */
+export async function makeRelease(folder: string, commit: string): Promise<string> {
+  await unpackRelease(folder, commit);
   return await writeLauncher(folder);
 }
 
 async function writeLauncher(folder: string): Promise<string> {
+  // On a busy machine, compiling all modules takes longer than a worker may take to start.
+  await promisify(execFile)(Deno.execPath(), ["cache", "--quiet", "main.ts"], { cwd: folder });
   const program = join(folder, "sleap-rtc");
   const words = [Deno.execPath(), "run", "--quiet", "-A", "--config", join(folder, "deno.json")];
   const command = [...words, join(folder, "main.ts")].map((word) => `'${word}'`).join(" ");

@@ -4,12 +4,15 @@
 points. A model's best.ckpt holds the frames per second. `train` is better the closer its learning
 rate is to 0.01, and fails above 0.5. Both wait while the file `held` exists beside the program,
 and run out of GPU memory if their batch is larger than the file `batch_max` there allows. Tracking
-obeys the files `held_tracking` and `tracking_rate`. It is called by the same names as in sleap-nn.
+obeys the files `held_tracking` and `tracking_rate`. If the file `hungry` exists, it is killed unless
+the worker has reserved memory. Prediction and tracking have the same names as in sleap-nn.
 """
 
 import argparse
 import json
 import math
+import os
+import signal
 import sys
 import time
 import types
@@ -31,41 +34,78 @@ def allocate(batch_size):
         raise RuntimeError("CUDA out of memory. Tried to allocate 2.00 GiB")
 
 
-def detect(args):
-    allocate(args.batch_size)
-    rate = float(Path(args.model_paths[0], "best.ckpt").read_text())
-    video = sio.load_video(args.data_path)
-    skeleton = sio.Skeleton(["head", "tail"])
-    first, last = map(int, (args.frames or f"0-{len(video) - 1}").split("-"))
-    frames, since = [], time.monotonic()
-    for index in range(first, min(last + 1, len(video))):
-        level = float(video[index].mean())
-        points = np.array([[level, 1.0], [level, 2.0]])
-        instances = [
-            sio.PredictedInstance.from_numpy(points + animal, skeleton, np.ones(2), score=0.5)
-            for animal in range(round(level) % 3)
-        ]
-        frames.append(sio.LabeledFrame(video, index, instances))
-    time.sleep(max(0, since + len(frames) / rate - time.monotonic()))
-    provenance = {"model_paths": args.model_paths}
-    return sio.Labels(frames, videos=[video], skeletons=[skeleton], provenance=provenance)
+class Predictor:
+    def __init__(self, args):
+        self.args, self.skeleton = args, sio.Skeleton(["head", "tail"])
+        self.tracker_config = "by order" if args.tracking else None
+
+    def _make_provider(self):
+        video = sio.load_video(self.args.data_path)
+        return video, [video]
+
+    def _batch_iter(self, video):
+        rate = float(Path(self.args.model_paths[0], "best.ckpt").read_text())
+        first, last = map(int, (self.args.frames or f"0-{len(video) - 1}").split("-"))
+        indexes, since = range(first, min(last + 1, len(video))), time.monotonic()
+        for index in indexes:
+            yield index, float(video[index].mean())
+        time.sleep(max(0, since + len(indexes) / rate - time.monotonic()))
+
+    def to_labels(self, batches, videos, keep_empty_frames=True):
+        frames = []
+        for index, level in batches:
+            points = np.array([[level, 1.0], [level, 2.0]])
+            instances = [
+                sio.PredictedInstance.from_numpy(points + animal, self.skeleton, np.ones(2), 0.5)
+                for animal in range(round(level) % 3)
+            ]
+            frames.append(sio.LabeledFrame(videos[0], index, instances))
+        return sio.Labels(frames, videos=videos, skeletons=[self.skeleton])
+
+    def _log_inference_summary(self, n_frames, n_objects):
+        pass
+
+    def predict(self):
+        allocate(self.args.batch_size)
+        provider, videos = self._make_provider()
+        return self.to_labels(list(self._batch_iter(provider)), videos)
+
+
+class Tracker:
+    """A track ends at each empty frame, so tracking the shards one by one gives other names."""
+
+    def __init__(self):
+        self.open, self.count = [], 0
+
+    @classmethod
+    def from_config(cls):
+        print("Started the tracker in process", os.getpid(), flush=True)
+        return cls()
+
+    def get_scores(self, _current, _candidates):
+        raise NotImplementedError("The stand-in tracks by order")
+
+    def track(self, frame):
+        del self.open[len(frame) :]
+        for order, instance in enumerate(frame):
+            if order == len(self.open):
+                self.open.append(sio.Track(f"track_{self.count}"))
+                self.count += 1
+            instance.track = self.open[order]
 
 
 def apply_tracking(labels, _config, _progress):
-    print(f"Tracking {len(labels)} frames", flush=True)
+    tracker = Tracker.from_config()
     wait_while_held("held_tracking")
+    grants = Path(os.environ.get("SLEAP_RTC_MEMORY_GRANTS", "."))
+    if Path(sys.prefix, "hungry").exists() and not any(grants.glob("memory-*")):
+        signal.raise_signal(signal.SIGKILL)
     rate = Path(sys.prefix, "tracking_rate")
     if rate.exists():
         time.sleep(len(labels) / float(rate.read_text()))
-    # A track ends at each empty frame, so tracking the shards one by one gives other names.
-    tracks = []
     for frame in labels:
-        tracks = tracks[: len(frame)]
-        for order, instance in enumerate(frame):
-            if order == len(tracks):
-                tracks.append(sio.Track(f"track_{len(labels.tracks)}"))
-                labels.tracks.append(tracks[-1])
-            instance.track = tracks[order]
+        tracker.track(frame)
+    labels.update()
     return labels
 
 
@@ -82,7 +122,7 @@ def _make_rich_progress():
 
 
 def _rich_task_callback(_bar, _title):
-    return None
+    return lambda _done, _total: None
 
 
 def predict(args):
@@ -91,12 +131,11 @@ def predict(args):
     is_labels = args.data_path.endswith(".slp")
     if is_labels and args.model_paths:
         allocate(args.batch_size)
-    labels = sio.load_slp(args.data_path) if is_labels else detect(args)
-    if is_labels:
-        labels.provenance = {"model_paths": args.model_paths}
+    labels = sio.load_slp(args.data_path) if is_labels else Predictor(args).predict()
+    labels.provenance = {"model_paths": args.model_paths}
     if args.tracking:
         labels.provenance["tracking_config"] = "by order"
-        labels = predictor.apply_tracking(labels, None, None)
+        labels = predictor.apply_tracking(labels, "by order", None)
     if args.no_empty_frames:
         labels.clean(frames=True, skeletons=False)
     run.save_predictions(labels, args.o)

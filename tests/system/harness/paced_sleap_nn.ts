@@ -24,20 +24,16 @@ export async function installPacedSleapNn(
   version = "0.3.5",
   name = "paced",
 ): Promise<string> {
-  const venv = join(folder, name);
-  const python = join(venv, "bin", "python");
-  await pythonOutput(base, "-m", "venv", "--without-pip", venv);
-  const packagesOf = async (one: string) =>
-    (await pythonOutput(one, "-c", "import site; print(site.getsitepackages()[0])")).trim();
-  const packages = await packagesOf(python);
+  const { python, packages } = await layerEnvironment(join(folder, name), base);
   const files = {
-    "base.pth": await packagesOf(base),
     "sleap_nn/__init__.py": "",
     "sleap_nn/cli.py": SOURCE,
     "sleap_nn/inference/__init__.py": "",
-    "sleap_nn/inference/predictor.py": "from sleap_nn.cli import apply_tracking\n",
+    "sleap_nn/inference/predictor.py": "from sleap_nn.cli import Predictor, apply_tracking\n",
     "sleap_nn/inference/provenance.py": "",
     "sleap_nn/inference/run.py": "from sleap_nn.cli import save_predictions\n",
+    "sleap_nn/tracking/__init__.py": "",
+    "sleap_nn/tracking/tracker.py": "from sleap_nn.cli import Tracker\n",
     [`sleap_nn-${version}.dist-info/METADATA`]: "",
     // These hide the real packages, whose import takes many seconds.
     ...Object.fromEntries(
@@ -48,7 +44,26 @@ export async function installPacedSleapNn(
     await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
     await Deno.writeTextFile(join(packages, name), text);
   }
-  const program = join(venv, "bin", "sleap-nn");
+  return await writeSleapNnProgram(python);
+}
+
+/** Creates the environment `venv`, whose own packages hide those of the Python `base`. */
+export async function layerEnvironment(
+  venv: string,
+  base: string,
+): Promise<Record<"python" | "packages" | "basePackages", string>> {
+  const python = join(venv, "bin", "python");
+  await pythonOutput(base, "-m", "venv", "--without-pip", venv);
+  const packagesOf = async (one: string) =>
+    (await pythonOutput(one, "-c", "import site; print(site.getsitepackages()[0])")).trim();
+  const [packages, basePackages] = [await packagesOf(python), await packagesOf(base)];
+  await Deno.writeTextFile(join(packages, "base.pth"), basePackages);
+  return { python, packages, basePackages };
+}
+
+/** Writes the `sleap-nn` command of an environment, and returns its path. */
+export async function writeSleapNnProgram(python: string): Promise<string> {
+  const program = join(dirname(python), "sleap-nn");
   await Deno.writeTextFile(program, `#!${python}\nfrom sleap_nn.cli import cli\ncli()\n`, {
     mode: 0o755,
   });
@@ -59,6 +74,11 @@ export async function installPacedSleapNn(
 export function paceTracking(program: string, framesPerSecond: number): Promise<void> {
   const path = join(dirname(dirname(program)), "tracking_rate");
   return Deno.writeTextFile(path, String(framesPerSecond));
+}
+
+/** Makes the tracker of the stand-in `program` die unless its worker has reserved memory for it. */
+export function starveTracking(program: string): Promise<void> {
+  return Deno.writeTextFile(join(dirname(dirname(program)), "hungry"), "");
 }
 
 /** Pauses the stand-in `program`, or only one `step` of it, until the result is disposed of. */

@@ -3,7 +3,7 @@
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
 import { createRoom } from "../../../lib/client/room/room_api.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
-import type { RoomTicket } from "../../../lib/net/room/server_api_call.ts";
+import type { RoomCredentials } from "../../../lib/net/room/server_api_call.ts";
 
 const START_MS_MAX = 120_000;
 
@@ -27,7 +27,7 @@ export class ServerLab implements AsyncDisposable {
   }
 
   /** Creates a room. */
-  async room(): Promise<RoomTicket> {
+  async room(): Promise<RoomCredentials> {
     const { roomId, token } = await createRoom(this.url, {});
     return { server: this.url, roomId, token };
   }

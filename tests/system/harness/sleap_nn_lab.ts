@@ -7,6 +7,7 @@ import { MINUTE_MS } from "../../../lib/base/time.ts";
 import type { Lab, LabWorker, LabWorkerOptions } from "../../../lib/demo/lab/lab.ts";
 import { LOOPBACK, type Site } from "../../../lib/demo/lab/site.ts";
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
+import { installGeneratedPoses } from "./generated_poses.ts";
 import { configFor } from "./models.ts";
 import { installPacedSleapNn, pacedModel } from "./paced_sleap_nn.ts";
 import { Stage } from "./stage.ts";
@@ -99,6 +100,11 @@ export class SleapNnLab implements AsyncDisposable {
   async usePacedTrainer(framesPerSecond: number): Promise<string> {
     this.sleapNn = await installPacedSleapNn(this.lab.folder, this.python);
     return await pacedModel(this.lab.folder, framesPerSecond);
+  }
+
+  /** Replaces the network of sleap-nn with generated poses. */
+  async useGeneratedPoses(): Promise<void> {
+    this.sleapNn = await installGeneratedPoses(this.lab.folder, this.python);
   }
 
   /** Returns how many shards a file of predictions was merged from. */

@@ -58,13 +58,15 @@ export class Stage implements AsyncDisposable {
 
   /**
    * Starts workers with descending GPU memory, so that the first becomes admin, and waits for the
-   * mesh.
+   * mesh. A real sleap-nn needs a `gpuMemoryMb` of 0, or it must find that GPU.
    */
-  async workers(options: readonly Omit<LabWorkerOptions, "gpuMemoryMb">[]): Promise<
+  async workers(
+    options: readonly (Omit<LabWorkerOptions, "gpuMemoryMb"> & { gpuMemoryMb?: 0 })[],
+  ): Promise<
     readonly LabWorker[]
   > {
     const workers = await this.lab.addWorkers(
-      options.map((worker, index) => ({ ...worker, gpuMemoryMb: 24_000 - 1_000 * index })),
+      options.map((worker, index) => ({ gpuMemoryMb: 24_000 - 1_000 * index, ...worker })),
     );
     await this.lab.meshed(workers, MESH_MS);
     await this.lab.listed(workers, MESH_MS, new AbortController().signal);

@@ -8,6 +8,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { type SelfCommand, selfCommand } from "../../../lib/os/self_command.ts";
+import { DOWNLOAD_VARIABLES } from "../../support/isolation.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -21,7 +22,8 @@ export function programCommand(): SelfCommand {
 
 /** Starts a script of this source tree and tells it which program to test. */
 export function startScript(path: string, args: readonly string[]): Program {
-  return new Program({ script: path, args, env: { SLEAP_RTC_E2E_BIN: BIN ?? "" }, cwd: ROOT });
+  const env = { ...DOWNLOAD_VARIABLES, SLEAP_RTC_E2E_BIN: BIN ?? "" };
+  return new Program({ script: path, args, env, cwd: ROOT });
 }
 
 function installedProgram(path: string | undefined): string | undefined {

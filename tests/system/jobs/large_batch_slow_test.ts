@@ -38,7 +38,7 @@ Deno.test(
       const detached = track.lines.find(({ event }) => event === "detached") ?? {};
       deepEqual([detached["tasks"], detached["safe"]], [VIDEOS, 3]);
       for (const { pid } of processesOf(join(stage.folder, "laptop"))) Deno.kill(pid, "SIGKILL");
-      // Without its ticket, `follow` starts no background process that would take its work.
+      // Without its pending download, `follow` starts no background process that would take its work.
       await Deno.remove(join(stage.folder, "laptop", "background"), { recursive: true });
 
       const follow = laptop("follow", String(detached["job_id"]));

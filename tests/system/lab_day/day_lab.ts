@@ -6,10 +6,11 @@ import { z } from "zod";
 import type { Program } from "../../../lib/demo/lab/program.ts";
 import { endsWith, type Stage } from "../harness/stage.ts";
 import type { CommandRecord } from "./day_record.ts";
+import { WorkerClocks } from "./clocks.ts";
 import { Share } from "./disks.ts";
 import { Machine, WorkerMachine } from "./machines.ts";
 import { INPUT_BYTES_MAX, Project } from "./project.ts";
-import type { Person, PlannedJob, Schedule } from "./schedule.ts";
+import { mayStrand, type Person, type PlannedJob, type Schedule } from "./schedule.ts";
 import { installStandIn } from "./stand_in.ts";
 
 const COMMAND_MS = 120_000;
@@ -61,8 +62,9 @@ export class Command {
     return this.#code === undefined;
   }
 
-  /** The job that it was given, or has submitted. */
+  /** The job that it was given, or has submitted. A watch has many. */
   get jobId(): string | undefined {
+    if (this.purpose.role === "watch") return undefined;
     const { lines } = this.program;
     // A resumed batch may report a video of the earlier job before it names its own.
     const line = lines.find(({ event }) => event === "submitted") ??
@@ -95,12 +97,15 @@ export class DayLab {
   readonly schedule: Schedule;
   readonly share: Share;
   readonly project: Project;
+  readonly clocks: WorkerClocks;
   readonly workers: WorkerMachine[] = [];
   readonly commands: Command[] = [];
   readonly posts: z.infer<typeof postSchema>[] = [];
   readonly kicked = new Set<Person>();
   /** See `DayRecord`. */
   readonly ruined: string[] = [];
+  readonly damaged: string[] = [];
+  readonly stranded: string[] = [];
   readonly faults: string[] = [];
   /** Set once all faults have ended. */
   isRepaired = false;
@@ -112,11 +117,12 @@ export class DayLab {
     this.schedule = schedule;
     this.share = new Share(join(stage.folder, "storage"), join(stage.folder, "mount"));
     this.project = new Project(stage.folder, this.share.source);
+    this.clocks = new WorkerClocks(stage.folder);
   }
 
   /** Writes the inputs, invites everybody and starts the workers. */
   async open(): Promise<void> {
-    const { stage, schedule: { jobs, workers, notifier } } = this;
+    const { stage, schedule: { jobs, workers, newcomers, notifiers } } = this;
     this.note("open");
     await this.project.create(jobs);
     const { sleapNn, settings } = await installStandIn(stage.folder);
@@ -125,7 +131,7 @@ export class DayLab {
       ...[...new Set(jobs.map(({ person }) => person))].map((name) => this.#invite(name, "user")),
     ]);
     const webhook = this.#serveWebhook();
-    for (const [index, name] of workers.entries()) {
+    for (const [index, name] of [...workers, ...newcomers].entries()) {
       const args = [
         ...["--runner", "sleap-nn", "--runner", "command", "--sleap-nn", sleapNn, "--untried"],
         // The stand-in writes to the diary, which a sandbox would hide.
@@ -135,12 +141,13 @@ export class DayLab {
       ];
       const env = {
         SLEAP_RTC_CONFIG: settings,
-        ...(name === notifier && { SLEAP_RTC_WEBHOOK: webhook }),
+        ...(mayStrand(this.schedule) && this.clocks.variables),
+        ...(notifiers.includes(name) && { SLEAP_RTC_WEBHOOK: webhook }),
       };
       const invite = this.#invites.get("gpus") ?? "";
       this.workers.push(new WorkerMachine(stage.lab, { name, invite, args, env }));
     }
-    await Promise.all(this.workers.map((worker) => worker.boot()));
+    await Promise.all(this.workers.slice(0, workers.length).map((worker) => worker.boot()));
     const started = this.workers.flatMap(({ name, programs }) =>
       programs.map((program) => ({ name, program }))
     );
@@ -186,6 +193,11 @@ export class DayLab {
     return this.commands.find(({ purpose }) =>
       purpose.role === "submit" && purpose.plan?.name === name
     );
+  }
+
+  /** Returns the folder for the results of a watch, which all its starts share. */
+  watchOutput({ name, person }: PlannedJob): string {
+    return join(this.computer(person).disk.path, name);
   }
 
   /** Runs a command of the room's owner to its end, and returns its last line. */

@@ -5,7 +5,16 @@ import type { Schedule } from "./schedule.ts";
 /** One command that a person ran. */
 export interface CommandRecord {
   /** `submit` includes `rerun` and `--resume`. */
-  readonly role: "submit" | "follow" | "stop" | "cancel" | "why" | "upkeep";
+  readonly role:
+    | "submit"
+    | "follow"
+    | "stop"
+    | "cancel"
+    | "why"
+    | "review"
+    | "watch"
+    | "withdraw"
+    | "upkeep";
   readonly text: string;
   /** The name of the planned job, and the ID of the job that it was about. */
   readonly plan: string | undefined;
@@ -27,6 +36,7 @@ export interface CommandRecord {
 
 /** One task, as the API reports it. */
 export interface TaskRecord {
+  readonly id: string;
   readonly name: string | undefined;
   readonly state: string;
   readonly failure: string | undefined;
@@ -50,7 +60,10 @@ export interface JobRecord {
 /** A whole day. */
 export interface DayRecord {
   readonly schedule: Schedule;
-  /** The steps, and each `trainer started|finished|failed INPUT PART`, in the order of events. */
+  /**
+   * The steps, each `trainer started|finished|failed INPUT PART`, and each `stage NAME INPUT PID` that
+   * is held, in the order of events.
+   */
   readonly diary: readonly string[];
   /** The digests that each input has had, oldest first. */
   readonly versions: Readonly<Record<string, readonly string[]>>;
@@ -58,6 +71,12 @@ export interface DayRecord {
   readonly jobs: readonly JobRecord[];
   /** The jobs of which the only copy of a result was damaged. */
   readonly ruined: readonly string[];
+  /** The IDs of the tasks whose stored inputs were damaged. */
+  readonly damaged: readonly string[];
+  /** The IDs of the jobs that waited for a wiped laptop until the workers' clocks were moved. */
+  readonly stranded: readonly string[];
+  /** The text of each file in the folder of a watch's results. */
+  readonly watched: Readonly<Record<string, string>>;
   /** Faults that were evident when they happened, such as a worker's crash. */
   readonly faults: readonly string[];
 }

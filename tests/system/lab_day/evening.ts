@@ -2,14 +2,15 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
+import { DAY_MS, HOUR_MS } from "../../../lib/base/time.ts";
 import { connect } from "../../../mod.ts";
 import type { Command, DayLab } from "./day_lab.ts";
 import type { DayRecord, JobRecord } from "./day_record.ts";
 import type { Machine } from "./machines.ts";
-import { follow } from "./player.ts";
+import { follow, playSteps } from "./player.ts";
 import { readResults } from "./project.ts";
-import { FULL_WORKER } from "./referee.ts";
-import type { Person, PlannedJob, Step } from "./schedule.ts";
+import { mayStrand, type Person, type PlannedJob, type Step } from "./schedule.ts";
+import { onWatch, runningWatch, watchResults } from "./watch_player.ts";
 
 /** Without a trainer starting or ending for this long, the lab is stuck. Retries wait up to 60 s. */
 const IDLE_MS = 100_000;
@@ -19,6 +20,16 @@ const WAIT_MS_MAX = 300_000;
 const AFTERMATH_MS = 30_000;
 const COMMAND_MS = 120_000;
 const POLL_MS = 200;
+/** Just over the time for which a job waits. */
+const STALL_MS = 61 * DAY_MS;
+/** Then its keeper waits for another day. It takes one long jump for a sleep, so hours pass singly. */
+const STALL_HOURS = 30;
+/** For each worker to take a step after a jump. */
+const JUMP_MS = 1_300;
+/** For the workers to find each other again after the last jump. */
+const RECOVERY_MS = 10_000;
+/** Steps after which a worker may have refused to keep a task. */
+const FULL_WORKER = /^worker \w+: fill (disk|quota)$/;
 /** After these, workers may no longer have a job that they had accepted. */
 const LOSSES: readonly string[] = [
   "wipe",
@@ -51,10 +62,19 @@ export async function playEvening(lab: DayLab): Promise<DayRecord> {
   await repair(lab);
   await awaitUnattended(lab);
   for (const computer of lab.computers) computer.resume();
-  const jobs: JobRecord[] = [];
-  const people = new Set(lab.schedule.jobs.map(({ person }) => person));
-  const isDone = await collect(lab.commands.flatMap(submitted), lab);
-  for (const person of people) jobs.push(...await survey(person, isDone, lab));
+  const watch = lab.schedule.jobs.find(({ kind }) => kind === "watch");
+  if (watch !== undefined) await finishWatch(watch, lab);
+  let isDone = await collect(lab.commands.flatMap(submitted), lab);
+  if (isDone) {
+    await playSteps(lab.schedule.lateSteps, lab);
+    isDone = await collect(lab.commands.flatMap(submitted), lab);
+  }
+  let jobs = await surveyAll(isDone, lab);
+  if (mayStrand(lab.schedule)) lab.stranded.push(...jobs.filter(isAway).map(({ id }) => id));
+  if (lab.stranded.length > 0) {
+    await passMonths(lab);
+    jobs = await surveyAll(isDone, lab);
+  }
   if (
     isDone && !await settle(() => !lab.computers.some(({ isBusy }) => isBusy), lab, AFTERMATH_MS)
   ) {
@@ -70,6 +90,9 @@ export async function playEvening(lab: DayLab): Promise<DayRecord> {
     commands: lab.commands.map(({ record }) => record),
     jobs: await Promise.all(jobs.map((job) => withDeliveries(job, lab))),
     ruined: lab.ruined,
+    damaged: lab.damaged,
+    stranded: lab.stranded,
+    watched: watch === undefined ? {} : await readResults(lab.watchOutput(watch)),
     faults: [...lab.faults, ...workerFaults(lab)],
   };
 }
@@ -83,7 +106,7 @@ async function repair(lab: DayLab): Promise<void> {
     // A start that began before the repair may still fail.
     await worker.boot();
     await worker.boot();
-    if (!worker.isUp && !worker.isKicked) lab.faults.push(`${worker.name} does not start`);
+    if (!worker.isUp && !worker.isRemoved) lab.faults.push(`${worker.name} does not start`);
   }));
   for (const job of lab.schedule.jobs) await lab.project.release(job);
   lab.note("repaired");
@@ -107,6 +130,45 @@ async function awaitUnattended(lab: DayLab): Promise<void> {
   if (await settle(() => open().length === 0, lab)) return;
   const names = open().map(({ purpose }) => purpose.plan?.name).join(" and ");
   lab.faults.push(`${names} should finish without a laptop, but the webhook has not reported it`);
+}
+
+/** Only the watch may deliver its videos: a `follow` would hide that it has overlooked one. */
+async function finishWatch(plan: PlannedJob, lab: DayLab): Promise<void> {
+  await onWatch(plan, "start", lab);
+  const watch = runningWatch(lab);
+  if (watch === undefined) return;
+  const hasFailed = (input: string) =>
+    lab.commands.some(({ purpose, program }) =>
+      purpose.plan === plan &&
+      program.lines.some(({ event, video }) => event === "failed" && String(video).endsWith(input))
+    );
+  await settle(() => {
+    const paths = watchResults(plan, lab);
+    const isSaved = (input: string) => paths.includes(input.replace("mp4", "predictions.slp"));
+    return !watch.isRunning || (!paths.some((path) => path.includes(".incomplete")) &&
+      plan.inputs.every((input) => isSaved(input) || hasFailed(input)));
+  }, lab);
+  watch.wasInterrupted = watch.isRunning;
+  await watch.program.end();
+}
+
+/** Whether all that is left of a job waits for its owner's computer. */
+function isAway({ states, reasons }: JobRecord): boolean {
+  const waiting = reasons.filter((reason) => !/: done on \w+$/.test(reason));
+  return states.jobs === "queued" &&
+    waiting.every((reason) => reason.endsWith(": waits for a computer that has its inputs"));
+}
+
+/** The room cannot tell a wiped laptop from one that is off, so only time ends the wait for it. */
+async function passMonths(lab: DayLab): Promise<void> {
+  lab.note("two months pass");
+  lab.clocks.advance(STALL_MS);
+  for (let hour = 0; hour < STALL_HOURS; hour++) {
+    await delay(JUMP_MS);
+    lab.clocks.advance(HOUR_MS);
+  }
+  lab.clocks.resetDate();
+  await delay(RECOVERY_MS);
 }
 
 function submitted({ purpose: { role, plan }, jobId }: Command) {
@@ -134,6 +196,14 @@ async function collect(
   return await settle(followUp, lab);
 }
 
+async function surveyAll(isDone: boolean, lab: DayLab): Promise<JobRecord[]> {
+  const jobs: JobRecord[] = [];
+  for (const person of new Set(lab.schedule.jobs.map(({ person }) => person))) {
+    jobs.push(...await survey(person, isDone, lab));
+  }
+  return jobs;
+}
+
 async function survey(person: Person, isDone: boolean, lab: DayLab): Promise<JobRecord[]> {
   const planOf = (row: Row) =>
     lab.commands.flatMap(submitted).find(({ jobId }) => jobId === row.job_id)?.plan ??
@@ -158,7 +228,9 @@ async function survey(person: Person, isDone: boolean, lab: DayLab): Promise<Job
     const isKnown = lab.commands.some(({ jobId, record }) =>
       jobId === row.job_id && !record.isDetached && (record.code === 0 || record.isAfterRepair)
     );
-    return isKnown || plan === undefined ? [] : [{ plan, jobId: row.job_id }];
+    return isKnown || plan === undefined || plan.kind === "watch"
+      ? []
+      : [{ plan, jobId: row.job_id }];
   });
   if (isDone && unfollowed.length > 0) {
     await collect(unfollowed, lab);
@@ -177,7 +249,12 @@ async function survey(person: Person, isDone: boolean, lab: DayLab): Promise<Job
     records.push({
       ...recordOf(row),
       states: { jobs: row.state, why: state, api: (await job.status()).state },
-      tasks: (await job.tasks()).map(({ name, state, failure }) => ({ name, state, failure })),
+      tasks: (await job.tasks()).map(({ id, name, state, failure }) => ({
+        id,
+        name,
+        state,
+        failure,
+      })),
       reasons: reasons.map(({ input, reason }) => `${input}: ${reason}`),
     });
   }

@@ -1,6 +1,8 @@
 /** Draws the schedule of a day from a seed: a few jobs, and a few incidents that overlap. */
 
-import { below, pick, type Random, SeededRandom, shuffle } from "../../../lib/base/random.ts";
+import { below, type Random, SeededRandom, shuffle } from "../../../lib/base/random.ts";
+import { choose, type Draft, insertBlocks } from "./draft.ts";
+import { addRoutines } from "./routines.ts";
 import {
   type Action,
   isBatchJob,
@@ -131,17 +133,35 @@ const DESTRUCTIVE: Readonly<Record<string, Script>> = {
   "kicked person": ({ laptop }) => ({ later: [[laptop("kick")]] }),
 };
 
-/** Returns the day of a seed. */
+/**
+ * These days get no routines, because each pins a past fault as it is: a batch whose share is unmounted,
+ * one whose only keeper is wiped, one that is followed in two terminals, a room's only worker that
+ * restarts, and a sweep and shards that no single worker has space to keep.
+ */
+const PLAIN_SEEDS = [3831, 2261, 1123, 232, 282, 302];
+/**
+ * In 802, a laptop queues a task again after the worker that first queued it is retired. In 521, the
+ * release a89c847a loses a watched video and a published model.
+ */
+export const PINNED_SEEDS = [...PLAIN_SEEDS, 802, 521];
+
+/** Returns the day of a seed. Its routines have their own random stream. */
 export function generateDay(seed: number): Schedule {
-  const random = new SeededRandom(seed);
+  const plain = drawIncidents(new SeededRandom(seed));
+  const { workers, newcomers, notifiers, jobs, blocks, lateSteps } = PLAIN_SEEDS.includes(seed)
+    ? plain
+    : addRoutines(plain, new SeededRandom(~seed));
+  const steps = blocks.flat().filter((step) => step.on !== "clock" || step.seconds > 0);
+  return { seed, workers, newcomers, notifiers, jobs, steps, lateSteps };
+}
+
+function drawIncidents(random: Random): Draft {
   const workers = ["w1", "w2", "w3"].slice(0, choose([1, 1, 2, 2, 2, 2, 3], random));
   const notifier = choose(workers, random);
   const jobs = drawJobs(random);
-  const scripts = [
-    ...shuffle(Object.values(PASSING), random).slice(0, 2 + below(2, random)),
-    ...random.next() < 0.6 ? [choose(Object.values(DESTRUCTIVE), random)] : [],
-  ];
-  const incidents = scripts.flatMap((script) => {
+  const passing = shuffle(Object.values(PASSING), random).slice(0, 2 + below(2, random));
+  const destructive = random.next() < 0.6 ? [choose(Object.values(DESTRUCTIVE), random)] : [];
+  const incidents = [...passing, ...destructive].flatMap((script) => {
     const planned = choose(jobs, random);
     const incident = script(castOf(planned, { workers, notifier }, random));
     return incident === undefined ? [] : [{ ...incident, planned }];
@@ -161,22 +181,20 @@ export function generateDay(seed: number): Schedule {
   for (const { planned, later } of incidents) {
     // Most incidents begin when all jobs are submitted, so that some of those are queued.
     const first = submissions.get(random.next() < 0.3 ? planned : jobs.at(-1) ?? planned);
-    let index = blocks.indexOf(first ?? []);
-    for (const block of later) {
-      index += 1 + below(blocks.length - index, random);
-      blocks.splice(index, 0, block);
-    }
+    insertBlocks(blocks, later, blocks.indexOf(first ?? []), random);
   }
   return {
-    seed,
     workers,
-    notifier,
+    newcomers: [],
+    notifiers: [notifier],
     jobs: jobs.map((job) => ({
       ...job,
       isOnShare: job.flaw?.type !== "oversized" &&
         (job.isOnShare || about(job).some(({ needsShare }) => needsShare)),
     })),
-    steps: blocks.flat().filter((step) => step.on !== "clock" || step.seconds > 0),
+    blocks,
+    lateSteps: [],
+    isDestructive: destructive.length > 0,
   };
 }
 
@@ -184,7 +202,7 @@ function drawJobs(random: Random): PlannedJob[] {
   const jobs: PlannedJob[] = [];
   for (const name of ["j1", "j2", "j3"].slice(0, choose([1, 2, 2, 2, 3], random))) {
     const training = jobs.find(({ kind }) => kind === "train" || kind === "pair");
-    const kinds = JOB_KINDS.filter((kind) => kind !== "after");
+    const kinds = JOB_KINDS.filter((kind) => kind !== "after" && kind !== "watch");
     const kind = training !== undefined && random.next() < 0.6
       ? "after"
       : choose([...kinds, "train", "batch", "batch"] as const, random);
@@ -212,7 +230,7 @@ function drawJobs(random: Random): PlannedJob[] {
 
 function castOf(
   planned: PlannedJob,
-  { workers, notifier }: Pick<Schedule, "workers" | "notifier">,
+  { workers, notifier }: { readonly workers: readonly string[]; readonly notifier: string },
   random: Random,
 ): Cast {
   // The first worker gets the first job, so a fault there matters most.
@@ -231,10 +249,4 @@ function castOf(
 
 function share(action: Action<"share">): Step {
   return { on: "share", action };
-}
-
-function choose<T>(items: readonly T[], random: Random): T {
-  const item = pick(items, random);
-  if (item === undefined) throw new Error("Cannot choose from an empty list");
-  return item;
 }

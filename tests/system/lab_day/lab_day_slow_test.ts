@@ -1,16 +1,17 @@
 /** Generated days that have found faults. `deno task lab-day` plays others. */
 
 import assert from "node:assert/strict";
+import pLimit from "p-limit";
 import { needsRoot } from "../../requirements.ts";
 import { playDay, verdictLines } from "./days.ts";
+import { PINNED_SEEDS } from "./generator.ts";
 
-/**
- * A batch whose share is unmounted, one that is followed in two terminals, a room's only worker that
- * restarts, and a sweep and shards that no single worker has space to keep.
- */
-const SEEDS = [3831, 1123, 232, 282, 302];
+/** Higher: the tests in the other lanes miss their deadlines. */
+const DAYS_AT_ONCE = 3;
 
 Deno.test(needsRoot("lab day: no job gets stuck, and every result is right"), async () => {
-  const failed = (await Promise.all(SEEDS.map(playDay))).filter(({ findings }) => findings.length);
+  // The last day is the longest.
+  const verdicts = await pLimit(DAYS_AT_ONCE).map(PINNED_SEEDS.toReversed(), playDay);
+  const failed = verdicts.filter(({ findings }) => findings.length);
   assert.equal(failed.length, 0, failed.flatMap(verdictLines).join("\n"));
 });

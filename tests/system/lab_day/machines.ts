@@ -1,6 +1,6 @@
 /** The computers of a day. Each has its own key, processes and disk. */
 
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import type { Lab } from "../../../lib/demo/lab/lab.ts";
 import type { Program } from "../../../lib/demo/lab/program.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
@@ -82,7 +82,8 @@ export class WorkerMachine extends Machine {
   /** The worker's processes that exited although nothing ended them. */
   readonly crashed: Program[] = [];
   peerId = "";
-  isKicked = false;
+  /** Whether it was kicked or retired, and must not start again. */
+  isRemoved = false;
   readonly #args: readonly string[];
   readonly #env: Readonly<Record<string, string>>;
   #running: Program | undefined;
@@ -101,14 +102,14 @@ export class WorkerMachine extends Machine {
 
   /** Whether the worker has joined the room, and should answer. */
   get isUp(): boolean {
-    return !this.isPaused && !this.isKicked &&
+    return !this.isPaused && !this.isRemoved &&
       (this.#running?.lines.some(({ event }) => event === "ready") ?? false);
   }
 
   /** Starts the worker unless it runs. Resolves when it is ready, has exited, or `limitMs` has passed. */
   async boot(limitMs = WORKER_MS): Promise<void> {
     this.resume();
-    if (this.isKicked) return;
+    if (this.isRemoved) return;
     const program = this.#running ?? this.#launch();
     const deadline = performance.now() + limitMs;
     await waitFor(
@@ -157,9 +158,11 @@ export class WorkerMachine extends Machine {
     return filesBelow(join(this.folder, "tasks"));
   }
 
-  /** Returns the uploaded inputs of the jobs that it keeps. */
-  keptInputs(): Promise<string[]> {
-    return this.#filesOf("copies", "", "inputs");
+  /** Damages the uploaded inputs of the tasks that it keeps, and returns the IDs of those tasks. */
+  async damageInputs(): Promise<string[]> {
+    const paths = await this.#filesOf("copies", "", "inputs");
+    await zeroFill(paths);
+    return [...new Set(paths.map((path) => relative(this.folder, path).split("/")[1] ?? ""))];
   }
 
   /** Returns the results that it has of a job. */
@@ -185,7 +188,7 @@ export class WorkerMachine extends Machine {
       this.#running = undefined;
       // A worker may refuse to start on a full disk or without its share.
       const wasReady = program.lines.some(({ event }) => event === "ready");
-      if (wasReady && !this.isKicked) this.crashed.push(program);
+      if (wasReady && !this.isRemoved) this.crashed.push(program);
     });
     return program;
   }

@@ -14,7 +14,7 @@ const lab = new DayLab(stage, generateDay(Number(Deno.args[0])));
 const findings: string[] = [];
 try {
   await lab.open();
-  await playSteps(lab);
+  await playSteps(lab.schedule.steps, lab);
   findings.push(...judgeDay(await playEvening(lab)));
 } catch (error) {
   findings.push(`The day could not be played: ${error instanceof Error ? error.stack : error}`);

@@ -1,5 +1,6 @@
 /** Performs the steps of a schedule on real processes. */
 
+import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { removeTree } from "../../../lib/os/folder_content.ts";
@@ -8,22 +9,22 @@ import { type Machine, type WorkerMachine, zeroFill } from "./machines.ts";
 import {
   type Action,
   isBatchJob,
+  MODEL_NAME,
   type Person,
   type PlannedJob,
   type Step,
   stepText,
 } from "./schedule.ts";
 import { modelPartsOf } from "./stand_in.ts";
+import { STEP_MS, until } from "./step_wait.ts";
+import { onWatch } from "./watch_player.ts";
 
-/** A step may wait for something that another fault prevents. The day goes on after this long. */
-const STEP_MS = 20_000;
-const POLL_MS = 100;
 /** The results that the referee verifies. */
 const RESULT_NAMES = ["best.ckpt", "predictions.slp", "digest.txt"];
 
-/** Performs all steps. Some faults may still be in effect afterwards. */
-export async function playSteps(lab: DayLab): Promise<void> {
-  for (const step of lab.schedule.steps) {
+/** Performs the steps. Some faults may still be in effect afterwards. */
+export async function playSteps(steps: readonly Step[], lab: DayLab): Promise<void> {
+  for (const step of steps) {
     lab.note(stepText(step));
     await play(step, lab);
   }
@@ -37,6 +38,10 @@ function play(step: Step, lab: DayLab): Promise<void> {
       return onLaptop(step.name, step.action, lab);
     case "job":
       return onJob(named(lab.schedule.jobs, step.name), step.action, lab);
+    case "watch":
+      return onWatch(named(lab.schedule.jobs, step.name), step.action, lab);
+    case "model":
+      return onModel(step.action, lab);
     case "share":
       return onShare(step.action, lab);
     case "clock":
@@ -75,15 +80,23 @@ async function onWorker(
     case "damage journals":
       return await zeroFill(await worker.journals());
     case "damage inputs":
-      return await zeroFill(await worker.keptInputs());
+      return void lab.damaged.push(...await worker.damageInputs());
     case "clean":
       return await ended(lab.run(worker, ["clean", "--folder", worker.folder], { role: "upkeep" }));
     case "kick":
       // Only a connected machine can be removed.
       await worker.boot();
       if (!worker.isUp) return;
-      worker.isKicked = true;
+      worker.isRemoved = true;
       return void await lab.asOwner("room", "kick", worker.peerId);
+    case "drain": {
+      const args = ["drain", "--folder", worker.folder];
+      return void await lab.run(worker, args, { role: "upkeep" }).program.status;
+    }
+    case "retire":
+      await worker.end("SIGTERM");
+      worker.isRemoved = true;
+      return await worker.wipe();
     default:
       return action satisfies never;
   }
@@ -113,6 +126,15 @@ async function onLaptop(person: Person, action: Action<"laptop">, lab: DayLab): 
     default:
       return action satisfies never;
   }
+}
+
+async function onModel(action: Action<"model">, lab: DayLab): Promise<void> {
+  const laptop = lab.computer("cleo");
+  if (action === "withdraw") {
+    return await ended(lab.run(laptop, ["models", action, MODEL_NAME], { role: action }));
+  }
+  const args = ["models", action, lab.project.model, "--as", MODEL_NAME];
+  await lab.run(laptop, args, { role: "upkeep" }).program.status;
 }
 
 async function onShare(action: Action<"share">, lab: DayLab): Promise<void> {
@@ -147,6 +169,14 @@ async function onJob(job: PlannedJob, action: Action<"job">, lab: DayLab): Promi
       return await until(() => first?.jobId === undefined || trainerLines("started") > 0);
     case "await end":
       return await until(() => trainerLines("finished|failed") >= runsOf(job));
+    case "await stage":
+      return await until(() => first?.jobId === undefined || stagePid(job, lab) !== undefined);
+    case "kill stage": {
+      const pid = stagePid(job, lab);
+      if (pid === undefined || !existsSync(`/proc/${pid}`)) return;
+      Deno.kill(pid, "SIGKILL");
+      return lab.note(`killed the stage of ${job.held}`);
+    }
     case "save again":
       return await lab.project.save(job, job.inputs.at(-1) ?? "");
     case "press Ctrl-C":
@@ -165,7 +195,7 @@ async function onSubmitted(
   plan: PlannedJob,
   action: Extract<
     Action<"job">,
-    "damage result" | `follow ${string}` | "why" | "stop" | "cancel" | "rerun"
+    "damage result" | `follow ${string}` | "why" | "stop" | "cancel" | "rerun" | "review"
   >,
   jobId: string,
   lab: DayLab,
@@ -178,10 +208,14 @@ async function onSubmitted(
     case "follow on the desktop": {
       const kind = action === "follow on the desktop" ? "desktop" : "laptop";
       const command = follow(lab.computer(plan.person, kind), { plan, jobId }, lab);
-      return await until(() => command.program.lines.length > 0 || !command.isRunning, 5_000);
+      return await until(() => command.program.lines.length > 0 || !command.isRunning, {
+        limitMs: 5_000,
+      });
     }
     case "why":
       return await askWhy(plan, jobId, lab);
+    case "review":
+      return await review(plan, jobId, lab);
     case "stop":
     case "cancel":
       return await ended(lab.run(laptop, [action, jobId], { role: action, plan, jobId }));
@@ -253,6 +287,26 @@ async function askWhy(plan: PlannedJob, jobId: string, lab: DayLab): Promise<voi
   }
 }
 
+/** Returns the process of the job's held stage, once that has begun. */
+function stagePid({ held, heldIn }: PlannedJob, { diary }: DayLab): number | undefined {
+  const line = diary.findLast(({ text }) => text.startsWith(`stage ${heldIn} ${held} `));
+  return line && Number(line.text.split(" ").at(-1));
+}
+
+/** A review that succeeds must have written a project with some frames. */
+async function review(plan: PlannedJob, jobId: string, lab: DayLab): Promise<void> {
+  const laptop = lab.computer(plan.person);
+  const file = `${lab.newOutput(laptop, plan)}.slp`;
+  const args = ["review", jobId, "--output", file];
+  const command = lab.run(laptop, args, { role: "review", plan, jobId });
+  await ended(command);
+  const frames = command.program.lines.at(-1)?.["frames"];
+  const isWritten = Array.isArray(frames) && frames.length > 0 && existsSync(file);
+  if (command.record.code === 0 && !isWritten) {
+    lab.faults.push(`The review of ${plan.name} has no project, or no frames`);
+  }
+}
+
 /** Damages the first worker's copy of one result. */
 async function damageResult(plan: PlannedJob, jobId: string, lab: DayLab): Promise<void> {
   const copies: string[] = [];
@@ -278,11 +332,6 @@ async function switchOff(laptop: Machine, lab: DayLab): Promise<void> {
 
 function ended(command: Command): Promise<void> {
   return until(() => !command.isRunning);
-}
-
-async function until(holds: () => boolean, limitMs = STEP_MS): Promise<void> {
-  const deadline = performance.now() + limitMs;
-  while (!holds() && performance.now() < deadline) await delay(POLL_MS);
 }
 
 function named<T extends { readonly name: string }>(items: readonly T[], name: string): T {

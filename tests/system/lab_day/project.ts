@@ -4,8 +4,9 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js";
 import { removeTree } from "../../../lib/os/folder_content.ts";
-import { isTrainingJob, type PlannedJob } from "./schedule.ts";
+import { MODEL_NAME, type PlannedJob } from "./schedule.ts";
 import { modelTypesOf, predictionsTemplate, RATES, READY_WEIGHTS } from "./stand_in.ts";
 
 /** Every worker's `--inputs-max`. */
@@ -25,6 +26,11 @@ export class Project {
     this.#share = share;
   }
 
+  /** The folder of the ready-made model. */
+  get model(): string {
+    return join(this.#day, "project", "model");
+  }
+
   /** Writes the inputs, and tells the stand-in which of them are held or broken. */
   async create(jobs: readonly PlannedJob[]): Promise<void> {
     await this.#write("project/model/best.ckpt", READY_WEIGHTS);
@@ -37,8 +43,9 @@ export class Project {
         const model = `model_config:\n  backbone_config: unet\n  head_configs: ${type}\n`;
         await this.#write(`project/${type}.yaml`, `data_config: {}\n${model}trainer_config: {}\n`);
       }
-      for (const input of job.inputs) await this.save(job, input);
-      if (job.held !== undefined) await this.#write(`held/${job.held}`, "");
+      if (job.kind === "watch") await Deno.mkdir(this.#pathOf(job, ""));
+      else for (const input of job.inputs) await this.save(job, input);
+      if (job.held !== undefined) await this.#write(`held/${job.held}`, job.heldIn ?? "");
       if (job.flaw?.type === "broken") await this.#write(`broken/${job.flaw.input}`, "");
     }
   }
@@ -48,12 +55,14 @@ export class Project {
     const versions = this.versions[input] ??= [];
     const isOversized = job.flaw?.type === "oversized" && job.flaw.input === input;
     const size = (isOversized ? 2 * INPUT_BYTES_MAX : VIDEO_BYTES) + versions.length;
-    const start = isTrainingJob(job) ? await Deno.readFile(LABELS) : new Uint8Array();
+    const start = input.endsWith(".slp") ? await Deno.readFile(LABELS) : new Uint8Array();
     const bytes = Buffer.concat([start, Buffer.from(input.padEnd(size))]);
     const path = this.#pathOf(job, input);
     await Deno.mkdir(dirname(path), { recursive: true });
-    await Deno.writeFile(`${path}.part`, bytes);
-    versions.push(createHash("sha256").update(bytes).digest("hex"));
+    await Deno.writeFile(`${path}.part`, isZipped(job) ? await zip(input, bytes) : bytes);
+    const digest = createHash("sha256").update(bytes).digest("hex");
+    versions.push(digest);
+    await this.#write(`inputs/${digest}`, input);
     await Deno.rename(`${path}.part`, path);
   }
 
@@ -67,7 +76,8 @@ export class Project {
     const at = (name: string) => join(this.#day, "project", name);
     const inputs = job.inputs.map((input) => this.#pathOf(job, input));
     const configs = modelTypesOf(job).flatMap((type) => ["--config", at(`${type}.yaml`)]);
-    const track = ["track", ...inputs, "--model", at("model")];
+    const model = ["--model", job.isPublished ? MODEL_NAME : this.model];
+    const track = ["track", ...inputs, ...model];
     const commands = {
       train: ["train", ...inputs, ...configs],
       pair: ["train", ...inputs, ...configs],
@@ -77,23 +87,37 @@ export class Project {
       batch: track,
       after: ["track", ...inputs, "--after", awaited ?? ""],
       run: ["run", "digest", ...inputs],
+      watch: ["track", this.#pathOf(job, ""), ...model, "--watch", "--settle", "1"],
     } satisfies Record<PlannedJob["kind"], string[]>;
     return [
       ...commands[job.kind],
       ...["--run-name", job.name, "--failover-after", "5"],
       ...job.isOnShare ? ["--mount", `lab=${this.#share}`] : [],
+      ...job.heldIn === "tracking" ? ["--tracking"] : [],
+      ...job.heldIn === "export" ? ["--export", "csv"] : [],
       ...job.isDetached ? ["--detach"] : [],
     ];
   }
 
-  #pathOf({ name, isOnShare }: PlannedJob, input: string): string {
-    return join(isOnShare ? this.#share : join(this.#day, "project"), name, input);
+  #pathOf(job: PlannedJob, input: string): string {
+    const folder = job.isOnShare ? this.#share : join(this.#day, "project");
+    return join(folder, job.name, isZipped(job) ? `${job.name}.zip` : input);
   }
 
   async #write(path: string, text: string): Promise<void> {
     await Deno.mkdir(dirname(join(this.#day, path)), { recursive: true });
     await Deno.writeTextFile(join(this.#day, path), text);
   }
+}
+
+function isZipped({ heldIn }: PlannedJob): boolean {
+  return heldIn === "restoring";
+}
+
+async function zip(name: string, bytes: Uint8Array): Promise<Uint8Array> {
+  const writer = new ZipWriter(new Uint8ArrayWriter(), { useWebWorkers: false });
+  await writer.add(name, new Uint8ArrayReader(new Uint8Array(bytes)));
+  return await writer.close();
 }
 
 /** Returns the regular files below a folder, if it exists. */

@@ -5,10 +5,11 @@
  *  2. Each result is right, and is delivered once. A task runs once unless its worker had a fault.
  *  3. Nothing has failed or was cancelled without a lasting cause.
  *  4. Exit codes, `jobs`, `why`, the webhook and the API agree.
+ *  5. A watch delivers each video by itself, and a published model works until it is withdrawn.
  */
 
 import type { CommandRecord, DayRecord, JobRecord, TaskRecord } from "./day_record.ts";
-import { checkResults } from "./result_check.ts";
+import { checkResults, exportName, warningName } from "./result_check.ts";
 import { isBatchJob, isTrainingJob, type PlannedJob } from "./schedule.ts";
 import { modelPartsOf } from "./stand_in.ts";
 
@@ -18,13 +19,11 @@ const WEBHOOK_STATUS: Readonly<Record<string, string>> = {
   cancelled: "cancelled",
 };
 /** Steps after which a worker may have lost a run, or have been replaced. */
-const RUN_LOSS = /^worker \w+: (power off|crash|terminate|pause|wipe|fill disk|kick)$/;
-/** Steps after which a worker may have refused to keep a task. */
-export const FULL_WORKER = /^worker \w+: fill (disk|quota)$/;
+const RUN_LOSS = /^worker \w+: (power off|crash|terminate|pause|wipe|fill disk|kick|retire)$/;
 /** Steps after which no worker may know of a job. */
 const RECORD_LOSS = /^worker \w+: (wipe|kick|damage journals)$/;
 /** Steps after which a worker may no longer have results that were downloaded. */
-const DELETION = /^worker \w+: (clean|fill disk|wipe|kick)$/;
+const DELETION = /^worker \w+: (clean|fill disk|wipe|kick|retire)$/;
 /** Steps that can make a command give up. Its user then runs `follow`, or submits again. */
 const OUTAGE =
   /^(worker \w+: (?!clean|damage inputs)|share: |laptop \w+: (pause|fill disk|wipe|kick))/;
@@ -42,6 +41,9 @@ export function judgeDay(day: DayRecord): string[] {
       const fault = commandFault(command, day);
       return fault === undefined ? [] : `${command.text} ${fault}`;
     }),
+    ...day.schedule.jobs.filter(({ kind }) => kind === "watch").flatMap((plan) =>
+      judgeWatch(plan, day).map((text) => `The watch ${text}`)
+    ),
     ...repeatedRuns(day),
   ];
 }
@@ -51,16 +53,17 @@ function judgeJob(job: JobRecord, day: DayRecord): string[] {
   if (plan === undefined) return ["was submitted by nobody"];
   const { jobs: state, why = state, api = state } = job.states;
   const isKicked = happened(day, `laptop ${plan.person}: kick`);
-  if (isStranded(job, plan, day)) return [];
   if (![state, ...job.tasks.map((task) => task.state)].every((one) => one in WEBHOOK_STATUS)) {
     return [`is still ${state} beside idle workers: ${job.reasons.join("; ")}`];
   }
-  const { delivered, faults } = checkResults(job, plan, day);
-  const missing = isKicked || day.ruined.includes(plan.name)
+  const { delivered, faults } = checkResults(job.folders, plan, day);
+  const missing = isKicked || day.ruined.includes(plan.name) || plan.kind === "watch"
     ? []
-    : dueResults(job, plan, day).filter((name) => !delivered.has(name));
+    : dueResults(job, plan, day).flatMap((name) => [name, ...dueExport(name, plan, delivered, day)])
+      .filter((name) => !delivered.has(name));
   const unexplained = job.tasks.filter((task) => !hasCause(task, job, plan, day));
-  const isShort = state !== "succeeded" && job.tasks.every((task) => task.state === "succeeded");
+  const isShort = state !== "succeeded" && !day.stranded.includes(job.id) &&
+    job.tasks.every((task) => task.state === "succeeded");
   return [
     ...why === state && api === state
       ? []
@@ -77,13 +80,66 @@ function judgeJob(job: JobRecord, day: DayRecord): string[] {
   ];
 }
 
-/** The room cannot tell a wiped laptop from one that is off, so tasks that no worker took keep waiting. */
-function isStranded({ states, reasons }: JobRecord, plan: PlannedJob, day: DayRecord): boolean {
-  const waiting = reasons.filter((reason) => !/: done on \w+$/.test(reason));
-  return Object.values(states).every((state) => state === "queued") && waiting.length > 0 &&
-    waiting.every((reason) => reason.endsWith(": waits for a computer that has its inputs")) &&
-    day.diary.some((line) => FULL_WORKER.test(line)) &&
-    happened(day, `laptop ${plan.person}: wipe`);
+/** All the jobs of a watch save to one folder. */
+function judgeWatch(plan: PlannedJob, day: DayRecord): string[] {
+  const { delivered, faults } = checkResults([day.watched], plan, day);
+  const tasks = day.jobs.filter((job) => job.plan === plan.name).flatMap((job) => job.tasks);
+  const hasEnded = day.commands.some((command) =>
+    command.role === "watch" && command.code !== undefined &&
+    isWithdrawn(command.message, plan, day)
+  );
+  return [
+    ...faults,
+    ...plan.inputs.flatMap((input) => {
+      const own = tasks.filter(({ name }) => name?.endsWith(input));
+      if (own.length > 1) return `has submitted ${input} ${own.length} times`;
+      // The cause of a failure is judged with its job.
+      const isExplained = own[0]?.state === "failed" || (hasEnded && own.length === 0);
+      return delivered.has(input) || isExplained ? [] : `has not delivered ${input}`;
+    }),
+  ];
+}
+
+/** Whether a message rightly blames the withdrawal of the job's model. */
+function isWithdrawn(message: string | undefined, plan: PlannedJob, day: DayRecord): boolean {
+  return plan.isPublished === true && happened(day, "model: withdraw") &&
+    message?.includes("withdrawn") === true;
+}
+
+/** An export that was stopped is missing, and one that has failed leaves a warning instead. */
+function dueExport(
+  input: string,
+  plan: PlannedJob,
+  delivered: ReadonlySet<string>,
+  day: DayRecord,
+): string[] {
+  if (plan.heldIn !== "export" || happened(day, `job ${plan.name}: stop`)) return [];
+  const hasFailed = mayFailToExport(input, plan, day) && delivered.has(warningName(input));
+  return hasFailed ? [] : [exportName(input)];
+}
+
+function blamesExport(message: string, plan: PlannedJob, day: DayRecord): boolean {
+  return message.includes("export is missing") &&
+    plan.inputs.some((input) => mayFailToExport(input, plan, day));
+}
+
+function mayFailToExport(input: string, { heldIn }: PlannedJob, { diary }: DayRecord): boolean {
+  return heldIn === "export" &&
+    diary.some((line) =>
+      line === `killed the stage of ${input}` || /^worker \w+: fill disk$/.test(line)
+    );
+}
+
+/** Whether the predictions of the held input were written when its job was stopped, and stayed so. */
+function isStoppedLate({ name, held, heldIn }: PlannedJob, { diary }: DayRecord): boolean {
+  const heldAt = diary.findIndex((line) => line.startsWith(`stage ${heldIn} ${held} `));
+  return !isEssential(heldIn) && heldAt >= 0 && heldAt < diary.indexOf(`job ${name}: stop`) &&
+    !diary.slice(heldAt).some((line) => RUN_LOSS.test(line));
+}
+
+/** Whether there are no predictions before a stage has ended. */
+function isEssential(stage: PlannedJob["heldIn"]): boolean {
+  return stage === "tracking" || stage === "merge";
 }
 
 /** The results that the states of a job's tasks promise. */
@@ -108,6 +164,9 @@ function hasCause(task: TaskRecord, job: JobRecord, plan: PlannedJob, day: DayRe
   if (task.state === "succeeded") return true;
   const concerns = (input: string | undefined) =>
     input !== undefined && (!isBatchJob(plan) || task.name?.endsWith(input) === true);
+  const isFirst = firstSubmission(plan, day)?.jobId === job.id;
+  const isCancelled = happened(day, `job ${plan.name}: cancel`);
+  if (isFirst && concerns(plan.held) && isStoppedLate(plan, day) && !isCancelled) return false;
   if (task.state === "cancelled") {
     // The parts of one job are withdrawn when another of them fails.
     const hasFailedPart = !isBatchJob(plan) && job.tasks.some(({ state }) => state === "failed");
@@ -120,19 +179,35 @@ function hasCause(task: TaskRecord, job: JobRecord, plan: PlannedJob, day: DayRe
   const hasLostModel = plan.after !== undefined &&
     task.failure?.includes("which have expired or were lost") === true &&
     day.diary.some((line) => /^worker \w+: wipe$/.test(line));
-  return concerns(plan.flaw?.input) || isStoppedTooSoon || hasLostModel ||
+  const isKilled = concerns(plan.held) && isEssential(plan.heldIn) &&
+    happened(day, `killed the stage of ${plan.held}`);
+  const isGivenUp = day.stranded.includes(job.id) &&
+    task.failure?.includes("could not start for 60 days") === true;
+  return concerns(plan.flaw?.input) || isStoppedTooSoon || hasLostModel || isKilled || isGivenUp ||
+    isWithdrawn(task.failure, plan, day) || hasDamagedInput(task, job, plan, day) ||
     (concerns(plan.inputs.at(-1)) && hasLostInput(plan, day)) ||
-    day.diary.some((line) => line.endsWith(": damage inputs")) ||
     (plan.after !== undefined &&
       (training.some(({ states }) => states.jobs !== "succeeded") ||
         happened(day, `job ${plan.after}: stop`) || day.ruined.includes(plan.after)));
+}
+
+/** The merge of shards fails with them. */
+function hasDamagedInput(
+  { id, failure }: TaskRecord,
+  job: JobRecord,
+  { kind }: PlannedJob,
+  { damaged }: DayRecord,
+): boolean {
+  const isNeeded = (other: TaskRecord) =>
+    kind === "shards" && other.state === "failed" && failure?.includes(other.id) === true;
+  return damaged.includes(id) || job.tasks.some((one) => damaged.includes(one.id) && isNeeded(one));
 }
 
 /** Whether somebody has ended a job or a part of its submission, or the command has said why it did. */
 function mayBePartial({ name }: PlannedJob, day: DayRecord): boolean {
   return happened(day, `job ${name}: cancel`) || happened(day, `job ${name}: stop`) ||
     day.commands.some(({ role, plan, wasInterrupted, message }) =>
-      role === "submit" && plan === name &&
+      (role === "submit" || role === "watch") && plan === name &&
       (wasInterrupted || /No worker can keep the parts.*No space/.test(message))
     );
 }
@@ -155,9 +230,9 @@ function webhookFaults({ posts, states, tasks }: JobRecord, day: DayRecord): str
   if (posts.some((post) => post !== status)) {
     return [`is ${states.jobs}, but the webhook said ${posts.join(" and ")}`];
   }
-  // A notifier that dies between a post and its note posts again.
+  // A notifier that dies between a post and its note posts again, and so does its successor.
   const wasCut = day.diary.some((line) =>
-    RUN_LOSS.test(line) && line.includes(` ${day.schedule.notifier}:`)
+    RUN_LOSS.test(line) && day.schedule.notifiers.some((name) => line.includes(` ${name}:`))
   );
   if (posts.length > 1 && !wasCut) return [`was posted to the webhook ${posts.length} times`];
   const isKept = tasks.some(({ state }) => state === "succeeded") &&
@@ -182,12 +257,16 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
     case "follow":
       if (plan === undefined) return exit;
       if (job === undefined) return isMissingRightly(command, plan, day) ? undefined : mismatch;
+      if (code === 0 && role === "submit" && command.isAfterRepair && isModelGone(plan, day)) {
+        return "has used a withdrawn model";
+      }
       if (code === 0) {
         const isDone = state === "succeeded" || hasCompletedBatch(command, plan, day);
         return command.isDetached || isDone ? undefined : mismatch;
       }
       if (code === 1 && state !== "succeeded") return undefined;
-      if (code === 6 && isStranded(job, plan, day)) return undefined;
+      if (code === 1 && blamesExport(message, plan, day)) return undefined;
+      if (code === 6 && day.stranded.includes(job.id)) return undefined;
       if (day.ruined.includes(plan.name) || isTakenElsewhere(command, day)) return undefined;
       if (role === "follow" && isTooEarly(command, plan, day)) return undefined;
       return hadOutage && (code !== 1 || isLocalFailure(plan, day)) ? undefined : mismatch;
@@ -197,12 +276,23 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
       return code === 0 || code === 6 || hadOutage ? undefined : exit;
     case "stop":
       return code === 0 || code === 1 || code === 6 || hadOutage ? undefined : exit;
+    case "review":
+      if (code === 0 || isTakenElsewhere(command, day)) return undefined;
+      return state !== "succeeded" || day.ruined.includes(plan?.name ?? "") ? undefined : mismatch;
+    case "watch":
+      return wasInterrupted || (plan && isWithdrawn(message, plan, day)) ? undefined : exit;
     case "why":
+    case "withdraw":
     case "upkeep":
       return code === 0 || hadOutage ? undefined : exit;
     default:
       return role satisfies never;
   }
+}
+
+function isModelGone({ isPublished }: PlannedJob, { commands }: DayRecord): boolean {
+  return isPublished === true &&
+    commands.some(({ role, code }) => role === "withdraw" && code === 0);
 }
 
 /** `--resume` may continue the tasks of several jobs, of which an interrupted one counts as cancelled. */
@@ -226,6 +316,7 @@ function isMissingRightly(command: CommandRecord, plan: PlannedJob, day: DayReco
   if (command.code === 0) return isRepeat;
   const training = day.jobs.find((other) => other.plan === plan.after);
   return (isRepeat && command.code === 2) || followsOutage(command, day) ||
+    isWithdrawn(command.message, plan, day) ||
     (plan.after !== undefined &&
       (training?.states.jobs !== "succeeded" || happened(day, `job ${plan.after}: stop`)));
 }
@@ -256,10 +347,16 @@ function repeatedRuns(day: DayRecord): string[] {
   if (day.diary.some((line) => RUN_LOSS.test(line) || line.startsWith("share: hang"))) return [];
   const starts = day.diary.filter((line) => line.startsWith("trainer started"));
   return [...Map.groupBy(starts, (line) => line.slice("trainer started ".length))]
-    .filter(([task, { length }]) =>
-      length > Math.max(1, day.jobs.filter(({ plan }) => task.startsWith(plan)).length)
-    )
+    .filter(([task, { length }]) => length > startsMax(task, day))
     .map(([task, { length }]) => `${task} was started ${length} times without a worker's fault`);
+}
+
+/** Each job may start a task once, but the jobs of a watch share its videos. */
+function startsMax(task: string, { schedule, jobs }: DayRecord): number {
+  const isWatched = schedule.jobs.some(({ name, kind }) =>
+    kind === "watch" && task.startsWith(name)
+  );
+  return isWatched ? 1 : Math.max(1, jobs.filter(({ plan }) => task.startsWith(plan)).length);
 }
 
 function firstSubmission({ name }: PlannedJob, day: DayRecord): CommandRecord | undefined {

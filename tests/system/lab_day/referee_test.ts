@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { CommandRecord, DayRecord, JobRecord } from "./day_record.ts";
 import { judgeDay } from "./referee.ts";
+import type { PlannedJob } from "./schedule.ts";
 
 const STARTED = "trainer started j1.mp4 whole";
 const RIGHT = { "predictions.slp": "abc ready-made", "provenance.json": "{}" };
@@ -11,6 +12,7 @@ function dayWith(
   job: Partial<JobRecord>,
   command: Partial<CommandRecord> = {},
   diary: readonly string[] = [STARTED],
+  more: Partial<PlannedJob> = {},
 ): DayRecord {
   const plan = {
     name: "j1",
@@ -22,9 +24,18 @@ function dayWith(
     isDetached: false,
     isOnShare: true,
     after: undefined,
+    ...more,
   } as const;
   return {
-    schedule: { seed: 0, workers: ["w1"], notifier: "w1", jobs: [plan], steps: [] },
+    schedule: {
+      seed: 0,
+      workers: ["w1"],
+      newcomers: [],
+      notifiers: ["w1"],
+      jobs: [plan],
+      steps: [],
+      lateSteps: [],
+    },
     diary,
     versions: { "j1.mp4": ["abc"] },
     commands: [{
@@ -43,6 +54,9 @@ function dayWith(
     }],
     jobs: [{ id: "job-1", plan: "j1", reasons: [], ...ended("succeeded", "done"), ...job }],
     ruined: [],
+    damaged: [],
+    stranded: [],
+    watched: {},
     faults: [],
   };
 }
@@ -50,26 +64,43 @@ function dayWith(
 function ended(state: string, status: string): Omit<JobRecord, "id" | "plan" | "reasons"> {
   return {
     states: { jobs: state, why: state, api: state },
-    tasks: [{ name: "j1.mp4", state, failure: undefined }],
+    tasks: [{ id: "job-1", name: "j1.mp4", state, failure: undefined }],
     posts: [status],
     folders: state === "succeeded" ? [RIGHT] : [],
   };
 }
 
-const STOPPED_TOO_SOON = {
-  ...ended("failed", "failed"),
-  tasks: [{
-    name: "j1.mp4",
-    state: "failed",
-    failure: "The trainer was stopped before it wrote a file",
-  }],
-};
+function failedWith(failure: string): Partial<JobRecord> {
+  const tasks = [{ id: "job-1", name: "j1.mp4", state: "failed", failure }];
+  return { ...ended("failed", "failed"), tasks };
+}
 
+const STOPPED_TOO_SOON = failedWith("The trainer was stopped before it wrote a file");
+const WITHDRAWN = failedWith("It needs the model mice-v1, which was withdrawn");
+const GIVEN_UP = failedWith("It could not start for 60 days");
+const PUBLISHED = { isPublished: true };
+const KILLED = "killed the stage of j1.mp4";
+
+function stageDay(
+  heldIn: "tracking" | "export" | "quality",
+  fault: string,
+  job: Partial<JobRecord>,
+  command: Partial<CommandRecord> = { code: 1 },
+): DayRecord {
+  return dayWith(job, command, [`stage ${heldIn} j1.mp4 9`, fault], { held: "j1.mp4", heldIn });
+}
+
+function watchDay(watched: DayRecord["watched"], command: Partial<CommandRecord> = {}): DayRecord {
+  const stopped = { role: "watch", code: 143, wasInterrupted: true, ...command } as const;
+  return { ...dayWith({ folders: [] }, stopped, [STARTED], { kind: "watch" }), watched };
+}
+
+const WATCHED = { "j1.predictions.slp": RIGHT["predictions.slp"] };
+const WARNED = { folders: [{ ...RIGHT, "sleap-rtc-warnings.txt": "The csv export is missing" }] };
 const AWAY = {
   ...ended("queued", ""),
   reasons: ["j1.mp4: waits for a computer that has its inputs"],
 };
-const [FULL, WIPED] = ["worker w1: fill quota", "laptop ann: wipe"];
 
 Deno.test("lab day: the referee accepts sound days", () => {
   for (
@@ -79,7 +110,13 @@ Deno.test("lab day: the referee accepts sound days", () => {
       dayWith(ended("failed", "failed"), { code: 1 }, ["job j1: save again"]),
       dayWith(STOPPED_TOO_SOON, { code: 1 }, ["job j1: stop"]),
       dayWith({}, { code: 7 }, [STARTED, "worker w1: power off", STARTED]),
-      dayWith(AWAY, { code: 6, isAfterRepair: true }, [FULL, WIPED]),
+      { ...dayWith(GIVEN_UP, { code: 6, isAfterRepair: true }), stranded: ["job-1"] },
+      { ...dayWith(ended("failed", "failed"), { code: 1 }), damaged: ["job-1"] },
+      dayWith(WITHDRAWN, { code: 1 }, ["model: withdraw"], PUBLISHED),
+      stageDay("tracking", "job j1: stop", STOPPED_TOO_SOON),
+      stageDay("tracking", KILLED, ended("failed", "failed")),
+      stageDay("export", KILLED, WARNED, { code: 1, message: "The csv export is missing" }),
+      watchDay(WATCHED),
     ]
   ) assert.deepEqual(judgeDay(day), []);
 });
@@ -89,8 +126,19 @@ Deno.test("lab day: the referee notices each planted fault", () => {
   const twice = { ...RIGHT, "predictions.job-1.slp": RIGHT["predictions.slp"] };
   const planted: readonly [DayRecord, RegExp][] = [
     [dayWith(ended("queued", ""), { isDetached: true }), /still queued beside idle workers/],
-    [dayWith(AWAY, { isDetached: true }, [FULL]), /still queued/],
-    [dayWith(AWAY, { isDetached: true }, [WIPED]), /still queued/],
+    [{ ...dayWith(AWAY, { isDetached: true }), stranded: ["job-1"] }, /still queued/],
+    [dayWith(GIVEN_UP, { code: 1 }), /no lasting cause/],
+    [{ ...dayWith(failed, { code: 1 }), damaged: ["job-2"] }, /no lasting cause/],
+    [dayWith(WITHDRAWN, { code: 1 }, [], PUBLISHED), /no lasting cause/],
+    [dayWith(failed, { code: 1 }, ["model: withdraw"], PUBLISHED), /no lasting cause/],
+    [stageDay("quality", "job j1: stop", STOPPED_TOO_SOON), /no lasting cause/],
+    [stageDay("quality", KILLED, failed), /no lasting cause/],
+    [stageDay("export", KILLED, {}, {}), /the export of j1.mp4 was not delivered/],
+    [stageDay("export", "worker w1: crash", WARNED, {}), /the export of j1.mp4 was not delivered/],
+    [watchDay({}), /The watch has not delivered j1.mp4/],
+    [watchDay({ ...WATCHED, ".j1.incomplete/files/predictions.slp": "" }), /extra file/],
+    [watchDay(WATCHED, { code: 3, wasInterrupted: false }), /exited with 3/],
+    [dayWith({}, { role: "review", code: 3 }), /exited with 3, but the job is succeeded/],
     [dayWith({}, { code: undefined }), /has not exited/],
     [dayWith({ folders: [] }), /was not delivered/],
     [dayWith({ folders: [RIGHT, { "predictions.slp": "abd ready-made" }] }), /wrong predictions/],

@@ -14,14 +14,15 @@ import {
 
 /** Files whose content is not the stand-in's, or says nothing about the inputs. */
 const COMPANIONS =
-  /(^|\/|\.slp\.)provenance\.json$|^sweep\.csv$|\/training_(config\.yaml|log\.csv)$/;
+  /(^|\/|\.slp\.)provenance\.json$|^sweep\.csv$|\/training_(config\.yaml|log\.csv)$|^\.sleap-rtc-watch\.lock$/;
 
 /** One result that a job can have: a model, a video's predictions or a command's file. */
 interface Expected {
   /** The model's part or the input's name. */
   readonly name: string;
   readonly path: RegExp;
-  readonly texts: readonly string[];
+  /** Absent for a message. */
+  readonly texts?: readonly string[];
 }
 
 /** What the folders of a job contain. */
@@ -32,17 +33,31 @@ export interface Delivery {
   readonly faults: readonly string[];
 }
 
-/** Checks every file in every folder of a job. */
-export function checkResults(job: JobRecord, plan: PlannedJob, day: DayRecord): Delivery {
+/** Returns the name of the result that is the table of an input. */
+export function exportName(input: string): string {
+  return `the export of ${input}`;
+}
+
+/** Returns the name of the result that says why a stage has made nothing for an input. */
+export function warningName(input: string): string {
+  return `the warning about ${input}`;
+}
+
+/** Checks every file in every folder. */
+export function checkResults(
+  folders: JobRecord["folders"],
+  plan: PlannedJob,
+  day: DayRecord,
+): Delivery {
   const expected = expectedOf(plan, day);
   const delivered = new Set<string>();
   const faults: string[] = [];
-  for (const folder of job.folders) {
+  for (const folder of folders) {
     const seen = new Set<string>();
     for (const [path, text] of Object.entries(folder)) {
       if (COMPANIONS.test(path)) continue;
       const places = expected.filter((one) => one.path.test(path));
-      const result = places.find(({ texts }) => texts.includes(text));
+      const result = places.find(({ texts }) => texts?.includes(text) ?? true);
       if (places.length === 0 || seen.has(result?.name ?? "")) {
         faults.push(`has the extra file ${path}`);
       } else if (result === undefined) {
@@ -71,19 +86,26 @@ function expectedOf(plan: PlannedJob, day: DayRecord): Expected[] {
       texts: possibleWeights(plan, part, day).map((text) => `${text}\n`),
     }));
   }
-  return plan.inputs.map((name) => {
+  return plan.inputs.flatMap((name): Expected[] => {
     const digests = day.versions[name] ?? [];
     if (plan.kind === "run") {
-      return { name, path: /^digest\.txt$/, texts: digests.map((digest) => `${digest}\n`) };
+      return [{ name, path: /^digest\.txt$/, texts: digests.map((digest) => `${digest}\n`) }];
     }
     const prefix = isBatchJob(plan) ? name.replace("mp4", "") : "";
-    return {
-      name,
-      path: RegExp(`^${prefix}predictions\\.slp$`),
-      texts: possibleModels(plan, day).flatMap((weights) =>
-        digests.map((digest) => stampText(plan, digest, weights))
-      ),
+    const texts = possibleModels(plan, day).flatMap((weights) =>
+      digests.map((digest) => stampText(plan, digest, weights))
+    );
+    const table = {
+      name: exportName(name),
+      path: RegExp(`^${prefix}predictions\\.csv$`),
+      texts: texts.map((text) => `${text}\n`),
     };
+    const warning = { name: warningName(name), path: RegExp(`^${prefix}.*warnings\\.txt$`) };
+    return [
+      { name, path: RegExp(`^${prefix}predictions\\.slp$`), texts },
+      ...plan.heldIn === "export" ? [table] : [],
+      ...plan.heldIn === "export" || plan.heldIn === "restoring" ? [warning] : [],
+    ];
   });
 }
 

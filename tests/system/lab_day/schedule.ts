@@ -10,7 +10,15 @@ export const JOB_KINDS = [
   "batch",
   "after",
   "run",
+  "watch",
 ] as const;
+
+/** The steps of a prediction that need no GPU. */
+export const CPU_STAGES = ["tracking", "merge", "restoring", "export", "quality"] as const;
+export type CpuStage = typeof CPU_STAGES[number];
+
+/** The name under which the lab publishes its model. */
+export const MODEL_NAME = "mice-v1";
 
 /** One job, before it is submitted. */
 export interface PlannedJob {
@@ -22,6 +30,10 @@ export interface PlannedJob {
   readonly inputs: readonly string[];
   /** The input on which the trainer waits until the job is released. */
   readonly held: string | undefined;
+  /** The stage in which it waits, if not on the GPU. The job is submitted so that it has this stage. */
+  readonly heldIn?: CpuStage;
+  /** Whether it names the published model instead of a folder. */
+  readonly isPublished?: boolean;
   /** An input that the trainer cannot read, or that exceeds every worker's `--inputs-max`. */
   readonly flaw: { readonly input: string; readonly type: "broken" | "oversized" } | undefined;
   readonly isDetached: boolean;
@@ -31,12 +43,15 @@ export interface PlannedJob {
   readonly after: string | undefined;
 }
 
-/** Each person has a personal invite, a laptop and a desktop. */
-export type Person = "ann" | "ben";
+/** Each person has a personal invite, a laptop and a desktop. `cleo` publishes and watches. */
+export type Person = "ann" | "ben" | "cleo";
 
 /** What can happen to each thing. */
 export const STEP_ACTIONS = {
-  /** `crash` spares the trainers, and `wipe` deletes the worker's folder. */
+  /**
+   * `crash` spares the trainers, and `wipe` deletes the worker's folder. `retire` sends SIGTERM, and
+   * deletes the folder once the worker has left.
+   */
   worker: [
     "power off",
     "crash",
@@ -52,6 +67,8 @@ export const STEP_ACTIONS = {
     "damage inputs",
     "clean",
     "kick",
+    "drain",
+    "retire",
   ],
   /** A laptop's next command switches it on. `wipe` deletes its key too. */
   laptop: ["power off", "pause", "resume", "wipe", "fill disk", "free disk", "clean", "kick"],
@@ -72,12 +89,21 @@ export const STEP_ACTIONS = {
     "cancel",
     "rerun",
     "submit with --resume",
+    "await stage",
+    "kill stage",
+    "review",
   ],
+  /**
+   * `record` adds the next video to the folder. `await saving` ends when its predictions reach the laptop,
+   * and `await receipt` when the laptop's journal calls them downloaded.
+   */
+  watch: ["start", "record", "await saving", "await receipt", "kill"],
+  model: ["publish", "withdraw"],
   /** The workers' mount. `probe` asks whether they still answer. */
   share: ["unmount", "hang", "probe", "restore"],
 } as const;
 
-/** What can happen to a worker, a laptop, a job or the share. */
+/** What can happen to one of these things. */
 export type Action<On extends keyof typeof STEP_ACTIONS> = typeof STEP_ACTIONS[On][number];
 
 /** One event of the day. */
@@ -85,6 +111,8 @@ export type Step =
   | { readonly on: "worker"; readonly name: string; readonly action: Action<"worker"> }
   | { readonly on: "laptop"; readonly name: Person; readonly action: Action<"laptop"> }
   | { readonly on: "job"; readonly name: string; readonly action: Action<"job"> }
+  | { readonly on: "watch"; readonly name: string; readonly action: Action<"watch"> }
+  | { readonly on: "model"; readonly action: Action<"model"> }
   | { readonly on: "share"; readonly action: Action<"share"> }
   | { readonly on: "clock"; readonly seconds: number };
 
@@ -93,15 +121,19 @@ export interface Schedule {
   readonly seed: number;
   /** In descending order of GPU memory. */
   readonly workers: readonly string[];
-  /** The worker that posts to the lab's webhook. */
-  readonly notifier: string;
+  /** The workers that are started during the day, to replace others. */
+  readonly newcomers: readonly string[];
+  /** The worker that posts to the lab's webhook, and the one that replaces it. */
+  readonly notifiers: readonly string[];
   readonly jobs: readonly PlannedJob[];
   readonly steps: readonly Step[];
+  /** Played after the repair, when all earlier jobs have ended. */
+  readonly lateSteps: readonly Step[];
 }
 
 /** Returns whether a job has a task for each of several videos. */
 export function isBatchJob({ kind }: Pick<PlannedJob, "kind">): boolean {
-  return kind === "batch" || kind === "after";
+  return kind === "batch" || kind === "after" || kind === "watch";
 }
 
 /** Returns whether a job trains models. */
@@ -109,19 +141,27 @@ export function isTrainingJob({ kind }: Pick<PlannedJob, "kind">): boolean {
   return kind === "train" || kind === "pair" || kind === "sweep";
 }
 
+/** Returns whether a job that no worker could store may lose the laptop that has its inputs. */
+export function mayStrand({ steps }: Schedule): boolean {
+  return steps.some((step) => step.on === "worker" && step.action.startsWith("fill")) &&
+    steps.some((step) => step.on === "laptop" && step.action === "wipe");
+}
+
 /** Returns one step as a line. */
 export function stepText(step: Step): string {
   if (step.on === "clock") return `wait ${step.seconds} s`;
-  if (step.on === "share") return `share: ${step.action}`;
+  if (step.on === "share" || step.on === "model") return `${step.on}: ${step.action}`;
   return `${step.on} ${step.name}: ${step.action}`;
 }
 
 /** Returns a schedule as lines. */
-export function scheduleLines({ seed, workers, notifier, jobs, steps }: Schedule): string[] {
+export function scheduleLines(schedule: Schedule): string[] {
+  const { seed, workers, notifiers, jobs, steps, lateSteps } = schedule;
   return [
-    `Seed ${seed}: workers ${workers.join(", ")}; webhook on ${notifier}`,
+    `Seed ${seed}: workers ${workers.join(", ")}; webhook on ${notifiers.join(", then ")}`,
     ...jobs.map((job) => `  ${jobText(job)}`),
     ...steps.map((step, index) => `  ${String(index + 1).padStart(2)}. ${stepText(step)}`),
+    ...lateSteps.map((step) => `  After the repair: ${stepText(step)}`),
   ];
 }
 
@@ -131,7 +171,9 @@ function jobText(job: PlannedJob): string {
     job.inputs.join(" "),
     job.isDetached && "detached",
     job.isOnShare && "on the share",
+    job.isPublished === true && `with ${MODEL_NAME}`,
     job.held !== undefined && `held at ${job.held}`,
+    job.heldIn !== undefined && `in the ${job.heldIn} stage`,
     job.flaw !== undefined && `${job.flaw.input} is ${job.flaw.type}`,
   ];
   return `${job.name}: ${facts.filter((fact) => fact !== false).join(", ")}`;

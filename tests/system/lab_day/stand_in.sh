@@ -22,7 +22,31 @@ begin() {
 
 is_stopped() { [ -e "${SLEAP_RTC_STOP_REQUEST:-/none}" ]; }
 
-hold() { while [ -e "$day/held/$input" ] && ! is_stopped; do sleep 0.5; done; }
+# The file that holds an input names a CPU stage, or is empty.
+hold() {
+  while [ -e "$day/held/$input" ] && [ ! -s "$day/held/$input" ] && ! is_stopped; do sleep 0.5; done
+}
+
+# Only a signal ends a CPU stage early.
+stage() {
+  [ "$(cat "$day/held/$input" 2>/dev/null)" = "$1" ] || return 0
+  echo "$(date +%s) stage $1 $input $$" >>"$day/diary"
+  while [ -e "$day/held/$input" ]; do sleep 0.5; done
+}
+
+# The later stages get only the predictions, whose stamp tells the input.
+after_prediction() {
+  stamp=$(tail -c 512 "$2")
+  input=$(cat "$day/inputs/$(echo "$stamp" | grep -o '[0-9a-f]\{64\}' | head -n 1)")
+  stage "$1"
+}
+
+export_csv() {
+  after_prediction export "$1"
+  echo $stamp | save "${1%.slp}.csv" || exit 1
+}
+
+give_up_gpu() { echo "sleap-rtc: the GPU is no longer needed"; }
 
 train() {
   type=$(sed -n 's/.*head_configs: //p' "$5/$3") rate=default
@@ -78,6 +102,7 @@ predict() {
   read_options "$@"
   begin "$video" whole
   hold
+  case " $* " in *" --tracking "*) give_up_gpu && stage tracking ;; esac
   save_predictions "$output" "$digest$stamp"
 }
 
@@ -92,7 +117,11 @@ shard() {
 
 merge() {
   begin "$2" merge
-  save_predictions "$3" "$(cat "$4/shard.json") $(cat "$5/shard.json")"
+  stage merge
+  output=$3
+  # Earlier releases name each shard's folder, instead of the one that holds them.
+  if [ -d "$4/1" ]; then set -- "$4/1" "$4/2"; else shift 3; fi
+  save_predictions "$output" "$(cat "$1/shard.json") $(cat "$2/shard.json")"
 }
 
 run() {
@@ -105,6 +134,8 @@ run() {
 if [ "$1" = -c ]; then shift 2; fi
 extras=[]
 if [ "$#" -gt 4 ] && [ -z "$2" ]; then extras=$3 && shift 4; fi
+# These programs are files of the job.
+case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py) shift ;; esac
 case "$1 $2" in
   "train "*) train "$@" ;;
   "predict "*) predict "$@" ;;
@@ -112,8 +143,16 @@ case "$1 $2" in
   '{"index"'*) shard "$@" ;;
   '{"count"'*) merge "$@" ;;
   *" sleap_nn.cli") echo listening && exec sleep 86400 ;;
-  *" torch" | */measure_quality.py\ *) exit 0 ;;
+  *" torch") exit 0 ;;
+  */measure_quality.py\ *) after_prediction quality "$4" && exit ;;
+  */predictions.slp\ *) export_csv "$1" && exit ;;
+  */output\ ) after_prediction restoring "$1/predictions.slp" && exit ;;
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
 esac
 note finished
-if [ "$extras" != "[]" ]; then echo "sleap-rtc: the GPU is no longer needed" && sleep 0.2; fi
+[ "$extras" != "[]" ] || exit 0
+# The client runs the quality stage in another process. It succeeds if that is killed or stopped.
+trap 'kill $! 2>/dev/null; is_stopped && exit 0; trap - TERM; kill $$' INT TERM
+give_up_gpu && sleep 0.2
+"$0" ./measure_quality.py {} "$input" "$output" &
+wait $! || echo "The quality was not measured"

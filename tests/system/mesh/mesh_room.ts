@@ -43,7 +43,7 @@ export class MeshRoom {
   }
 
   /** Sends `signal` to `worker` and stops counting it as a member. */
-  remove(worker: LabWorker, signal: "SIGTERM" | "SIGKILL"): void {
+  remove(worker: LabWorker, signal: "SIGTERM" | "SIGKILL" | "SIGSTOP"): void {
     this.#gone.add(worker);
     worker.program.signal(signal);
   }
@@ -149,7 +149,7 @@ export class MeshRoom {
     for (;;) {
       const answers = await this.#ask(expected.living, place);
       const objections = answers.flatMap(({ worker, answer }) => {
-        const objection = objectionTo(answer, answers[0]?.answer, expected);
+        const objection = refusalOf(answer, answers[0]?.answer, expected);
         return objection === undefined ? [] : [`${worker.name} ${objection}`];
       });
       if (objections.length === 0) return;
@@ -203,7 +203,7 @@ export function aliveIn(list: WorkerList): readonly PeerId[] {
  * Explains how `answer` differs from the expected state or from `first`. Returns `undefined` if it
  * does not.
  */
-function objectionTo(
+function refusalOf(
   answer: Answer,
   first: Answer | undefined,
   { admin, living }: Expected,

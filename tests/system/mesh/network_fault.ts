@@ -20,15 +20,13 @@ const SETTLE_MS = 120_000;
  * quorum.
  */
 export const HOLD_MS = 15_000;
-/** Timeout for the server to drop a silent socket (45 s), plus an election. */
-const DROPPED_MS = 90_000;
 const TRAIN_MS = 120_000;
 
 /** A network partition. The worker of rank 0 is the admin beforehand. */
 export interface Split {
   /** The workers on each side, by rank from 0. */
   readonly sides: readonly [one: readonly number[], other: readonly number[]];
-  /** The side that can reach the server, if any. */
+  /** The side that can reach the server, if any. It is also the side that leads. */
   readonly server: 0 | 1 | undefined;
   /** The side that has an admin during the partition, if any. */
   readonly leads: 0 | 1 | undefined;
@@ -106,7 +104,7 @@ export async function split(
     [...one.map(({ name }) => name), ...(server === 0 ? [SERVER_PLACE] : [])],
     [...other.map(({ name }) => name), ...(server === 1 ? [SERVER_PLACE] : [])],
   ]);
-  const partitioned = marks.map((cut) => room.logged(cut, "partitioned", DROPPED_MS));
+  const partitioned = marks.map((cut) => room.logged(cut, "partitioned", SETTLE_MS));
   const partitionedMs = Math.max(...await Promise.all(partitioned));
   await watch.line(
     ({ event, stale }) => event === "staleness_changed" && stale === true,
@@ -117,10 +115,13 @@ export async function split(
   const keepsAdmin = next === undefined || next === room.worker(0);
   const electedMs = keepsAdmin
     ? 0
-    : await room.logged(leadingMark, "admin_elected", DROPPED_MS, { admin_peer_id: next.peerId });
+    : await room.logged(leadingMark, "admin_elected", SETTLE_MS, { admin_peer_id: next.peerId });
   await sleep(holdMs);
   for (const cut of marks) room.assertSilent(cut, "admin_elected", "healed");
-  await discoverOnSides(room, { one, other, server, leads });
+  if (server !== undefined && next !== undefined) {
+    await room.agreed({ admin: next, living: leading }, SETTLE_MS);
+    await room.assertDiscovered({ admin: next, living: leading });
+  }
 
   const healed = room.mark();
   const healedCut = room.mark(cutOff.flat());
@@ -147,6 +148,24 @@ export async function split(
   };
 }
 
+/**
+ * Cuts the last worker and the server off from the rest. That worker must take the role from an
+ * admin that still has its majority, and return it after healing.
+ */
+export async function fence(room: MeshRoom, net: Netlab): Promise<Measured> {
+  await room.form(net.workers, SETTLE_MS);
+  const whole = { admin: room.worker(0), living: room.workers };
+  await room.agreed(whole, SETTLE_MS);
+  const last = room.worker(net.workers - 1);
+  const mark = room.mark([last]);
+  await net.split([room.workers.slice(0, -1).map(({ name }) => name), [last.name, SERVER_PLACE]]);
+  const electedMs = await room.logged(mark, "admin_elected", SETTLE_MS);
+  await room.assertDiscovered({ admin: last, living: [last] });
+  await net.heal();
+  await room.agreed(whole, SETTLE_MS);
+  return { elected_ms: electedMs };
+}
+
 /** Runs one demo training from the server's host while `fault` affects all traffic. */
 export async function trainUnder(
   fault: Fault,
@@ -166,36 +185,6 @@ export async function trainUnder(
   const files = [...Deno.readDirSync(results)].map(({ name }) => name);
   assert.ok(files.length > 0, "The job brought no results");
   return { train_ms: trainMs, files: files.length };
-}
-
-/** Checks what `discover` reports on the side of the partition that has the server, if any. */
-async function discoverOnSides(
-  room: MeshRoom,
-  { one, other, server, leads }: {
-    readonly one: readonly LabWorker[];
-    readonly other: readonly LabWorker[];
-    readonly server: 0 | 1 | undefined;
-    readonly leads: 0 | 1 | undefined;
-  },
-): Promise<void> {
-  if (server === undefined) return;
-  const living = server === 0 ? one : other;
-  const [admin] = living;
-  assert.ok(admin !== undefined);
-  if (server === leads) {
-    await room.agreed({ admin, living }, SETTLE_MS);
-    await room.assertDiscovered({ admin, living });
-    return;
-  }
-  for (const { name, peerId } of living) {
-    const answer = await room.discover(SERVER_PLACE, peerId);
-    assert.ok(answer.ok, answer.ok ? "" : answer.reason);
-    assert.ok(
-      answer.list.stale && answer.list.stale_ms > 0,
-      `${name} does not say that it is stale`,
-    );
-    assert.equal(answer.list.total_count, one.length + other.length, "An entry is lost");
-  }
 }
 
 function workersOf(room: MeshRoom, ranks: readonly number[]): readonly LabWorker[] {

@@ -6,7 +6,15 @@ import { Netlab } from "../harness/network/netlab.ts";
 import { onStageAt } from "../harness/stage.ts";
 import { formWithoutUdp, relayByWorker } from "./mesh_path.ts";
 import { MeshRoom } from "./mesh_room.ts";
-import { cutOneWay, formUnder, HOLD_MS, type Split, split, trainUnder } from "./network_fault.ts";
+import {
+  cutOneWay,
+  fence,
+  formUnder,
+  HOLD_MS,
+  type Split,
+  split,
+  trainUnder,
+} from "./network_fault.ts";
 import type { Measured } from "./process_fault.ts";
 
 type Scenario = (room: MeshRoom, net: Netlab) => Promise<Measured>;
@@ -17,7 +25,6 @@ const HALVES = { sides: [[0, 1, 2, 3, 4], [5, 6, 7, 8, 9]], holdMs: HOLD_MS } as
 /** The admin is always on the first side. */
 const SPLITS: Readonly<Record<string, Split>> = {
   "3 to 7, the server with the majority": { ...THREE_SEVEN, server: 1, leads: 1 },
-  "3 to 7, the server with the minority": { ...THREE_SEVEN, server: 0, leads: 1 },
   "3 to 7, without the server": { ...THREE_SEVEN, server: undefined, leads: 1 },
   "5 to 5, the server with the admin": { ...HALVES, server: 0, leads: 0 },
   "5 to 5, the server with the others": { ...HALVES, server: 1, leads: 1 },
@@ -47,6 +54,7 @@ const LONGER: readonly (readonly [name: string, workers: number, scenario: Scena
   ["survives a one-way cut between two workers", 10, (...on) => cutOneWay([1, 2], ...on)],
   ["survives a one-way cut from the admin", 10, (...on) => cutOneWay([0, 4], ...on)],
   ["trains under loss and delay", 3, (...on) => trainUnder({ loss: 0.05, delay: 200 }, ...on)],
+  ["fences a majority that is cut off from the server", 3, fence],
   ["forms without UDP and outlives the server", 3, formWithoutUdp],
   ["a third worker relays for two that cannot connect", 3, relayByWorker],
 ];

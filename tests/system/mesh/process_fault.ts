@@ -18,6 +18,7 @@ const SETTLE_MS = 60_000;
 const SEEN_MS = 20_000;
 /** How long the admin is paused: close to the failure detector's timeout, and far beyond it. */
 const [PAUSE_MS, FREEZE_MS] = [4_000, 60_000];
+const FAILOVER_MS = { SIGKILL: 5_000, SIGSTOP: 10_000 };
 
 /** Forms a full mesh of `count` workers and waits until they converge. */
 export async function form(room: MeshRoom, count: number): Promise<Measured> {
@@ -58,6 +59,23 @@ export async function kill(room: MeshRoom): Promise<Measured> {
   witness.assertNeverMissed(others);
   witness.assertAlwaysAnswered();
   return { elected_ms: electedMs, blind_ms: witness.blindMs };
+}
+
+/**
+ * All workers but one are killed or frozen, and stay so. The survivor must become the admin in the
+ * promised time, and answer.
+ */
+export async function loseOthers(
+  room: MeshRoom,
+  signal: keyof typeof FAILOVER_MS,
+): Promise<Measured> {
+  const survivor = room.worker(room.workers.length - 1);
+  const mark = room.mark([survivor]);
+  for (const worker of room.workers.slice(0, -1)) room.remove(worker, signal);
+  const electedMs = await followed(room, mark, survivor);
+  assert.ok(electedMs < FAILOVER_MS[signal], `The survivor took ${electedMs} ms`);
+  await room.assertDiscovered({ admin: survivor, living: [survivor] });
+  return { elected_ms: electedMs };
 }
 
 /**

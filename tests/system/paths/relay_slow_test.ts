@@ -30,10 +30,10 @@ async function connectRepeatedly(
   await using session = await LinkedSession.open(options);
   const failures: string[] = [];
   while (takeTurn()) {
-    for await (const { part, is, says } of checkPaths(worker, session, options)) {
-      if (is !== "ok") failures.push(`${part}: ${says}`);
+    for await (const { part, result, says } of checkPaths(worker, session, options)) {
+      if (result !== "ok") failures.push(`${part}: ${says}`);
       // The relayed connection ends with its move to the direct port.
-      if (is !== "ok" || part === "direct") break;
+      if (result !== "ok" || part === "direct") break;
     }
   }
   return failures;

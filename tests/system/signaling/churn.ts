@@ -1,8 +1,8 @@
 /** Tests a server's memory for leaks while workers join and leave for many minutes. */
 
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { runLoad } from "../../../lib/cli/load/server_load.ts";
-import type { MemoryListener } from "../../../lib/cli/load/memory_poller.ts";
+import { runLoad } from "../../../lib/load/server_load.ts";
+import type { MemoryListener } from "../../../lib/load/memory_poller.ts";
 import type { Finding } from "../harness/finding.ts";
 import type { ServerLab } from "../harness/server_lab.ts";
 

@@ -117,6 +117,7 @@ class FuzzServer {
       relay: { open: () => undefined, size: 0 },
       keepsRegistry: () => true,
       keepRoom: () => {},
+      cpuMs: () => 0,
     });
     const rooms = this.#hub;
     this.#app = createApp({ ...parts, rooms, randomBytes, log, meter: metrics, metrics, limits });

@@ -3,7 +3,7 @@
  */
 
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import type { RoomTicket } from "../../../lib/net/room/server_api_call.ts";
+import type { RoomCredentials } from "../../../lib/net/room/server_api_call.ts";
 import { SignalClient } from "../../../lib/net/room/signal_client.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { type Role } from "../../../lib/protocol/name/name.ts";
@@ -53,7 +53,7 @@ export async function sitIdle(server: ServerLab, count: number): Promise<Finding
   const beforeMb = await server.memoryMb();
   const sitting: Deno.TcpConn[] = [];
   try {
-    let room: RoomTicket | undefined;
+    let room: RoomCredentials | undefined;
     for (let index = 0; index < count; index++) {
       if (index % 100 === 0) room = await server.room();
       if (room === undefined) break;
@@ -176,7 +176,7 @@ export async function restartUnderLoad(server: ServerLab, count: number): Promis
 
 async function enterRaw(
   server: ServerLab,
-  { roomId, token }: RoomTicket,
+  { roomId, token }: RoomCredentials,
   address: string,
   identity: PeerIdentity,
   role: Role,
@@ -198,7 +198,7 @@ async function enterRaw(
 
 /** Registers a worker with the real signaling client. `said` receives its messages. */
 export async function enter(
-  { server, roomId, token }: RoomTicket,
+  { server, roomId, token }: RoomCredentials,
   said: (message: FromServer) => void,
   identity: PeerIdentity = temporaryIdentity(),
 ): Promise<SignalClient> {

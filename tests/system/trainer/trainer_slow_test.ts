@@ -15,6 +15,7 @@ import { installedPackage } from "../../../lib/worker/trainer/trainer_version.ts
 import { lacks } from "../../requirements.ts";
 import { IS_FULL } from "../../support/test_size.ts";
 import { headsOf } from "../harness/models.ts";
+import { pythonOutput } from "../harness/paced_sleap_nn.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { endsWith } from "../harness/stage.ts";
 
@@ -23,6 +24,13 @@ const JOB_MS = 1_200_000;
 const STOPPED_HEAD = "bottomup";
 /** Epochs of 50 steps after which a small network finds the drawn animals. */
 const LEARNED_EPOCHS = 7;
+
+/** Divides a package into three, each of which shares a frame with the next. */
+const WRITE_OVERLAPPING = `
+import sys, sleap_io as sio
+for at, path in enumerate(sys.argv[2:]):
+    sio.load_slp(sys.argv[1]).extract(list(range(3 * at, 3 * at + 4))).save(path, embed="user")
+`;
 
 // More threads are slower on shared cores.
 Deno.env.set("OMP_NUM_THREADS", "1");
@@ -59,6 +67,7 @@ async function runSelfTest(lab: SleapNnLab): Promise<void> {
     spec: sleapNn.trial,
     folder: lab.path("trial"),
     executables: { programs, self: selfCommand() },
+    prediction: sleapNn.trialPrediction,
     hasGpu: false,
     ended: new AbortController().signal,
   });
@@ -73,7 +82,9 @@ async function trainHead(lab: SleapNnLab, head: string): Promise<void> {
 
 async function trainOnSeveral(lab: SleapNnLab): Promise<void> {
   const { config, labels } = await lab.training("centroid", { epochs: 1, steps: 2 });
-  const inputs = [labels, labels, "--val-labels", labels, "--config", config];
+  const parts = ["first", "second", "held"].map((name) => lab.path(`${name}.pkg.slp`));
+  await pythonOutput(lab.python, "-c", WRITE_OVERLAPPING, labels, ...parts);
+  const inputs = [...parts.toSpliced(2, 0, "--val-labels"), "--config", config];
   await lab.remote("train", ...inputs, "--output", lab.path("several"));
   // sleap-nn saves the frames that it took from each file beside the model.
   const files = await assertModel(lab, "several");

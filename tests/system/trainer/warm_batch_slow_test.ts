@@ -22,7 +22,7 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     ignore: lacks("sleap-nn"),
   }, async () => {
     await using lab = await SleapNnLab.open();
-    // The last video stays long, so it is tracked after its prediction's process has exited.
+    // The last video stays long, so it is tracked while it is predicted.
     const videos = await lab.videos(sized(2, 3), 1_000);
     await lab.videos(videos.length - 1, 40);
     const models: string[] = [];
@@ -34,12 +34,12 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip1\.mp4",40,40,1,/);
     const printed = jobFolders(lab.path("home", "workers"))
       .map((job) => Deno.readTextFileSync(new RunFolder(join(job, "run")).output));
-    // Each task says so before it tracks, and before its last stage.
-    const steps = new RegExp(`${GPU_UNNEEDED}|Started tracking`, "g");
-    for (const text of printed) {
-      deepEqual(text.match(steps), [GPU_UNNEEDED, "Started tracking", GPU_UNNEEDED], text);
-    }
-    const late = printed.filter((text) => /Inference complete.*Started tracking/s.test(text));
-    equal(late.length, 1, printed.join(""));
+    // A short task says so before it tracks, a long one after its prediction, and both at their end.
+    const steps = new RegExp(`${GPU_UNNEEDED}|Started tracking|Inference complete`, "g");
+    const short = [GPU_UNNEEDED, "Started tracking", "Inference complete", GPU_UNNEEDED];
+    const long = ["Started tracking", "Inference complete", GPU_UNNEEDED, GPU_UNNEEDED];
+    const isLong = (text: string) => text.includes("Tracking the frames in blocks");
+    for (const text of printed) deepEqual(text.match(steps), isLong(text) ? long : short, text);
+    equal(printed.filter(isLong).length, 1, printed.join(""));
   });
 }

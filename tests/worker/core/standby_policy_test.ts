@@ -3,7 +3,7 @@
 import { deepEqual } from "node:assert/strict";
 import {
   planStandbys,
-  type StandbyFacts,
+  type StandbyInfo,
   type StandbyState,
 } from "../../../lib/worker/core/standby_policy.ts";
 
@@ -18,7 +18,7 @@ const USUAL = {
   availableBytes: 8 * GB,
 };
 
-const CASES: Record<string, [Partial<StandbyFacts>, ReturnType<typeof planStandbys>]> = {
+const CASES: Record<string, [Partial<StandbyInfo>, ReturnType<typeof planStandbys>]> = {
   "an idle worker starts one": [{}, { end: [], start: 0 }],
   "one at a time": [{ slots: [idle("importing"), idle("absent")] }, { end: [] }],
   "the next free slot follows": [{ slots: [idle("ready"), idle("blocked"), idle("absent")] }, {

@@ -2,7 +2,7 @@
 
 import { deepEqual, rejects } from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { readPackageIndex } from "../../../lib/worker/install/package_index.ts";
+import { readPackageIndex, systemCertificates } from "../../../lib/worker/install/package_index.ts";
 import { withFolder } from "../../support/condition.ts";
 
 type Texts = Readonly<Record<string, string>>;
@@ -54,6 +54,18 @@ const cases: [what: string, files: Texts, variables: Texts, url: string, forUv: 
     { HTTPS_PROXY: "http://proxy:3128", HTTP_PROXY: "http://proxy:3128", SSL_CERT_FILE: "/ca.pem" },
   ],
   [
+    "pip's other indexes and trust",
+    { "etc/pip.conf": "[global]\nextra-index-url = http://a\n  http://b\ntrusted-host = a b" },
+    { REQUESTS_CA_BUNDLE: "/ca.pem" },
+    "https://pypi.org/simple",
+    {
+      SSL_CERT_FILE: "/ca.pem",
+      UV_INSECURE_HOST: "a b",
+      UV_EXTRA_INDEX_URL: "http://a http://b",
+      UV_INDEX_STRATEGY: "unsafe-best-match",
+    },
+  ],
+  [
     "the environment's proxy before pip's",
     { "etc/pip.conf": "[global]\nproxy = http://proxy:3128" },
     { https_proxy: "http://other" },
@@ -65,6 +77,15 @@ for (const [what, files, variables, ...wanted] of cases) {
   Deno.test(`package index: ${what}`, () =>
     withFolder(async (root) => deepEqual(await read(root, files, variables), wanted)));
 }
+
+Deno.test("uv trusts the system's certificates, unless there are none or others are named", () => {
+  const given = (variables: Texts, hasStore = true) =>
+    systemCertificates((name) => variables[name], hasStore);
+  deepEqual(
+    [given({}), given({}, false), given({ SSL_CERT_FILE: "a" }), given({ UV_SYSTEM_CERTS: "0" })],
+    [{ UV_SYSTEM_CERTS: "1" }, {}, {}, {}],
+  );
+});
 
 Deno.test("package index: an invalid uv.toml is named, but not quoted", () =>
   withFolder((root) =>

@@ -83,6 +83,14 @@ test("versions are listed newest first, and a working one is kept", async (on) =
   equal(on.calls(), calls);
 });
 
+test("a GPU without free memory does not cost the installation", async (on) => {
+  const TRAINER =
+    `case $CUDA_VISIBLE_DEVICES in GPU-*) echo "torch.OutOfMemoryError: CUDA out of memory" >&2; exit 1;; esac`;
+  const { trainer, outcome } = await on.install({ testGpu: "GPU-zero", variables: { TRAINER } });
+  deepEqual([outcome, await managedTrainers(on.env)], ["installed", [trainer]]);
+  match(on.lines.join("\n"), /too little free memory.*\n.*self-test/);
+});
+
 const NO_KERNEL = "echo 'CUDA error: no kernel image is available' >&2; exit 1";
 const failures: [what: string, Attempt, error: RegExp][] = [
   [

@@ -1,15 +1,17 @@
-/** Tests ending a run whose preparation hangs, or whose trainer is writing its result. */
+/** Tests ending a run whose preparation hangs, whose trainer is writing its result, or ignores its GPU. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { within } from "../../../lib/os/deadline.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
+import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
 import { JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
@@ -17,14 +19,14 @@ import { jobOf, SPEC } from "./job_service_lab.ts";
 function startRun(
   job: JobFolder,
   spec: JobSpec,
-  { labels, trainer, prepare }:
-    & { labels: ForeignLabels; trainer: string }
+  { labels, trainer, prepare, gpuUuids = [] }:
+    & { labels: ForeignLabels; trainer: string; gpuUuids?: string[] }
     & Pick<Extract<RunOrigin, { type: "new" }>, "prepare">,
 ): JobRun {
   const silent = () => {};
   return new JobRun(job, spec, {
     labels,
-    executables: { programs: { "sleap-nn": { path: trainer } }, self: selfCommand() },
+    executables: { programs: { "sleap-nn": { path: trainer } }, self: selfCommand(), gpuUuids },
     clock: systemClock,
     handlers: {
       started: silent,
@@ -33,11 +35,19 @@ function startRun(
       epoch: silent,
       warned: silent,
       gpuUnneeded: silent,
+      askedForMemory: silent,
     },
     from: { type: "new", prepare, gpuMemoryUsedMb: Promise.resolve(undefined) },
   });
 }
 
+const TRACKING: JobSpec = {
+  kind: "track",
+  runner: "sleap-nn",
+  package: "fly.mp4",
+  run_name: "fly",
+  models: ["models/0"],
+};
 const STOPPED: Verdict = { type: "failed", exitCode: null, reason: "The worker was stopped" };
 const ends: [string, (run: JobRun) => void, Verdict][] = [
   ["cancelled", (run) => run.end("cancel"), { type: "cancelled" }],
@@ -73,18 +83,63 @@ Deno.test({
       const script = `#!/bin/sh\necho half > '${half}'\nexec sleep 60\n`;
       await Deno.writeTextFile(trainer, script, { mode: 0o755 });
       await using labels = new ForeignLabels();
-      const spec: JobSpec = {
-        kind: "track",
-        runner: "sleap-nn",
-        package: "fly.mp4",
-        run_name: "fly",
-        models: ["models/0"],
-      };
       const prepare = () => Promise.resolve(job.pathsWith(new Map()));
-      const run = startRun(job, spec, { labels, trainer, prepare });
+      const run = startRun(job, TRACKING, { labels, trainer, prepare });
       await until("the half-written file", () => existsSync(half));
       run.end("stop");
       const reason = "The trainer was stopped before it wrote a complete result";
       deepEqual(await run.verdict, { type: "failed", exitCode: 130, reason });
     }),
 });
+
+Deno.test({
+  name:
+    "job run: a stopped training keeps its installation while it runs, and no half-written prediction",
+  ignore: Deno.build.os === "windows",
+  fn: () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      const installation = { folder: join(folder, "sleap-nn-0.3.5-abcdef") };
+      const trainer = join(installation.folder, "bin", "sleap-nn");
+      for (const path of [job.output, dirname(trainer)]) {
+        await Deno.mkdir(path, { recursive: true });
+      }
+      const script =
+        `#!/bin/sh\ncd '${job.output}'\nif [ "$1" = train ]; then echo 1 > best.ckpt; ` +
+        "else echo half > predictions.slp; exec sleep 60; fi\n";
+      await Deno.writeTextFile(trainer, script, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      const run = startRun(job, { ...SPEC, predict: true }, { labels, trainer, prepare });
+      await until("the half-written file", () => existsSync(join(job.output, "predictions.slp")));
+      const isInUse = await isTrainerInUse(installation);
+      run.end("stop");
+      const verdict = await run.verdict;
+      const files = verdict?.type === "done" && verdict.results.files.map(({ path }) => path);
+      deepEqual([isInUse, files], [true, ["best.ckpt"]]);
+      equal(await isTrainerInUse(installation), false);
+    }),
+});
+
+const devices: [device: string, gpuUuids: string[], wanted: string][] = [
+  ["cuda:0", ["GPU-a"], "cuda"],
+  ["cpu", [], "cpu"],
+  ["cpu", ["GPU-a"], CPU_FALLBACK],
+];
+for (const [device, gpuUuids, wanted] of devices) {
+  Deno.test(`job run: a wrapper script on ${device}, with ${gpuUuids.length} GPUs`, {
+    ignore: Deno.build.os === "windows",
+  }, () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const trainer = join(folder, "sleap-nn");
+      const work = wanted === CPU_FALLBACK ? "exec sleep 600" : `touch '${job.output}/done'`;
+      const script = `#!/bin/sh\necho 'Using device: ${device}'\n${work}\n`;
+      await Deno.writeTextFile(trainer, script, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      const verdict = await startRun(job, TRACKING, { labels, trainer, prepare, gpuUuids }).verdict;
+      equal(verdict?.type === "done" ? verdict.device : verdict?.reason, wanted);
+    }));
+}

@@ -77,10 +77,11 @@ Deno.test({
         await other.next("job_refused");
         transcript.note("The client goes away; the job does not mind, and goes on");
         client.end.link.close("A story");
-        await goOn("first");
         transcript.note("Another process of the same person comes and misses nothing");
         const back = await lab.client(selfOf("back", "a", "client"));
         back.follow(JOB, 0);
+        await back.next("job_log");
+        await goOn("first");
         await back.next("job_metric");
         transcript.note("The job is done, and the verdict is the worker's");
         await goOn("second");

@@ -11,8 +11,10 @@ import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { selfPlaces } from "../../../lib/os/self_command.ts";
+import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
-import { WarmSlot } from "../../../lib/worker/jobs/warm_slot.ts";
+import { RERUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
+import { WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
@@ -227,6 +229,21 @@ for (const isSandboxed of [true, false]) {
   }, { isSandboxed });
 }
 
+const HUNGRY_QUALITY = {
+  "h5py.py": `
+import os, signal
+if "${ALONE_VARIABLE}" not in os.environ:
+    signal.raise_signal(signal.SIGKILL)
+print("measured")
+raise SystemExit
+`,
+};
+
+test("a quality stage that is killed runs again alone", async (scene) => {
+  await scene.predict(await scene.lab.client(), task(1));
+  deepEqual(new Set(scene.log(task(1))), PRINTED.union(new Set([RERUN_NOTICE, "measured"])));
+}, { files: HUNGRY_QUALITY });
+
 /** The quality stage of the first task lasts until the test lets it end. */
 const SLOW_QUALITY = {
   "h5py.py": `
@@ -261,6 +278,14 @@ for (const isSandboxed of [true, false]) {
     { isSandboxed, files: SLOW_QUALITY, cpuSlotCount: 1 },
   );
 }
+
+test("a stop while the quality is measured keeps the predictions", async (scene) => {
+  const client = await scene.lab.client();
+  await scene.start(client, task(1), SUCCEEDS);
+  await until("the stage", () => scene.log(task(1)).includes("Measuring the quality"));
+  client.endJob("job_stop", task(1));
+  equal((await scene.result(client, task(1))).is_fork, true);
+}, { files: SLOW_QUALITY });
 
 test("a failure to measure the quality is only logged", async (scene) => {
   await scene.predict(await scene.lab.client(), task(1));

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
+import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { reductionsIn } from "../../../lib/sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
 import { runStages } from "../../../lib/worker/trainer/job_stages.ts";
@@ -28,6 +29,7 @@ async function planOf(folder: string, scripts: readonly string[]): Promise<strin
       executable: "/bin/sh",
       args: ["-c", script],
       is_cleanup: script.endsWith("# cleanup"),
+      is_cpu_only: script.includes("# cpu"),
       ...script.endsWith("# optional") && {
         optional: { loss: "No table", warnings: `${folder}/warnings`, scratch: `${folder}/half` },
       },
@@ -121,6 +123,17 @@ test("the warning says what is missing and how its stage ended", async (folder) 
   );
 });
 
+test("a killed stage without a GPU runs once more, alone", async (folder) => {
+  const attempt = `echo "alone=$${ALONE_VARIABLE}" >> ${folder}/attempts`;
+  const plan = await planOf(folder, [
+    `${attempt}; [ "$${ALONE_VARIABLE}" ] || kill -KILL $$ # cpu`,
+    `${attempt}; kill -KILL $$ # cpu # optional`,
+  ]);
+  equal(await runStages(plan, SILENT), 0);
+  equal(await Deno.readTextFile(join(folder, "attempts")), "alone=\nalone=1\n".repeat(2));
+  match(await Deno.readTextFile(join(folder, "warnings")), /^No table, .* lack of memory.*\n$/);
+});
+
 test("no stage starts after a stop request, even without a signal", async (folder) => {
   const request = join(folder, "stop_request.json");
   Deno.env.set(STOP_REQUEST_VARIABLE, request);
@@ -133,13 +146,17 @@ test("no stage starts after a stop request, even without a signal", async (folde
   }
 });
 
-test("a stop during an optional stage costs only that stage", async (folder) => {
+test("a stop during an optional stage names that stage and the skipped ones", async (folder) => {
   const request = join(folder, "stop_request.json");
   Deno.env.set(STOP_REQUEST_VARIABLE, request);
   try {
     const optional = `touch ${folder}/half ${request}; kill -TERM $$ # optional`;
-    equal(await runStages(await planOf(folder, ["true", optional]), SILENT), 0);
-    deepEqual(["half", "warnings"].map((name) => existsSync(join(folder, name))), [false, true]);
+    equal(await runStages(await planOf(folder, ["true", optional, optional]), SILENT), 0);
+    equal(existsSync(join(folder, "half")), false);
+    equal(
+      await Deno.readTextFile(join(folder, "warnings")),
+      "No table, because the job was stopped.\n".repeat(2),
+    );
   } finally {
     Deno.env.delete(STOP_REQUEST_VARIABLE);
   }

@@ -26,6 +26,13 @@ test("a trainer outlives its worker, and the next worker gets the remaining outp
   const { reported: told } = first.process;
   first.process.leave();
   equal(await first.ended, undefined);
+  // A worker that leaves as it reattaches must not wait for the trainer. A taken seat delays it.
+  const seat = await new RunFolder(join(folder, "run")).follow();
+  const brief = Trainer.adopt(folder, told);
+  brief.process.leave();
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  seat?.[Symbol.dispose]();
+  equal(await brief.ended, undefined);
   const second = Trainer.adopt(folder, told);
   await Deno.writeTextFile(join(folder, "go"), "");
   deepEqual(await second.exited(), { exitCode: 4, signal: null });

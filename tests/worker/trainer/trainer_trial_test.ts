@@ -11,6 +11,7 @@ import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { tryTrainer } from "../../../lib/worker/trainer/trainer_trial.ts";
 import { lacks } from "../../requirements.ts";
 import { until, withFolder } from "../../support/condition.ts";
+import { pythonWith } from "./python_stand_in.ts";
 
 const FINDS_OUTPUT = `for word in "$@"; do case "$word" in
     ++trainer_config.ckpt_dir=*) output=\${word#*=} ;; esac; done`;
@@ -152,12 +153,7 @@ Deno.test("the self-test distinguishes a sandbox fault from a driver fault", {
     const loads = `[ -e "\${0%/bin/*}"/sp*ck/libhdf5.so ] ||
       { echo 'ImportError: libhdf5.so: cannot open shared object file' >&2; exit 1; }`;
     const reasonOf = async (script: string, paths: string[]) => {
-      const sandbox = await Sandbox.open((name) => Deno.env.get(name), {
-        self: [],
-        commands: undefined,
-        paths,
-        secrets: { folders: [], files: [] },
-      });
+      const sandbox = await sandboxWith(paths);
       const result = await tryTrainer({ ...await trialOf(bin, script, true), sandbox });
       return result.state === "fails" ? result.reason : result.state;
     };
@@ -168,6 +164,47 @@ Deno.test("the self-test distinguishes a sandbox fault from a driver fault", {
       /^CUDA unknown error: the GPU is not responding/,
     );
   }));
+
+/** A sleap-nn that trains, and whose predictions fail only in a fork. */
+const BREAKS_IN_FORKS = `
+import os, pathlib, sys
+importer = os.getpid()
+def cli():
+    if sys.argv[1] == "train":
+        output = next(word.split("=")[1] for word in sys.argv if "ckpt_dir=" in word)
+        os.mkdir(output + "/trial")
+        pathlib.Path(output, "trial/best.ckpt").touch()
+    elif os.getpid() != importer:
+        os.stat(sys.argv[sys.argv.index("--model_paths") + 1] + "/best.ckpt")
+        raise RuntimeError("CUDA error: initialization error")
+`;
+
+Deno.test("the self-test predicts with its model in a fork of a standby", {
+  ignore: lacks("python", "bwrap", "user namespaces"),
+}, () =>
+  withFolder(async (home) => {
+    const { python } = await pythonWith(home, { "sleap_nn/cli.py": BREAKS_IN_FORKS });
+    const options = await trialOf(home, "", false);
+    const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
+    const result = await tryTrainer({
+      ...options,
+      executables: { ...options.executables, programs },
+      prediction: options.runner.trialPrediction,
+      sandbox: await sandboxWith([]),
+    });
+    const reason = result.state === "fails" ? result.reason : "";
+    match(reason, /^CUDA error: initialization error \(in a prediction\): the GPU or its driver/);
+    equal(existsSync(options.folder), false);
+  }));
+
+function sandboxWith(paths: string[]): Promise<Sandbox> {
+  return Sandbox.open((name) => Deno.env.get(name), {
+    self: [],
+    commands: undefined,
+    paths,
+    secrets: { folders: [], files: [] },
+  });
+}
 
 async function trialOf(home: string, script: string, hasGpu: boolean) {
   const runner = runnerCalled("sleap-nn");

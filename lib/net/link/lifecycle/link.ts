@@ -22,7 +22,7 @@ export type BackendName = WebRtcName | "websocket" | "worker" | "tls";
 export type LinkPath = "host" | "srflx" | "relay" | "unknown";
 
 /** Statistics of an open link. */
-export interface LinkFacts {
+export interface LinkInfo {
   readonly path: LinkPath;
   /** Round-trip time, if the backend measures it. */
   readonly rttMs: number | undefined;
@@ -77,7 +77,7 @@ export interface Link {
   /** Resolves as soon as at most `bytes` are buffered, or the link is closed. */
   drainedTo(bytes: number): Promise<void>;
   /** Returns the current statistics. */
-  facts(): LinkFacts;
+  facts(): LinkInfo;
   /** Closes the link and frees its resources. `closed` follows. Idempotent. */
   close(reason: string): void;
 }

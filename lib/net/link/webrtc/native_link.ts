@@ -2,7 +2,7 @@
 
 import { isSha256, type LinkId } from "../../../base/id.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
-import { type Certificates, type Link, type LinkFacts, pathBetween } from "../lifecycle/link.ts";
+import { type Certificates, type Link, type LinkInfo, pathBetween } from "../lifecycle/link.ts";
 import { LinkLifecycle, reasonOf } from "../lifecycle/link_lifecycle.ts";
 import { candidateType, hostAddresses, isLocalAddress, isOffline } from "./host_address.ts";
 import type { BackendLinkOptions, IceEndpoint } from "./ice_endpoint.ts";
@@ -139,7 +139,7 @@ export class NativeLink implements Link {
     return drained;
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const open = this.#life.phase === "open";
     const pair = open ? this.#peer?.getSelectedCandidatePair() ?? null : null;
     const rttMs = open ? this.#peer?.rtt() ?? -1 : -1;

@@ -11,7 +11,7 @@ import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import {
   type Link,
   type LinkBackend,
-  type LinkFacts,
+  type LinkInfo,
   type LinkOptions,
   pathBetween,
 } from "../lifecycle/link.ts";
@@ -123,7 +123,7 @@ class WeriftLink implements Link {
     return drained;
   }
 
-  facts(): LinkFacts {
+  facts(): LinkInfo {
     const pair = this.#life.phase === "open"
       ? this.#peer.iceTransports[0]?.connection.nominated
       : undefined;

@@ -1,15 +1,12 @@
 /** Finds the frames worth correcting in a predictions file of any length, in constant memory. */
 
-import { Dataset, type File } from "h5wasm/node";
-import { z } from "zod";
-import { decodeJson } from "../../../protocol/name/decode.ts";
+import type { File } from "h5wasm/node";
 import { weightedMedian } from "../prediction_summary.ts";
 import { videoIndexMapper } from "../training_package/label_count.ts";
 import { LabelTable } from "../training_package/label_table.ts";
-import { textsIn } from "../training_package/label_texts.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
-import { skeletonMetadata, skeletonsOf } from "../training_package/skeleton_list.ts";
+import { skeletonMetadata, skeletonsOf, trackNames } from "../training_package/skeleton_list.ts";
 import { isLabels } from "../training_package/signature.ts";
 import { portableVideos, videosIn } from "../training_package/video_list.ts";
 import { rateFrame, type ReviewCandidate, type ReviewPose } from "./core/frame_choice.ts";
@@ -21,7 +18,6 @@ const ANIMALS_MAX = 200;
 const RATED_MAX = 200_000;
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-const trackSchema = z.tuple([z.unknown(), z.string()]);
 
 /** Reads rows of a table by their numbers. It is fast if the numbers ascend. */
 class RowReader {
@@ -95,8 +91,10 @@ function worstFrames(
     const covering = flags.filter((flag) =>
       flag.video === video && flag.first <= frame && frame <= flag.last
     );
-    if (!isRated || !animals || covering.some(({ isUnusable }) => isUnusable)) continue;
-    const around = { usual: usual.get(id) ?? 0, before, flag: covering[0]?.reason };
+    if (!isRated || !animals) continue;
+    if (animals.length === 0 && covering.some(({ isUnusable }) => isUnusable)) continue;
+    const flag = covering.find(({ isUnusable }) => !isUnusable)?.reason;
+    const around = { usual: usual.get(id) ?? 0, before, flag };
     const rating = rateFrame(animals, around);
     const section = `${video} ${Math.floor(row * sections / table.rows)}`;
     if (rating.doubt > (worst.get(section)?.doubt ?? -1)) {
@@ -127,7 +125,7 @@ function poseReader(
   const columns = ["instance_type", "skeleton", "track", "score", "point_id_start"];
   const instances = new RowReader(file, "instances", columns);
   const points = new RowReader(file, "pred_points", ["x", "y", "visible", "score"]);
-  const tracks = trackNames(file);
+  const tracks = identityNames(file);
   const finite = (score = 0) => Number.isFinite(score) ? score : 0;
   const pointAt = (row: number): ReviewPose["points"][number] => {
     const [x = NaN, y = NaN, isVisible, score] = points.at(row) ?? [];
@@ -151,11 +149,8 @@ function poseReader(
  * Returns the names of the identities that a model has learnt, such as `male`. A tracker's numbered
  * tracks are left out, because they mean another animal in each video, and there may be thousands.
  */
-function trackNames(file: File): (string | undefined)[] {
-  const list = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
-  if (!(list instanceof Dataset) || (list.shape?.[0] ?? 0) > ANIMALS_MAX) return [];
-  return textsIn(list).map((text) => {
-    const track = decodeJson(text, trackSchema);
-    return track.ok && !/^track_\d+$/.test(track.value[1]) ? track.value[1] : undefined;
-  });
+function identityNames(file: File): (string | undefined)[] {
+  return trackNames(file, ANIMALS_MAX).map((name) =>
+    /^track_\d+$/.test(name ?? "") ? undefined : name
+  );
 }

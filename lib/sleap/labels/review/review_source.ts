@@ -18,7 +18,7 @@ export interface FlaggedFrames {
   readonly first: number;
   readonly last: number;
   readonly reason: string;
-  /** Set if the picture itself is faulty, so that labels on it would teach nothing. */
+  /** Set if the picture itself is faulty, so that frames without animals are not worth a label. */
   readonly isUnusable: boolean;
 }
 

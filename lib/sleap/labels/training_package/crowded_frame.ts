@@ -1,7 +1,7 @@
 /** Finds a frame of an `.slp` file in which a person has labelled several animals. */
 
 import type { File } from "h5wasm/node";
-import { LabelTable } from "./label_table.ts";
+import { LabelTable, rowsOf } from "./label_table.ts";
 
 /** sleap-io's `InstanceType.USER`. */
 const USER = 0;
@@ -46,13 +46,4 @@ function runningCount(
   let [index, count] = [0, 0];
   for (const row of rowsOf(table, columns)) before[++index] = count += Number(matches(row));
   return (start, end) => (before[end] ?? 0) - (before[start] ?? 0);
-}
-
-function* rowsOf(table: LabelTable | undefined, names: readonly string[]): Generator<number[]> {
-  if (table === undefined || table.rows === 0) return;
-  for (const columns of table.slices(...names)) {
-    for (let row = 0; row < (columns[0]?.length ?? 0); row++) {
-      yield columns.map((column) => column[row] ?? 0);
-    }
-  }
 }

@@ -11,7 +11,7 @@ import { LabelsRefused } from "./refusal.ts";
 /** sleap-io's `InstanceType.USER`. */
 const USER = 0;
 /** The annotation tables other than poses. */
-const DRAWN = ["masks", "bboxes", "centroids", "rois"] as const;
+export const DRAWN = ["masks", "bboxes", "centroids", "rois"] as const;
 /**
  * Maximum frames with such annotations. Higher: untrusted labels use more memory; lower: large ones
  * fail.
@@ -55,7 +55,7 @@ export function countLabels(
     if (ofVideo.size <= TEXTS_MAX) return;
     throw new LabelsRefused(`The labels have frames from more than ${TEXTS_MAX} videos`);
   };
-  for (const key of drawn) add(Math.floor(key / FRAMES_OF_VIDEO_MAX));
+  for (const key of drawn) add(frameOfKey(key).video);
   const before = userInstancesBefore(instances);
   if (frames.rows > 0) {
     const indexOf = videoIndexMapper(frames, datasets);
@@ -99,7 +99,7 @@ function userInstancesBefore(instances: LabelTable): Uint32Array {
 /**
  * Returns the frames with user annotations. Those for a whole video, such as an arena, are skipped.
  */
-function drawnFrames(file: File): Set<number> {
+export function drawnFrames(file: File): Set<number> {
   const keys = new Set<number>();
   for (const name of DRAWN) {
     const table = LabelTable.open(file, name);
@@ -118,8 +118,14 @@ function drawnFrames(file: File): Set<number> {
   return keys;
 }
 
-function frameKey(video: number, index: number): number {
+/** Packs a video's position and a frame index into one number. */
+export function frameKey(video: number, index: number): number {
   return video * FRAMES_OF_VIDEO_MAX + index;
+}
+
+/** The inverse of {@linkcode frameKey}. */
+export function frameOfKey(key: number): { video: number; frame: number } {
+  return { video: Math.floor(key / FRAMES_OF_VIDEO_MAX), frame: key % FRAMES_OF_VIDEO_MAX };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Reads the numeric columns of a table in an `.slp` file in slices, so that memory use is constant.
- * It supports all three table layouts.
+ * Reads and changes the numeric columns of a table in an `.slp` file in slices, so that memory use is
+ * constant. It supports all three table layouts.
  */
 
 import { Dataset, type File, Group, Module } from "h5wasm/node";
@@ -132,6 +132,35 @@ export class LabelTable {
     }
   }
 
+  /**
+   * Changes the column `name`. The file must be open for writing.
+   *
+   * @param valueOf Gets a row's values of `inputs`, and returns `undefined` to leave the row as it is.
+   */
+  rewrite(
+    name: string,
+    inputs: readonly string[],
+    valueOf: (values: readonly number[], row: number) => number | undefined,
+  ): void {
+    if (this.rows === 0) return;
+    const column = this.#numbers(name);
+    let from = 0;
+    for (const slice of this.slices(...inputs)) {
+      const values = Array.from(
+        slice[0] ?? [],
+        (_, at) => valueOf(slice.map((input) => input[at] ?? 0), from + at),
+      );
+      const range = [from, from += values.length] as const;
+      if (values.every((value) => value === undefined)) continue;
+      withRows(column.dataset, range, column.rowBytes, (bytes, save) => {
+        for (const [at, value] of values.entries()) {
+          if (value !== undefined) writeNumber(bytes, column, at, value);
+        }
+        save();
+      });
+    }
+  }
+
   #numbers(name: string): Column {
     const column = this.#columns.get(name);
     const isNumber = column?.type === INTEGER && [1, 2, 4, 8].includes(column.size) ||
@@ -142,6 +171,19 @@ export class LabelTable {
       `The labels' ${this.#name} table has no numeric column ${name}; save the labels again ` +
         "in SLEAP",
     );
+  }
+}
+
+/** Yields the values of the columns `names` in each row. A missing table has no rows. */
+export function* rowsOf(
+  table: LabelTable | undefined,
+  names: readonly string[],
+): Generator<number[]> {
+  if (table === undefined || table.rows === 0) return;
+  for (const columns of table.slices(...names)) {
+    for (let row = 0; row < (columns[0]?.length ?? 0); row++) {
+      yield columns.map((column) => column[row] ?? 0);
+    }
   }
 }
 
@@ -174,13 +216,13 @@ function chunkBytesOf({ metadata: { chunks, size } }: Dataset): number {
 /**
  * Calls `take` with the rows' raw bytes, since the library would create an object for each field.
  * The view is into the library's memory and is freed afterwards; copies would pile up until
- * collected.
+ * collected. `save` writes the bytes back.
  */
 function withRows(
   dataset: Dataset,
   [from, to]: readonly [from: number, to: number],
   rowBytes: number,
-  take: (bytes: DataView) => void,
+  take: (bytes: DataView, save: () => void) => void,
 ): void {
   const bytes = (to - from) * rowBytes;
   const width = dataset.shape?.[1];
@@ -192,15 +234,12 @@ function withRows(
     throw new LabelsRefused(`Not enough memory to read the labels (${bytes} bytes needed)`);
   }
   try {
-    Module.get_dataset_data(
-      dataset.file_id,
-      dataset.path,
-      count ?? null,
-      offset ?? null,
-      strides ?? null,
-      BigInt(place),
+    const rows = [count ?? null, offset ?? null, strides ?? null, BigInt(place)] as const;
+    Module.get_dataset_data(dataset.file_id, dataset.path, ...rows);
+    take(
+      new DataView(Module.HEAPU8.buffer, place, bytes),
+      () => Module.set_dataset_data(dataset.file_id, dataset.path, ...rows),
     );
-    take(new DataView(Module.HEAPU8.buffer, place, bytes));
   } finally {
     Module._free(place);
   }
@@ -212,6 +251,14 @@ function numbersIn(bytes: DataView, column: Column, rows: number): Float64Array 
   const numbers = new Float64Array(rows);
   for (let row = 0; row < rows; row++) numbers[row] = read(row * rowBytes + offset);
   return numbers;
+}
+
+function writeNumber(bytes: DataView, column: Column, row: number, value: number): void {
+  const { type, size, littleEndian: isLittle } = column;
+  const at = row * column.rowBytes + column.offset;
+  if (type === FLOAT) bytes[size === 4 ? "setFloat32" : "setFloat64"](at, value, isLittle);
+  else if (size === 8) bytes.setBigInt64(at, BigInt(value), isLittle);
+  else bytes[size === 4 ? "setInt32" : size === 2 ? "setInt16" : "setInt8"](at, value, isLittle);
 }
 
 function readerOf(

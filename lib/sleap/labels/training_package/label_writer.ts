@@ -10,9 +10,17 @@ import {
   Skeleton,
   Video,
 } from "@talmolab/sleap-io.js";
-import { EMBEDDED_VIDEO, embedPictures } from "./embedded_video.ts";
+import { File, Group, ready } from "h5wasm/node";
 import { encodePicture } from "./picture.ts";
 import { ANIMAL_EDGES, ANIMAL_NODES, drawWalk } from "./sample_animal.ts";
+
+/** The entry in a package's video list for an embedded first video. */
+const EMBEDDED_VIDEO = {
+  filename: ".",
+  dataset: "video0/video",
+  format: "png",
+  channel_order: "RGB",
+} as const;
 
 /**
  * Writes a training package of a synthetic walking animal, with every frame labelled and embedded.
@@ -108,5 +116,49 @@ export async function writePredictions(
 function checkRange(name: string, value: number, min: number, max: number): void {
   if (!Number.isSafeInteger(value) || value < min || value > max) {
     throw new Error(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
+  }
+}
+
+/**
+ * Adds the PNG `pictures` to the package at `path` as frames 0, 1, … of its first video.
+ *
+ * SLEAP expects one zero-padded row per image. `@talmolab/sleap-io.js` (0.5.9) concatenates them
+ * into one row, which SLEAP's own reader (sleap-io 0.9.5 for Python) cannot decode.
+ *
+ * @throws {Error} If the file cannot be written.
+ */
+async function embedPictures(path: string, pictures: readonly Uint8Array[]): Promise<void> {
+  await ready;
+  const rowBytes = Math.max(...pictures.map((picture) => picture.length));
+  const rows = new Int8Array(pictures.length * rowBytes);
+  pictures.forEach((picture, index) => rows.set(picture, index * rowBytes));
+  const file = new File(path, "a");
+  try {
+    const group = file.create_group("video0");
+    if (!(group instanceof Group)) {
+      throw new Error(`Cannot add frames to ${path}`);
+    }
+    const video = group.create_dataset({
+      name: "video",
+      data: rows,
+      shape: [pictures.length, rowBytes],
+      dtype: "<b",
+    });
+    video.create_attribute("format", EMBEDDED_VIDEO.format);
+    video.create_attribute("channel_order", EMBEDDED_VIDEO.channel_order);
+    group.create_dataset({
+      name: "frame_numbers",
+      data: Int32Array.from(pictures.keys()),
+      shape: [pictures.length],
+      dtype: "<i4",
+    });
+    group.create_dataset({
+      name: "frame_sizes",
+      data: Int32Array.from(pictures, (picture) => picture.length),
+      shape: [pictures.length],
+      dtype: "<i4",
+    });
+  } finally {
+    file.close();
   }
 }

@@ -34,7 +34,7 @@ const BLOCK_BYTES_MAX = 16 * 1024 ** 2;
 const V2_SIGNATURE = "OHDR";
 const V2_CONTINUATION_SIGNATURE = "OCHK";
 
-export interface ObjectFacts {
+export interface ObjectInfo {
   readonly isGroup: boolean;
   /** The number of names in a new-style group, the only kind that can hide some. */
   readonly names: number | undefined;
@@ -92,13 +92,13 @@ export class ObjectHeaders implements Disposable {
    *
    * @throws {Error} If the header is invalid.
    */
-  inspect(address: number): ObjectFacts {
+  inspect(address: number): ObjectInfo {
     const { manner: format, first } = this.#begin(address);
     const blocks = [first];
     let isOldGroup = false;
     let indexed: number | undefined;
     let links = 0;
-    let foreignData: ObjectFacts["foreignData"];
+    let foreignData: ObjectInfo["foreignData"];
     for (let block = blocks.pop(); block !== undefined; block = blocks.pop()) {
       const bytes = this.#read(block);
       for (let at = 0; at + format.headBytes <= bytes.length;) {

@@ -18,9 +18,6 @@ export type RefusalReason =
 const EXPORT_ADVICE =
   "Export a training package (`.pkg.slp`) in SLEAP: Predict → Export Labels Package";
 
-/** How a message says that the system failed to read a file, which may be intact. */
-export const DISK_ERROR = "cannot be read from its disk";
-
 /** Labels that cannot be read or written. The message gives the problem and the next step. */
 export class LabelsRefused extends Error {
   override readonly name: string = "LabelsRefused";
@@ -30,6 +27,9 @@ export class LabelsRefused extends Error {
 export class LabelsDamaged extends LabelsRefused {
   override readonly name = "LabelsDamaged";
 }
+
+/** A file that the system has failed to read. It may be intact. */
+export class LabelsUnreadable extends LabelsDamaged {}
 
 /** A file that is not a training package. The message gives the problem and the next step. */
 export class PackageRefused extends LabelsRefused {

@@ -1,8 +1,9 @@
-/** Reads the skeletons of an `.slp` file, with their keypoints and edges, and whether it has tracks. */
+/** Reads the skeletons of an `.slp` file, with their keypoints and edges, and its tracks. */
 
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
-import { stringAttribute } from "./label_texts.ts";
+import { decodeJson } from "../../../protocol/name/decode.ts";
+import { stringAttribute, TEXTS_MAX, textsIn } from "./label_texts.ts";
 
 const graphSchema = z.looseObject({
   nodes: z.array(z.looseObject({ id: z.int().min(0) })),
@@ -15,6 +16,7 @@ const graphSchema = z.looseObject({
     }),
   ).catch([]),
 });
+const trackSchema = z.tuple([z.unknown(), z.string()]);
 const metadataSchema = z.looseObject({
   /** The keypoints of all skeletons. */
   nodes: z.array(z.looseObject({ name: z.string() })),
@@ -35,13 +37,17 @@ export function skeletonsOf(file: File): (readonly string[])[] | undefined {
   return metadata?.skeletons.map(({ nodes }) => nodes.map(({ id }) => names[id] ?? ""));
 }
 
-/** Returns each skeleton's edges, as positions in its own order of keypoints. */
-export function skeletonEdges(file: File): [number, number][][] {
+/** Returns each skeleton's edges or symmetries, as positions in its own order of keypoints. */
+export function skeletonEdges(
+  file: File,
+  kind: "edges" | "symmetries" = "edges",
+): [number, number][][] {
   return (metadataOf(file)?.skeletons ?? []).map(({ nodes, links }) => {
     const positions = new Map<unknown, number>(nodes.map(({ id }, position) => [id, position]));
     return links.flatMap(({ source, target, edge_insert_idx: order }): [number, number][] => {
       const [from, to] = [positions.get(source), positions.get(target)];
-      return order === undefined || from === undefined || to === undefined ? [] : [[from, to]];
+      const isWanted = (order !== undefined) === (kind === "edges");
+      return isWanted && from !== undefined && to !== undefined ? [[from, to]] : [];
     });
   });
 }
@@ -58,6 +64,16 @@ export function skeletonMetadata(
 export function hasTracks(file: File): boolean {
   const tracks = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
   return tracks instanceof Dataset && (tracks.shape?.[0] ?? 0) > 0;
+}
+
+/** Returns the name of each track, or none if the file has more than `max`. */
+export function trackNames(file: File, max = TEXTS_MAX): (string | undefined)[] {
+  const list = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
+  if (!(list instanceof Dataset) || (list.shape?.[0] ?? 0) > max) return [];
+  return textsIn(list).map((text) => {
+    const track = decodeJson(text, trackSchema);
+    return track.ok ? track.value[1] : undefined;
+  });
 }
 
 function metadataOf(file: File): z.infer<typeof metadataSchema> | undefined {

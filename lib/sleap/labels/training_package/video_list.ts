@@ -53,15 +53,31 @@ export async function readVideos(path: string): Promise<ListedVideo[]> {
 
 /** Like {@linkcode readVideos}, for an open file. */
 export function videosIn(file: File, path: string): ListedVideo[] {
+  return videoEntries(file, path).map(describeVideo);
+}
+
+/**
+ * Returns the entries in the list of videos, with all their fields.
+ *
+ * @throws {LabelsRefused} As {@linkcode listVideos}.
+ */
+export function videoEntries(file: File, path: string): Listed[] {
   // An HDF5 video is not labels, and refers to no other file.
   if (/\.(?:h5|hdf5)$/i.test(path) && !file.keys().includes("videos_json")) return [];
-  return textsIn(listOf(file, path)).map((text, index) => {
-    const video = decodeVideo(text, index, path);
-    const dataset = video.backend?.dataset;
-    const [frames, height, width] = [video.backend?.["shape"]].flat();
-    const shape = videoShapeSchema.safeParse({ frames, height, width }).data;
-    return { files: filesOf(video), ...(dataset && { dataset }), ...(shape && { shape }) };
-  });
+  return textsIn(listOf(file, path)).map((text, index) => decodeVideo(text, index, path));
+}
+
+/** Returns the video that an entry describes, or `undefined` if the entry is invalid. */
+export function listedVideo(entry: unknown): ListedVideo | undefined {
+  const video = listedSchema.safeParse(entry).data;
+  return video && describeVideo(video);
+}
+
+function describeVideo(video: Listed): ListedVideo {
+  const dataset = video.backend?.dataset;
+  const [frames, height, width] = [video.backend?.["shape"]].flat();
+  const shape = videoShapeSchema.safeParse({ frames, height, width }).data;
+  return { files: filesOf(video), ...(dataset && { dataset }), ...(shape && { shape }) };
 }
 
 /**

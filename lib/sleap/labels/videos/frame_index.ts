@@ -8,7 +8,7 @@ const BOXES_MAX = 64;
 /** Higher: a damaged file takes longer; lower: longer stacks have no known length. */
 const PAGES_MAX = 200_000;
 /** Four days at 30 frames a second. Higher: a damaged index takes more memory. */
-const TIMED_FRAMES_MAX = 10_000_000;
+export const TIMED_FRAMES_MAX = 10_000_000;
 const SAMPLE_TABLE = ["mdia", "minf", "stbl"];
 const TIFF_TAGS = { width: 256, height: 257, samples: 277, depth: 32_997 } as const;
 
@@ -28,6 +28,20 @@ export interface TiffLayout {
   readonly planes: number;
 }
 
+/** When a video's frames are shown, and where a seek can land. */
+export interface FrameTimeline {
+  /** In seconds, in order. */
+  readonly times: Float64Array<ArrayBuffer>;
+  /** Maps the time of each key frame to the earliest time for which a seek lands on it. */
+  readonly keys: ReadonlyMap<number, number>;
+  /** The frames per second that decoders report. */
+  readonly rate: number;
+  /** The number of frames that decoders report. */
+  readonly length: number;
+  /** A decoder may give a frame the time of one that comes up to this many frames later. */
+  readonly lagFrames?: number;
+}
+
 /**
  * Returns the frames in the index of an MP4 or MOV file, including those that an edit list hides. That is 0
  * for a fragmented file, and `undefined` for other formats.
@@ -45,6 +59,11 @@ export async function indexedFrames(file: FileHandle): Promise<number | undefine
  */
 export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBuffer> | undefined> {
   await using file = await open(path);
+  return (await mp4Timeline(file))?.times;
+}
+
+/** Like {@linkcode readFrameTimes}, with the key frames. */
+export async function mp4Timeline(file: FileHandle): Promise<FrameTimeline | undefined> {
   const found = await videoTrack(file);
   const frames = await indexedFrames(file);
   if (found === undefined || !frames || frames > TIMED_FRAMES_MAX) return undefined;
@@ -60,15 +79,28 @@ export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBu
   const offsets = runValues(await read(found.track, ...SAMPLE_TABLE, "ctts"));
   const { delay, skipped } = firstEdit(await read(found.track, "edts", "elst"));
   const delayS = delay && delay / ticksPerS(await read(found.movie, "mvhd"));
+  const list = await read(found.track, ...SAMPLE_TABLE, "stss");
+  const keyNumbers = new Set(Array.from(
+    { length: Math.min(list.readUInt32BE(4), (list.length - 8) >> 2) },
+    (_, at) => list.readUInt32BE(8 + 4 * at),
+  ));
+  const secondsAt = (tick: number) => delayS + tick / scale;
   const ticks = new Float64Array(frames);
-  for (let frame = 0, decodedAt = 0; frame < frames; frame++) {
+  const keys = new Map<number, number>();
+  let decodedAt = 0;
+  for (let frame = 0; frame < frames; frame++) {
     const duration = durations.next().value;
     if (duration === undefined) return undefined;
-    ticks[frame] = decodedAt + (offsets.next().value ?? 0) - skipped;
+    const tick = ticks[frame] = decodedAt + (offsets.next().value ?? 0) - skipped;
+    // Without a list, every frame is a key frame. A seek goes by the time of decoding.
+    if (keyNumbers.size === 0 || keyNumbers.has(frame + 1)) {
+      keys.set(secondsAt(tick), secondsAt(decodedAt + (ticks[0] ?? 0)));
+    }
     decodedAt += duration;
   }
-  const times = ticks.sort().filter((tick) => tick >= 0).map((tick) => delayS + tick / scale);
-  return Number.isFinite(times.at(-1)) ? times : undefined;
+  const times = ticks.sort().filter((tick) => tick >= 0).map(secondsAt);
+  if (!Number.isFinite(times.at(-1))) return undefined;
+  return { times, keys, rate: frames * scale / decodedAt, length: frames };
 }
 
 /** Yields each sample's value from a table of counts and values. */
@@ -166,7 +198,7 @@ export async function readTiffLayout(
 }
 
 /** Bytes beyond the end of the file are zero. */
-async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
+export async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const bytes = Buffer.alloc(length);
   if (length > 0) await file.read(bytes, 0, length, position);
   return bytes;

@@ -13,7 +13,7 @@ import type { JobOutbox } from "./job_effect.ts";
 export const SERVE_MS = 15 * MINUTE_MS;
 
 /** The worker state that a drain depends on. */
-export interface DrainFacts {
+export interface DrainInfo {
   /** Whether a job holds a slot. */
   readonly isBusy: boolean;
   /** Whether a connected client may still want results. */
@@ -48,7 +48,7 @@ export class Drain {
   }
 
   /** Advances the drain, and emits `drained` when there is nothing left to wait for. */
-  reconcile({ isBusy, mayWantResults, isStopping }: DrainFacts, now: Instant): void {
+  reconcile({ isBusy, mayWantResults, isStopping }: DrainInfo, now: Instant): void {
     if (this.#state === "not begun" || this.#state === "over") return;
     if (!isBusy && this.#state === "jobs") {
       this.#state = "clients";

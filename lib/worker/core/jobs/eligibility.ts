@@ -4,9 +4,9 @@ import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { runnerCalled } from "../../../sleap/runner/registry.ts";
 import type { Executables } from "../../../sleap/runner/runner_command.ts";
-import { trainerObjection } from "../../../sleap/runner/trainer_choice.ts";
+import { trainerRefusal } from "../../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../slot/refusal.ts";
-import type { JobConditions } from "./job_question.ts";
+import type { JobConditions } from "./pending_request.ts";
 
 /** Maximum total size of one job's inputs. */
 const INPUT_BYTES_MAX = 256 * 1024 ** 3;
@@ -65,6 +65,6 @@ export function refusalFor(
     const reason = `The inputs are too large: ${bytes} bytes (maximum ${INPUT_BYTES_MAX})`;
     return { code: "too_large", reason };
   }
-  const objection = trainerObjection(job, spec, executables);
+  const objection = trainerRefusal(job, spec, executables);
   return objection === undefined ? undefined : unsuitable(objection);
 }

@@ -15,7 +15,7 @@ import type {
 } from "../../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../protocol/link/transfer_message.ts";
 import type { CurrentJob, SlotWork } from "../../../protocol/worker/worker.ts";
-import type { JobInquiry, PendingFetch, PendingLookup, PendingRequest } from "./job_question.ts";
+import type { JobInquiry, PendingFetch, PendingLookup, PendingRequest } from "./pending_request.ts";
 
 export type JobEffect =
   /** Send a message on a link. */

@@ -5,14 +5,14 @@
 
 import type { JobId, PeerId } from "../../../base/id.ts";
 import type { JobOwnership, JobVerdict, RecordedJob } from "../../../files/core/job_record.ts";
+import { NOT_STARTED } from "../../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import { NOT_STARTED_REASON } from "../../../protocol/link/job_message.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import type { SlotObstacle } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import { type JobGrant, UNKNOWN_JOB } from "./job_permission.ts";
-import type { JobPresence, JobQuestion, PendingFetch, PendingLookup } from "./job_question.ts";
+import type { JobLookup, JobPresence, PendingFetch, PendingLookup } from "./pending_request.ts";
 
 /** Maximum length of a refusal's reason. */
 const REASON_LENGTH_MAX = 1_000;
@@ -25,8 +25,8 @@ const ENDED: Readonly<Record<JobVerdict["type"], string>> = {
 };
 
 type Found = { readonly verdict: JobVerdict | undefined; readonly grant: JobGrant };
-type Permit = (client: PeerId, question: JobQuestion, job: JobOwnership) => JobGrant | Refused;
-type Question<Type extends JobQuestion["type"]> = Extract<JobQuestion, { type: Type }>;
+type Permit = (client: PeerId, question: JobLookup, job: JobOwnership) => JobGrant | Refused;
+type Question<Type extends JobLookup["type"]> = Extract<JobLookup, { type: Type }>;
 
 export class JobHistory {
   readonly #emit: JobOutbox;
@@ -180,7 +180,7 @@ export class JobHistory {
     const leftover = this.#leftovers.get(jobId);
     if (leftover !== undefined) return { code: "unsuitable", reason: leftover };
     return isHere
-      ? { code: "unsuitable", reason: NOT_STARTED_REASON }
+      ? { code: "unsuitable", reason: NOT_STARTED }
       : { code: "over", reason: "The job is no longer running" };
   }
 }

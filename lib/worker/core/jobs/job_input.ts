@@ -20,7 +20,7 @@ import type {
   PendingFetch,
   PendingLookup,
   PendingRequest,
-} from "./job_question.ts";
+} from "./pending_request.ts";
 
 /** Any client message other than an inquiry. */
 export type NonInquiryMessage = Exclude<JobMessage | TransferMessage, JobInquiry>;

@@ -9,7 +9,7 @@ import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import type { ClientTable } from "./client_table.ts";
 import { type Offer, refusalFor } from "./eligibility.ts";
 import type { JobOutbox } from "./job_effect.ts";
-import type { JobConditions, JobInquiry, PendingRequest } from "./job_question.ts";
+import type { JobConditions, JobInquiry, PendingRequest } from "./pending_request.ts";
 import type { JobSlots } from "./job_slots.ts";
 
 export interface JobInquiriesParts {

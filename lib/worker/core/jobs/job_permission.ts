@@ -4,7 +4,7 @@ import type { JobOwner, JobOwnership } from "../../../files/core/job_record.ts";
 import { isMandateProof } from "../../../protocol/job/mandate.ts";
 import { jobAccess } from "../../../protocol/member/job_access.ts";
 import type { Refused } from "../slot/refusal.ts";
-import type { JobQuestion } from "./job_question.ts";
+import type { JobLookup } from "./pending_request.ts";
 
 /** Also the answer to a client without access, which must not learn that the job exists. */
 export const UNKNOWN_JOB: Refused = {
@@ -24,7 +24,7 @@ export type JobGrant = "submitter" | "keeper" | "supervisor";
 /** The grant under which `requester` may ask `question`, or the refusal. */
 export function permit(
   requester: JobOwner,
-  question: JobQuestion,
+  question: JobLookup,
   { owner, mandate, room }: JobOwnership,
   isRevoked: (owner: JobOwner) => boolean,
 ): JobGrant | Refused {

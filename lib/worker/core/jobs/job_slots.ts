@@ -1,6 +1,6 @@
 /**
  * Manages a worker's slots, one per GPU: routes inputs to a job's slot and forwards the slots'
- * effects. `slot_choice.ts` picks the slots for a new job.
+ * effects.
  *
  * A multi-GPU job runs in its first slot, the lead. Its other slots stay idle and report the lead's
  * status.
@@ -18,21 +18,25 @@ import {
   type ReportedOutput,
 } from "../../../files/core/job_record.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
+import { rankGpus } from "../../../protocol/worker/gpu_fit.ts";
 import type { SlotWork } from "../../../protocol/worker/worker.ts";
+import { runnerCalled } from "../../../sleap/runner/registry.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { JobSlot } from "../slot/slot.ts";
 import type { SlotEffect } from "../slot/slot_effect.ts";
 import type { SlotInput, Verdict } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
-import type { JobConditions, JobPresence } from "./job_question.ts";
+import type { JobConditions, JobInquiry, JobPresence } from "./pending_request.ts";
 import type { Survivor } from "./recovery.ts";
-import { chooseSlots, type Reservation } from "./slot_choice.ts";
 
 const RECOVERING: Refused = {
   code: "busy",
   reason: "The worker is recovering its jobs after a restart",
 };
+
+/** A client's request for slots. */
+type Reservation = Extract<JobInquiry, { type: "job_reserve" }>;
 
 /** A job that holds a slot. */
 interface HeldJob extends JobOwnership {
@@ -323,4 +327,37 @@ export class JobSlots {
   #log(message: string, fields: Readonly<Record<string, string>>): void {
     this.#emit({ type: "log", level: "info", message, fields });
   }
+}
+
+/**
+ * Returns the indexes of as many slots as the job needs, or the refusal.
+ *
+ * @param refusals For each slot, why it cannot be given to any job.
+ */
+function chooseSlots(
+  { spec: { gpus: count = 1, runner, run }, min_gpu_memory_mb = 0 }: Reservation,
+  refusals: readonly (Refused | undefined)[],
+  { gpus, queueRefusals = [] }: JobConditions,
+): readonly number[] | Refused {
+  const needs = { min_gpu_memory_mb, free_gpu_memory_mb: runnerCalled(runner)?.freeGpuMemoryMb };
+  const fitting = gpus === undefined ? [...refusals.keys()] : rankGpus(gpus, needs);
+  const refusalOf = (slot: number): Refused | undefined => {
+    const reason = queueRefusals[slot];
+    return refusals[slot] ?? (reason === undefined ? undefined : { code: "busy", reason });
+  };
+  const free = fitting.filter((slot) => refusalOf(slot) === undefined);
+  const isSuspect = (slot: number) =>
+    Number(run?.suspects?.includes(String(gpus?.[slot]?.["gpu_uuid"])) === true);
+  if (free.length >= count) {
+    return free.toSorted((one, other) => isSuspect(one) - isSuspect(other)).slice(0, count);
+  }
+  const [soonest] = fitting.flatMap((slot) => refusalOf(slot) ?? []).toSorted((one, other) =>
+    (one.retryAfterMs ?? Number.MAX_VALUE) - (other.retryAfterMs ?? Number.MAX_VALUE)
+  );
+  return soonest ?? {
+    code: "closed",
+    reason:
+      `The job needs ${count} working GPU${count === 1 ? "" : "s"} with enough free memory; ` +
+      `the worker has ${fitting.length} now`,
+  };
 }

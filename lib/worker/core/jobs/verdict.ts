@@ -29,7 +29,7 @@ export interface Finished {
 }
 
 /** Builds the verdict of a failed job. `exitCode` is null if the trainer gave none. */
-export function failed(exitCode: number | null, reason: string): Verdict {
+export function failed(exitCode: number | null, reason: string): Verdict & { type: "failed" } {
   return { type: "failed", exitCode, reason: reason.slice(0, REASON_LENGTH_MAX) };
 }
 

@@ -26,7 +26,7 @@ import { JobHistory } from "./job_history.ts";
 import type { JobInput, NonInquiryMessage } from "./job_input.ts";
 import { JobInquiries } from "./job_inquiries.ts";
 import { type JobGrant, permit, UNKNOWN_JOB } from "./job_permission.ts";
-import type { JobQuestion } from "./job_question.ts";
+import type { JobLookup } from "./pending_request.ts";
 import { JobSlots } from "./job_slots.ts";
 import { recover } from "./recovery.ts";
 
@@ -199,7 +199,7 @@ export class WorkerJobs {
   #end(
     client: PeerId,
     how: JobEnding,
-    question: Extract<JobQuestion, { type: "job_cancel" | "job_stop" }>,
+    question: Extract<JobLookup, { type: "job_cancel" | "job_stop" }>,
     now: Instant,
   ): void {
     const { request_id: requestId, job_id: jobId } = question;
@@ -213,13 +213,13 @@ export class WorkerJobs {
     this.#slots.ask({ type: "end", client, requestId, jobId, how, notice }, now);
   }
 
-  #permit(client: PeerId, question: JobQuestion, job: JobOwnership): JobGrant | Refused {
+  #permit(client: PeerId, question: JobLookup, job: JobOwnership): JobGrant | Refused {
     // A client that has left has no pass on record, and would pass for the room's owner.
     if (this.#clients.linkOf(client) === undefined) return UNKNOWN_JOB;
     return permit(this.#clients.asOwner(client), question, job, this.#isRevoked);
   }
 
-  #lookUp(client: PeerId, question: JobQuestion): void {
+  #lookUp(client: PeerId, question: JobLookup): void {
     const linkId = this.#clients.linkOf(client);
     if (linkId === undefined) return;
     const presence = this.#slots.presenceOf(question.job_id);

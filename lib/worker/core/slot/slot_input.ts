@@ -16,10 +16,22 @@ export interface Request {
 
 /** How a job ended. */
 export type Verdict =
-  | { readonly type: "done"; readonly results: Manifest; readonly isStoppedEarly: boolean }
+  | {
+    readonly type: "done";
+    readonly results: Manifest;
+    readonly isStoppedEarly: boolean;
+    /** As in `job_done`. */
+    readonly device?: string;
+  }
   /** `reason` describes any problem that the cancellation left behind. */
   | { readonly type: "cancelled"; readonly reason?: string }
-  | { readonly type: "failed"; readonly exitCode: number | null; readonly reason: string }
+  | {
+    readonly type: "failed";
+    readonly exitCode: number | null;
+    readonly reason: string;
+    /** Set if the system has failed to read an input, which may be intact. */
+    readonly isUnreadable?: true;
+  }
   /** The exit was not observed, or its error points to the GPU or worker `suspect`. */
   | { readonly type: "lost"; readonly reason: string; readonly suspect?: string };
 

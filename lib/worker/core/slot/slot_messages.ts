@@ -42,12 +42,13 @@ type Unstamped<Event> = Event extends Ending
 export function verdictFields(verdict: Verdict, trainer_version?: string): Unstamped<Ending> {
   switch (verdict.type) {
     case "done": {
-      const { results, isStoppedEarly: stopped_early } = verdict;
+      const { results, isStoppedEarly: stopped_early, device } = verdict;
       return {
         type: "job_done",
         results,
         stopped_early,
         ...(trainer_version && { trainer_version }),
+        ...(device && { device }),
       } as const;
     }
     case "cancelled": {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { Dataset, File } from "h5wasm/node";
 import { inspectPackage } from "../../../../lib/sleap/labels/training_package.ts";
 import { withFolder } from "../../../support/condition.ts";
+import { CONFIG_OPTION } from "../../../support/deno_config.ts";
 import { type Columns, type Layout, posesOf, writeTables } from "../label_tables.ts";
 
 const VIDEO = { backend: { filename: "/home/ann/fly.mp4" } };
@@ -125,7 +126,7 @@ Deno.test("a day of predictions needs no more memory than a minute of them", () 
       await Deno.stdout.write(new TextEncoder().encode(String(labelledFrames)));`;
     // This heap limit rules out one object per instance, which would take ten times as much.
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["eval", "--v8-flags=--max-old-space-size=48", look],
+      args: ["eval", CONFIG_OPTION, "--v8-flags=--max-old-space-size=48", look],
       env: { LABELS: path },
     }).output();
     equal(new TextDecoder().decode(stdout), "3", new TextDecoder().decode(stderr));

@@ -4,6 +4,7 @@ import { equal } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import { needsRoot } from "../../../requirements.ts";
+import { CONFIG_OPTION } from "../../../support/deno_config.ts";
 import { waitFor } from "../condition.ts";
 import { Netlab } from "./netlab.ts";
 
@@ -33,7 +34,7 @@ Deno.test(needsRoot("netlab: disposal deletes the namespaces", "ip", "python", "
 Deno.test(
   needsRoot("netlab: an interrupted test leaves no namespace", "ip", "nft", "python", "tun"),
   async () => {
-    const args = ["eval", OPEN_BOTH];
+    const args = ["eval", CONFIG_OPTION, OPEN_BOTH];
     const test = new Program({ bin: Deno.execPath(), args, env: {}, cwd: Deno.cwd() });
     try {
       await test.line(({ event }) => event === "ready", "its ready line", OPEN_MS);

@@ -55,5 +55,5 @@ Deno.test("job slots: a lease that expired during a pause frees its slot for the
     "status available -",
     "examine",
   ]);
-  deepEqual(scene.examined(undefined, { queueObjections: ["Held"] }), ["tell bob busy: Held"]);
+  deepEqual(scene.examined(undefined, { queueRefusals: ["Held"] }), ["tell bob busy: Held"]);
 });

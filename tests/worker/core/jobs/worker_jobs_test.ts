@@ -94,7 +94,7 @@ const refusals: [string, (scene: WorkerScene) => string[], string[]][] = [
   ],
   [
     "busy if another job's turn came during the examination",
-    (scene) => [...scene.inquire(ADA), ...scene.examined(undefined, { queueObjections: [reason] })],
+    (scene) => [...scene.inquire(ADA), ...scene.examined(undefined, { queueRefusals: [reason] })],
     ["examine", "tell ada busy: No"],
   ],
   [

@@ -5,7 +5,10 @@ import type { RecordedJob, RecoveredJob } from "../../../../lib/files/core/job_r
 import type { ShownPass } from "../../../../lib/protocol/member/pass.ts";
 import type { JobEffect } from "../../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput, NonInquiryMessage } from "../../../../lib/worker/core/jobs/job_input.ts";
-import type { JobConditions, JobInquiry } from "../../../../lib/worker/core/jobs/job_question.ts";
+import type {
+  JobConditions,
+  JobInquiry,
+} from "../../../../lib/worker/core/jobs/pending_request.ts";
 import { WorkerJobs } from "../../../../lib/worker/core/jobs/worker_jobs.ts";
 import type { Refused } from "../../../../lib/worker/core/slot/refusal.ts";
 import { ADA, ASK, INPUTS, ONE, SPEC } from "../slot/slot_scene.ts";

@@ -1,0 +1,487 @@
+/**
+ * Decides where one task is followed and downloaded, and when it is lost. It is pure:
+ * `step(input, now)` returns effects, which `../task_driver.ts` performs.
+ *
+ * Invariants:
+ * 1. There is at most one attempt at a time. Each ends with `finished` or `failed`.
+ * 2. The task's record says which run counts. The follower only remembers what has failed here.
+ * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
+ *    room has had time to declare it dead.
+ * 4. Once faults end, it reaches an outcome, which agrees with the record.
+ */
+
+import { errorMessage } from "../../../base/error_message.ts";
+import {
+  Failure,
+  type FailureKind,
+  LostRun,
+  stillQueued,
+  TrainerFailure,
+  UnknownRun,
+} from "../../../base/failure.ts";
+import type { JobId, PeerId, Sha256 } from "../../../base/id.ts";
+import { type Instant, SECOND_MS } from "../../../base/time.ts";
+import type { JobState } from "../../../client/core/job_state.ts";
+import { type KnownTasks, type RunSource, sourcesOf } from "../../../keeper/core/run_sources.ts";
+import { isOutdated } from "../../../keeper/core/task_decision.ts";
+import {
+  failureReason,
+  fetchedRun,
+  hasRunEnded,
+  isClosedTask,
+  keepersOf,
+  newestRun,
+  runChange,
+  runKey,
+  type Task,
+  taskState,
+} from "../../../keeper/core/task_record.ts";
+import {
+  parentJobId,
+  type Run,
+  type RunOutcome,
+  type TaskRecord,
+} from "../../../protocol/job/task.ts";
+import { workerName } from "../../../protocol/name/peer_name.ts";
+
+/**
+ * The time that the room needs to detect a dead worker. If it still lists the worker after that,
+ * only this client cannot reach it.
+ */
+const NOTICE_MS = 12 * SECOND_MS;
+/** Connectivity failures, which imply nothing about the task. */
+const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
+/** Failures that are specific to one source, so that another is worth trying. */
+const SOURCE_FAULTS: readonly FailureKind[] = ["corrupt", "job_refused"];
+
+/** How long a command waits for a task. */
+export interface FollowRules {
+  /** Whether to download only what exists now, including the files of a failed run. */
+  readonly isFetchOnly: boolean;
+  /** How long to keep reconnecting to a lost worker. */
+  readonly reattachMs: number;
+  /** Whether to wait while the room has no worker that could restart a lost run. */
+  readonly waitsForWorkers: boolean;
+  /** Until this time, in ms since 1970, outages and lost workers are retried. */
+  readonly persistsUntilMs?: number | undefined;
+}
+
+/** What a follower reads, and never changes. */
+export interface FollowedRoom extends KnownTasks {
+  /** Returns whether a task gets another run if its worker is lost. */
+  mayRestart(task: Task): boolean;
+  /** Returns whether a live worker other than `except` is suitable for a task. */
+  canRun(task: Task, except: PeerId | undefined): boolean;
+}
+
+/** The monotonic clock, and the milliseconds since 1970 in which records are dated. */
+export interface Moment {
+  readonly at: Instant;
+  readonly wallMs: number;
+}
+
+/** The last run that was followed, and the status that its worker has reported. */
+export interface FollowedRun {
+  readonly key: string;
+  readonly status: JobState["standing"];
+}
+
+/** A task's downloaded results, or the error that prevented them. */
+export type FollowOutcome<Result> =
+  | { readonly result: Result; readonly error?: never }
+  | { readonly result?: never; readonly error: unknown };
+
+/** Where the follower is. `downloading` saves the model of a run that has failed after training. */
+export type FollowerState<Result> =
+  | { readonly name: "waiting" }
+  | { readonly name: "attached"; readonly source: RunSource }
+  | { readonly name: "reconnecting"; readonly source: RunSource; readonly since: Instant }
+  | { readonly name: "downloading"; readonly source: RunSource; readonly failure: TrainerFailure }
+  | { readonly name: "ended"; readonly outcome: FollowOutcome<Result> };
+
+/** What happens to a follower. */
+export type FollowerInput<Result> =
+  /** The job has room for another attempt. */
+  | { readonly type: "due" }
+  /** The record or the view of the room may have changed during an attempt. */
+  | { readonly type: "tick" }
+  /** This computer starts the first run, and follows it on the same link. */
+  | { readonly type: "starting"; readonly source: RunSource }
+  /** That run has not started, and the task has no record. */
+  | { readonly type: "withdrawn" }
+  | { readonly type: "link_up" | "link_down" | "run_started" | "run_advanced" }
+  /** The files are in place. `success` is absent if the run's end was not replayed. */
+  | {
+    readonly type: "saved";
+    readonly success: { readonly digest: Sha256; readonly isStoppedEarly: boolean } | undefined;
+  }
+  | { readonly type: "finished"; readonly result: Result }
+  | {
+    readonly type: "failed";
+    readonly error: unknown;
+    /** Whether the worker did not take the request. */
+    readonly isRejection: boolean;
+    readonly last: FollowedRun | undefined;
+    /** Whether the run has trained a model. */
+    readonly hasModel: boolean;
+  };
+
+/** What a follower wants done. */
+export type FollowerEffect =
+  /** Replays and follows a run, or only fetches its files. `salvage` does so without any output. */
+  | {
+    readonly type: "attach";
+    readonly source: RunSource;
+    readonly aim: "follow" | "fetch" | "salvage";
+  }
+  /** Aborts the attempt, which then fails with `reason`. */
+  | { readonly type: "leave"; readonly reason: Failure }
+  | { readonly type: "record"; readonly change: Partial<TaskRecord> }
+  | { readonly type: "suspect"; readonly worker: PeerId }
+  /** Reports that the task moves off a worker. `keeper` restarts it, unless it has restarted. */
+  | {
+    readonly type: "moving";
+    readonly from: PeerId;
+    readonly keeper: PeerId | undefined;
+    readonly hasRestarted: boolean;
+  }
+  /** Reports a run that will be restarted, an outage that is waited out, or a failed salvage. */
+  | { readonly type: "lost" | "outage" | "warning"; readonly reason: string };
+
+export class TaskFollower<Result extends { readonly folder: string }> {
+  readonly #id: JobId;
+  readonly #room: FollowedRoom;
+  readonly #rules: FollowRules;
+  readonly #effects: FollowerEffect[] = [];
+  #state: FollowerState<Result> = { name: "waiting" };
+  /** Sources that have failed, and until when they are skipped (invariant 3). */
+  readonly #avoided = new Map<string, { until: Instant; refusal?: Failure; at: Instant }>();
+  /** Why the last run or its worker was lost, until another run is reached. */
+  #loss: { readonly failure: Failure; readonly worker: PeerId; readonly at: Instant } | undefined;
+  /** When a worker last said itself that it has lost the run. */
+  #lossReportedAt: Instant = -Infinity;
+  #last: FollowedRun | undefined;
+  /** What the user was last told about the run. */
+  #reported: "nothing" | "started" | "moving" = "nothing";
+
+  constructor(id: JobId, room: FollowedRoom, rules: FollowRules) {
+    this.#id = id;
+    this.#room = room;
+    this.#rules = rules;
+  }
+
+  get state(): FollowerState<Result> {
+    return this.#state;
+  }
+
+  /** Handles one input, and returns the effects to perform, in order. */
+  step(input: FollowerInput<Result>, now: Moment): FollowerEffect[] {
+    this.#handle(input, now);
+    return this.#effects.splice(0);
+  }
+
+  #handle(input: FollowerInput<Result>, now: Moment): void {
+    const state = this.#state;
+    if (state.name === "ended") return;
+    if (state.name === "waiting") {
+      if (input.type === "starting") this.#state = { name: "attached", source: input.source };
+      if (input.type === "due") this.#chooseSource(now);
+      return;
+    }
+    const { source } = state;
+    switch (input.type) {
+      case "due":
+      case "starting":
+        return;
+      case "tick":
+        return this.#leaveIfReplaced(source, state.name === "reconnecting");
+      case "withdrawn":
+        this.#state = { name: "waiting" };
+        return;
+      case "link_up":
+        if (state.name === "reconnecting") this.#state = { name: "attached", source };
+        return;
+      case "link_down":
+        if (state.name === "attached") {
+          this.#state = { name: "reconnecting", source, since: now.at };
+        }
+        return;
+      case "run_started":
+        if (!this.#rules.isFetchOnly) this.#reported = "started";
+        this.#loss = undefined;
+        return;
+      case "run_advanced":
+        this.#loss = undefined;
+        return;
+      case "saved":
+        return this.#recordDownload(source.run, input.success, now);
+      case "finished":
+        if (state.name !== "downloading") return this.#end({ result: input.result });
+        return this.#end({
+          error: afterTraining(state.failure, `saved in ${input.result.folder}`),
+        });
+      case "failed": {
+        if (state.name !== "downloading") return this.#onFailure(state, input, now);
+        const reason = `Cannot download the model: ${errorMessage(input.error)}`;
+        this.#effects.push({ type: "warning", reason });
+        return this.#end({ error: afterTraining(state.failure, "still on the worker") });
+      }
+      default:
+        input satisfies never;
+    }
+  }
+
+  /** Attaches to the best source that has not just failed, or ends if waiting is pointless. */
+  #chooseSource(now: Moment): void {
+    const source = this.#sources()
+      .find((one) => (this.#avoided.get(sourceKey(one))?.until ?? 0) <= now.at);
+    if (source === undefined) {
+      const failure = this.#rules.isFetchOnly ? this.#fetchFailure() : this.#finalFailure(now);
+      if (failure === undefined || this.#waitsOut(failure, now)) return this.#reportMove();
+      return this.#end({ error: failure });
+    }
+    const isNext = this.#last !== undefined && this.#last.key !== runKey(source.run);
+    if (isNext && this.#reported === "started") this.#reportMove(source.run);
+    // Even a download replays the log, for its losses, unless it was already read to the end.
+    const isReplayed = !isNext && this.#last?.status === "done";
+    const isPartial = this.#rules.isFetchOnly && taskState(this.#task) !== "succeeded";
+    this.#state = { name: "attached", source };
+    this.#effects.push({
+      type: "attach",
+      source,
+      aim: isReplayed || isPartial ? "fetch" : "follow",
+    });
+  }
+
+  /** Reports once that the task is moving off its worker. */
+  #reportMove(next?: Run): void {
+    const { presence } = this.#room.scheduler;
+    const task = this.#task;
+    const from = this.#loss?.worker ?? task.record.runs.findLast((run) => run !== next)?.worker;
+    if (this.#reported === "moving" || from === undefined || !this.#room.mayRestart(task)) return;
+    const isGone = presence.isWatching && !presence.isAlive(from);
+    if (next === undefined && taskState(task) !== "queued" && !isGone) return;
+    this.#reported = "moving";
+    const keeper = keepersOf(task).find((worker) => presence.isAlive(worker));
+    this.#effects.push({ type: "moving", from, keeper, hasRestarted: next !== undefined });
+  }
+
+  /** Leaves a run that no longer counts, and an unreachable worker once another has the run. */
+  #leaveIfReplaced({ run, worker }: RunSource, isUnreachable: boolean): void {
+    const task = this.#room.scheduler.get(this.#id);
+    if (task === undefined) return;
+    const sources = sourcesOf(task, this.#room);
+    const isCurrent = sources.length === 0 ||
+      sources.some((one) =>
+        runKey(one.run) === runKey(run) && (!isUnreachable || one.worker === worker)
+      );
+    if (isCurrent && !(isUnreachable && taskState(task) === "cancelled")) return;
+    const reason = new Failure("worker_lost", `${workerName(worker)} no longer has the job`);
+    this.#effects.push({ type: "leave", reason });
+  }
+
+  #recordDownload(
+    run: Run,
+    success: Extract<FollowerInput<Result>, { type: "saved" }>["success"],
+    now: Moment,
+  ): void {
+    if (success !== undefined) {
+      const stopped = success.isStoppedEarly && { stopped_early: true } as const;
+      const end = { state: "succeeded", digest: success.digest, ...stopped } as const;
+      this.#recordEnd(run, end, now, { is_fetched: true });
+    } else if (run.end?.state !== "lost") {
+      this.#effects.push({ type: "record", change: runChange(run, { is_fetched: true }) });
+    }
+  }
+
+  /** Prefers the end that workers have recorded, which has the digest and the exact time. */
+  #recordEnd(run: Run, end: Omit<RunOutcome, "at_ms">, now: Moment, facts?: Partial<Run>): void {
+    const known = this.#task.record.runs.find((one) => runKey(one) === runKey(run));
+    const ended = !(known && hasRunEnded(known)) && { end: { ...end, at_ms: now.wallMs } };
+    this.#effects.push({ type: "record", change: runChange(known ?? run, { ...ended, ...facts }) });
+  }
+
+  /** Turns a failed attempt into a reason to try another source, or into the outcome. */
+  #onFailure(
+    state: Extract<FollowerState<Result>, { name: "attached" | "reconnecting" }>,
+    { error, isRejection, last, hasModel }: Extract<FollowerInput<Result>, { type: "failed" }>,
+    now: Moment,
+  ): void {
+    const { source } = state;
+    const status = last?.key === runKey(source.run) ? last.status : undefined;
+    this.#last = last;
+    this.#state = { name: "waiting" };
+    if (status === "lost") this.#lossReportedAt = now.at;
+    if (status === "cancelled") this.#recordEnd(source.run, { state: status }, now);
+    if (status === "failed" || status === "lost") {
+      const reason = errorMessage(error).slice(0, 1_000);
+      const suspect = error instanceof LostRun && error.suspect;
+      this.#recordEnd(source.run, { state: status, reason, ...(suspect && { suspect }) }, now);
+    }
+    if (!(error instanceof Failure)) return this.#end({ error });
+    if (state.name === "reconnecting") this.#lose(error, source.worker, state.since);
+    const isRetried = isRejection || error.kind === "worker_lost" || last?.status === "lost" ||
+      SOURCE_FAULTS.includes(error.kind) || this.#waitsOut(error, now);
+    if (isRetried) return this.#avoid(source, error, now.at);
+    if (!(error instanceof TrainerFailure && hasModel)) return this.#end({ error });
+    this.#state = { name: "downloading", source, failure: error };
+    this.#effects.push({ type: "attach", source, aim: "salvage" });
+  }
+
+  #avoid(source: RunSource, failure: Failure, at: Instant): void {
+    const isRefusal = failure.kind !== "worker_lost" && !OUTAGES.includes(failure.kind) &&
+      this.#last?.status !== "lost";
+    const isFinal = isRefusal || this.#rules.isFetchOnly;
+    this.#avoided.set(
+      sourceKey(source),
+      isFinal
+        ? { at, until: Infinity, refusal: failure }
+        : { at, until: at + NOTICE_MS + SECOND_MS },
+    );
+    if (isRefusal) return;
+    if (failure.kind === "worker_lost") {
+      this.#effects.push({ type: "suspect", worker: source.worker });
+    }
+    this.#lose(failure, source.worker, at);
+  }
+
+  #lose(failure: Failure, worker: PeerId, at: Instant): void {
+    if (this.#loss?.worker === worker) return;
+    this.#loss = { failure, worker, at };
+    if (!this.#room.mayRestart(this.#task)) return;
+    this.#effects.push({ type: "lost", reason: problemOf(failure) });
+  }
+
+  #sources(): RunSource[] {
+    const sources = sourcesOf(this.#task, this.#room).filter(({ run }) => !this.#isOutdated(run));
+    const run = newestRun(this.#task.record);
+    // Try the worker of a lost run anyway: it may have the files, or the error names it.
+    const isWorthAsking = this.#rules.isFetchOnly && sources.length === 0 && run !== undefined;
+    return isWorthAsking ? [{ run, worker: run.worker }] : sources;
+  }
+
+  /** Returns whether a run's result would not match its downloaded dependencies. It is repeated. */
+  #isOutdated(run: Run): boolean {
+    const mayCount = run.end === undefined || run.end.state === "succeeded";
+    return mayCount && run.origins !== undefined &&
+      isOutdated(run, this.#room.scheduler.dependenciesOf(this.#task));
+  }
+
+  /** Returns the first refusal, if every source has refused. Only the record knows of a download. */
+  #refusal(): { readonly at: Instant; readonly refusal?: Failure } | undefined {
+    const avoided = this.#sources().map((source) => this.#avoided.get(sourceKey(source)));
+    const [first] = avoided.every((one) => one?.refusal !== undefined) ? avoided : [];
+    const isDeleted = fetchedRun(this.#task.record) !== undefined &&
+      avoided.every((one) => one?.refusal instanceof UnknownRun);
+    return first && isDeleted ? { ...first, refusal: deletedAfterDownload(this.#id) } : first;
+  }
+
+  #fetchFailure(): Failure {
+    const task = this.#task;
+    const refusal = this.#refusal()?.refusal;
+    if (refusal !== undefined) return refusal;
+    if (taskState(task) === "failed") {
+      return new Failure("job_failed", `${this.#id} never ran: ${failureReason(task)}`);
+    }
+    if (taskState(task) !== "cancelled") return stillQueued(this.#id);
+    return new Failure("job_cancelled", `${this.#id} was cancelled before it ran`);
+  }
+
+  /** Returns a failure if waiting for a source is pointless. */
+  #finalFailure({ at: now }: Moment): Failure | undefined {
+    const { presence } = this.#room.scheduler;
+    const { reattachMs, waitsForWorkers } = this.#rules;
+    const task = this.#task;
+    const state = taskState(task);
+    const run = newestRun(task.record);
+    if (state === "cancelled") {
+      const what = run === undefined ? "queued job" : "job";
+      return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
+    }
+    if (state === "failed") {
+      const isLost = task.record.failure === undefined && run?.end?.state === "lost";
+      return (isLost ? this.#loss?.failure : undefined) ??
+        new Failure("job_failed", `The job failed: ${failureReason(task)}`);
+    }
+    if (run === undefined || !presence.isWatching || this.#isOutdated(run)) return undefined;
+    const refused = this.#refusal();
+    // Only the run's own worker knows of a run that has not ended. Its pool does not.
+    if (refused !== undefined && (run.end !== undefined || presence.isAlive(run.worker))) {
+      // A keeper needs some time to detect that the worker has lost the run.
+      const mayMove = run.end === undefined && run.number < task.info.runs_max;
+      if (mayMove && now - refused.at < NOTICE_MS) return undefined;
+      return (run.end === undefined ? this.#loss?.failure : undefined) ?? refused.refusal;
+    }
+    const { failure, worker, at } = this.#loss ??= {
+      failure: run.end?.suspect === undefined
+        ? new Failure("worker_lost", `${workerName(run.worker)} is not responding`)
+        : new Failure("job_failed", `${workerName(run.worker)} has a fault: ${run.end.reason}`),
+      worker: run.worker,
+      at: now,
+    };
+    const isRunLost = run.end?.state === "lost";
+    if (!isRunLost && refused === undefined && this.#sources().length > 0) {
+      return now - at > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
+    }
+    if (!isRunLost && now - at < reattachMs) return undefined;
+    if (!this.#room.mayRestart(task) || isClosedTask(task)) return failure;
+    if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
+      return undefined;
+    }
+    // A worker that has just restarted reports its lost run before the list shows it again.
+    if (!presence.isAlive(worker) && now - this.#lossReportedAt < NOTICE_MS) return undefined;
+    const next = `When one is available, run \`sleap-rtc follow ${
+      parentJobId(this.#id)
+    }\` to resume it.`;
+    const message = `${problemOf(failure)}. No other worker can run the job. ${next}`;
+    return new Failure(failure.kind, message, { cause: failure.cause });
+  }
+
+  /** Returns whether to retry after a failure: until the deadline, unless the record makes it final. */
+  #waitsOut({ kind, message }: Failure, { wallMs }: Moment): boolean {
+    const { persistsUntilMs = 0, reattachMs } = this.#rules;
+    const task = this.#task;
+    const run = newestRun(task.record);
+    // A worker that is only presumed lost may return with the result.
+    const mayReturn = run?.end !== undefined && !hasRunEnded(run) &&
+      task.record.failure === undefined && wallMs < run.end.at_ms + reattachMs;
+    const mayPass = OUTAGES.includes(kind) || !isClosedTask(task) &&
+        (taskState(task) === "failed" ? mayReturn : kind === "worker_lost" || kind === "no_worker");
+    if (!mayPass || wallMs >= persistsUntilMs) return false;
+    this.#effects.push({ type: "outage", reason: message });
+    return true;
+  }
+
+  #end(outcome: FollowOutcome<Result>): void {
+    this.#state = { name: "ended", outcome };
+  }
+
+  get #task(): Task {
+    const task = this.#room.scheduler.get(this.#id);
+    if (task === undefined) throw new Error(`${this.#id} is not known`);
+    return task;
+  }
+}
+
+function afterTraining({ message, exitCode }: TrainerFailure, place: string): TrainerFailure {
+  return new TrainerFailure(
+    `A step after training failed. The trained model is ${place}. ${message}`,
+    exitCode,
+  );
+}
+
+function deletedAfterDownload(id: JobId): Failure {
+  return new Failure(
+    "job_refused",
+    `The results of ${id} were downloaded earlier, and the workers have since deleted them. ` +
+      "Copy them from the computer that downloaded them, or submit the job again.",
+  );
+}
+
+function problemOf(failure: Failure): string {
+  return failure instanceof LostRun ? failure.problem : failure.message;
+}
+
+function sourceKey({ run, worker }: RunSource): string {
+  return `${runKey(run)} ${worker}`;
+}

@@ -1,0 +1,417 @@
+/** Performs the effects of a `TaskFollower`, and shows the events of the runs that it follows. */
+
+import { resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import { SECOND_MS } from "../../base/time.ts";
+import { JobState, type TrainingOutcome } from "../../client/core/job_state.ts";
+import type { SubmissionEvent } from "../../client/job/event.ts";
+import { followToEnd, type JobResult } from "../../client/job/following.ts";
+import type { DrivenJob } from "../../client/job/job_driver.ts";
+import { type JobRecord, recordedOutcome } from "../../client/job/job_records.ts";
+import { eligibleWorkers, queueStatusOf, waitingJob } from "../../client/job/queue_status.ts";
+import { isRejection, type Rejection } from "../../client/job/rejection.ts";
+import { ResultFolder } from "../../client/job/result_folder.ts";
+import type { WorkerClient } from "../../client/room/worker_client.ts";
+import { mirrorCheckpoints } from "../../keeper/checkpoint_mirror.ts";
+import type { RunSource } from "../../keeper/core/run_sources.ts";
+import { currentTrouble, newestRun, runKey, type Task } from "../../keeper/core/task_record.ts";
+import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import type { RunRequest } from "../../keeper/run_start.ts";
+import { resultsDigest } from "../../keeper/task_order.ts";
+import { systemClock } from "../../os/clock.ts";
+import { pause } from "../../os/pause.ts";
+import type { Run } from "../../protocol/job/task.ts";
+import { isOver } from "../../protocol/link/job_message.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import { showsTrainedModel } from "../../sleap/runner/stage_title.ts";
+import { askOldKeepers } from "../compat/old_keepers.ts";
+import type { JobContext } from "../connection/job_context.ts";
+import type { ResultTarget } from "../connection/local_store.ts";
+import { VideoPlace } from "../requests/video_place.ts";
+import { mayRestart } from "../tasks/job_tasks.ts";
+import { runRecord } from "../tasks/run_record.ts";
+import type { SubmittedTask } from "../view/submission_record.ts";
+import {
+  type FollowerEffect,
+  type FollowerInput,
+  type FollowOutcome,
+  type FollowRules,
+  TaskFollower,
+} from "./core/task_follower.ts";
+import { VideoFolder } from "./video_folder.ts";
+
+/** The events of the run itself, which are suppressed if only a download is wanted. */
+const RUN_EVENTS: readonly SubmissionEvent["type"][] = ["started", "epoch", "output", "trained"];
+/** The events of a link that the follower must know of. */
+const LINK_INPUTS: Partial<Record<SubmissionEvent["type"], FollowerInput<JobResult>>> = {
+  linked: { type: "link_up" },
+  worker_lost: { type: "link_down" },
+  started: { type: "run_started" },
+  epoch: { type: "run_advanced" },
+};
+
+/** Delay before a failed backup is retried. */
+const BACKUP_RETRY_MS = 5 * SECOND_MS;
+
+/** How the tasks of a job are followed. */
+export interface FollowSettings extends FollowRules {
+  /** Whether to repeat what an earlier command has shown. */
+  readonly isFromStart: boolean;
+  /** Called with the reason for each retry of an outage. */
+  readonly onOutage?: ((reason: string) => void) | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** A task, the destination of its results, and its observer. */
+export interface FollowedTask {
+  readonly id: JobId;
+  /** Its submission entry, if it was submitted from this computer. */
+  readonly entry: SubmittedTask | undefined;
+  /** A `VideoPlace` gets no job record: its path needs none, and a batch would have too many. */
+  readonly target: ResultTarget | VideoPlace;
+  /** Whether the events that an earlier command has shown are wanted too, marked as replayed. */
+  readonly wantsReplay?: boolean;
+  watch(event: SubmissionEvent, facts: { worker: PeerId | undefined; isReplayed: boolean }): void;
+  /** Called when its run is lost and will be restarted. */
+  lost?(reason: string): void;
+}
+
+/** A task's downloaded results, or the error that prevented them. */
+export type TaskOutcome = FollowOutcome<JobResult>;
+
+type Effect<Type> = Extract<FollowerEffect, { type: Type }>;
+
+export class TaskDriver {
+  readonly #task: FollowedTask;
+  readonly #context: JobContext;
+  readonly #settings: FollowSettings;
+  readonly #follower: TaskFollower<JobResult>;
+  /** Aborts the current attempt. */
+  #left = new AbortController();
+  #followed: { key: string; state: JobState; shown: number; folder: ResultFolder } | undefined;
+  #chosen: PeerId | undefined;
+  /** Epochs that a resumed run has yet to repeat from its checkpoint's log. */
+  #repeated = 0;
+  #wasQueued = false;
+  #hasModel = false;
+  #reportedQueue = "";
+
+  constructor(task: FollowedTask, context: JobContext, settings: FollowSettings) {
+    const { keeper } = context;
+    this.#task = task;
+    this.#context = context;
+    this.#settings = settings;
+    this.#follower = new TaskFollower(task.id, {
+      scheduler: keeper.scheduler,
+      mayRestart,
+      canRun: ({ info }, except) =>
+        eligibleWorkers(keeper.list, { ...info.needs, worker: null })
+          .some(({ peer_id }) => peer_id !== except),
+    }, settings);
+  }
+
+  /** Set once there is nothing more to wait for. */
+  get outcome(): TaskOutcome | undefined {
+    const { state } = this.#follower;
+    return state.name === "ended" ? state.outcome : undefined;
+  }
+
+  /** Forwards an event of the task's upload, wait or run. */
+  readonly watch = (event: SubmissionEvent): void => {
+    if (event.type === "worker_chosen") this.#chosen = event.worker.peer_id;
+    this.#task.watch(event, { worker: this.#chosen, isReplayed: false });
+  };
+
+  /** Notes that the task has to wait, so that its start is announced. */
+  wait(): void {
+    this.#wasQueued = true;
+  }
+
+  /** Reports the task's place in the queue, if that has changed. */
+  reportQueue(): void {
+    const { keeper } = this.#context;
+    const task = keeper.scheduler.get(this.#task.id);
+    // The room may still list the request of a task that has just failed.
+    const event = task && this.#follower.state.name === "waiting" && queueEventOf(task, keeper);
+    if (!event || JSON.stringify(event) === this.#reportedQueue) return;
+    this.#reportedQueue = JSON.stringify(event);
+    this.watch(event);
+  }
+
+  /** Follows a new run on the link that starts it, so that a job on a free worker needs only one. */
+  readonly follow: NonNullable<RunRequest["follow"]> = (worker, job) => {
+    const source = { worker, run: { number: 1, worker, at_ms: systemClock.wallMs(), copies: [] } };
+    this.#step({ type: "starting", source });
+    return this.#attempt(() => this.#drive(source, job, false));
+  };
+
+  /**
+   * Lets the follower act. Returns the work that it starts, if any, which rejects with the signal's
+   * reason if that is aborted.
+   */
+  advance(): Promise<void> | undefined {
+    const work = this.#step({ type: "due" });
+    return work.length === 0 ? undefined : this.#perform(work);
+  }
+
+  /** Performs the effects that take no time, and returns the others. */
+  #step(input: FollowerInput<JobResult>): Effect<"attach" | "moving">[] {
+    const { keeper, options: { log } } = this.#context;
+    const now = { at: systemClock.now(), wallMs: systemClock.wallMs() };
+    return this.#follower.step(input, now).flatMap((effect) => {
+      if (effect.type === "attach" || effect.type === "moving") return effect;
+      if (effect.type === "leave") this.#left.abort(effect.reason);
+      else if (effect.type === "record") keeper.record(this.#task.id, effect.change);
+      else if (effect.type === "suspect") keeper.suspect(effect.worker);
+      else if (effect.type === "lost") this.#task.lost?.(effect.reason);
+      else if (effect.type === "outage") this.#settings.onOutage?.(effect.reason);
+      else log.write(effect.type, effect.reason);
+      return [];
+    });
+  }
+
+  async #perform(work: readonly Effect<"attach" | "moving">[]): Promise<void> {
+    for (const effect of work) {
+      if (effect.type === "attach") await this.#attempt(() => this.#attach(effect));
+      else await this.#reportMove(effect);
+    }
+  }
+
+  async #reportMove({ from, keeper, hasRestarted }: Effect<"moving">): Promise<void> {
+    const [old] = hasRestarted
+      ? []
+      : await askOldKeepers(this.#task.id, "restart", this.#context.keeper, this.#settings.signal);
+    this.watch({ type: "moving", from, keeper: keeper ?? old });
+  }
+
+  /** Tells the follower how `work` ends. A task without a record is still the submitter's concern. */
+  async #attempt(work: () => Promise<JobResult | Rejection>): Promise<Rejection | undefined> {
+    const { keeper } = this.#context;
+    const fail = (error: unknown, isRejection: boolean) => {
+      const last = this.#followed &&
+        { key: this.#followed.key, status: this.#followed.state.standing };
+      const failed = { error, isRejection, last, hasModel: this.#hasModel };
+      return this.#perform(this.#step({ type: "failed", ...failed }));
+    };
+    this.#left = new AbortController();
+    const [end] = await Promise.allSettled([work()]);
+    const isKnown = keeper.scheduler.get(this.#task.id) !== undefined;
+    try {
+      if (!isKnown) this.#step({ type: "withdrawn" });
+      if (end.status === "rejected") {
+        if (this.#settings.signal.aborted || !isKnown) throw end.reason;
+        await fail(end.reason, false);
+      } else if (!isRejection(end.value)) this.#step({ type: "finished", result: end.value });
+      else if (isKnown) await fail(end.value.failure, true);
+      else return end.value;
+      return undefined;
+    } finally {
+      keeper.wake();
+    }
+  }
+
+  async #attach({ source, aim }: Effect<"attach">): Promise<JobResult | Rejection> {
+    const { keeper } = this.#context;
+    const { run, worker } = source;
+    const jobId = keeper.store.runId(this.#task.id, run);
+    const view = keeper.list.workers.find(({ peer_id }) => peer_id === worker);
+    const isNext = this.#followed !== undefined && this.#followed.key !== runKey(run);
+    const isNews = isNext || this.#wasQueued || this.#task.target instanceof VideoPlace;
+    const isSalvage = aim === "salvage";
+    if (isSalvage) this.#followed = undefined;
+    else if (view !== undefined && this.#chosen !== worker && isNews) {
+      this.watch({ type: "worker_chosen", worker: view, available: 1 });
+      if (run.number === 1) this.watch({ type: "leased", jobId });
+    }
+    return await keeper.sessions.withSession(
+      this.#settings.signal,
+      (reach) =>
+        this.#drive(source, {
+          ...reach,
+          options: { ...reach.options, watch: this.watch },
+          jobId,
+          aim: { type: isSalvage ? "fetch" : aim },
+        }, isSalvage),
+      worker,
+    );
+  }
+
+  async #drive(
+    source: RunSource,
+    job: Omit<DrivenJob, "state">,
+    isSalvage: boolean,
+  ): Promise<JobResult | Rejection> {
+    const { keeper, store, options: { log } } = this.#context;
+    const { id, target } = this.#task;
+    const { run, worker } = source;
+    const isFetchOnly = isSalvage || this.#settings.isFetchOnly;
+    const { record, known, state, folder } = await this.#resume(source, job, isFetchOnly);
+    const left = this.#left;
+    let isReceived = false;
+    let mirroring: Promise<void> | undefined;
+    const ticking = (async () => {
+      for (;; this.#step({ type: "tick" })) await keeper.next(left.signal);
+    })().catch((error: unknown) => left.abort(error));
+    const watch = (event: SubmissionEvent) => {
+      const input = LINK_INPUTS[event.type];
+      if (input !== undefined) this.#step(input);
+      if (event.type === "started" || event.type === "epoch") {
+        mirroring ??= backUpCheckpoints(id, run, this.#context, left.signal);
+      }
+      if (!isSalvage) this.#show(event, run.worker);
+    };
+    const signal = AbortSignal.any([job.options.signal, left.signal]);
+    try {
+      return await followToEnd(worker, {
+        ...job,
+        options: { ...job.options, signal, watch },
+        state,
+        reattachMs: this.#settings.reattachMs,
+        folder,
+        record,
+        records: target instanceof VideoPlace ? undefined : store.runs,
+        ranOn: run.worker,
+        knownOutcome: outcomeOfRun(keeper.scheduler.get(id), run) ??
+          (known?.job_id === job.jobId ? recordedOutcome(known) : undefined),
+        log,
+        isLinkReusable: () => isReceived && target instanceof VideoPlace,
+        received: ({ results }) => {
+          isReceived = true;
+          // A fetch without the log receives no events, so nothing else saves the record.
+          if (state.heard.sequence === 0 && known?.job_id === job.jobId) {
+            store.runs.save({ ...known, home: results, ...fetchedTo(target) });
+          }
+          const { isStoppedEarly } = state.outcome;
+          const success = { digest: resultsDigest(results), isStoppedEarly };
+          this.#step({ type: "saved", success: state.standing === "done" ? success : undefined });
+          return Promise.resolve();
+        },
+      });
+    } finally {
+      left.abort(new Error("The run is no longer followed"));
+      await Promise.all([mirroring, ticking]);
+    }
+  }
+
+  /** Returns the run's record, its progress so far, and its results folder. */
+  async #resume(
+    { run, worker }: RunSource,
+    { jobId, aim }: Pick<DrivenJob, "jobId" | "aim">,
+    isFetchOnly: boolean,
+  ) {
+    const { id, entry, target, wantsReplay } = this.#task;
+    const { isFromStart, signal } = this.#settings;
+    const isNew = aim.type === "run";
+    const known = isNew || target instanceof VideoPlace
+      ? undefined
+      : await this.#context.store.runs.find(id);
+    const isSameRun = known?.job_id === jobId;
+    if (isNew || this.#followed?.key !== runKey(run)) {
+      const isResumed = isSameRun && !isFromStart && !isFetchOnly && this.#followed === undefined;
+      const heard = isResumed ? JobState.after(known) : new JobState();
+      this.#followed = {
+        key: runKey(run),
+        state: wantsReplay ? new JobState() : heard,
+        shown: heard.heard.sequence,
+        folder: target instanceof VideoPlace
+          ? new VideoFolder(target, jobId)
+          : await prepareFolder(target, jobId, known),
+      };
+    }
+    const { folder } = this.#followed;
+    // Downloading into another folder does not change the job's default destination.
+    const place = isFetchOnly && isSameRun
+      ? { folder: known.output_folder, layout: known.layout }
+      : { folder: folder.path, layout: target instanceof VideoPlace ? undefined : target.layout };
+    const facts = { id, runId: jobId, worker, startedAtMs: run.at_ms, ...place, entry, known };
+    const record = {
+      ...await runRecord(facts, this.#context, signal),
+      ...(isFetchOnly && fetchedTo(target)),
+    };
+    return { ...this.#followed, record, known };
+  }
+
+  #show(event: SubmissionEvent, worker: PeerId): void {
+    const { isFromStart, isFetchOnly } = this.#settings;
+    if (!RUN_EVENTS.includes(event.type)) return this.watch(event);
+    if (isFetchOnly) return;
+    const { state, shown = 0 } = this.#followed ?? {};
+    let isReplayed = (state?.heard.sequence ?? Infinity) <= shown;
+    if (event.type === "started") this.#repeated = isFromStart ? 0 : event.resumed?.epochs ?? 0;
+    else if (event.type === "output") this.#hasModel ||= showsTrainedModel(event.text);
+    else if (event.type === "epoch" && this.#repeated > 0) {
+      isReplayed = true;
+      if (isOver(event.epoch)) this.#repeated--;
+    }
+    if (!isReplayed || this.#task.wantsReplay) this.#task.watch(event, { worker, isReplayed });
+  }
+}
+
+/** Returns a task's queue status as an event, if a worker has queued it. */
+export function queueEventOf(task: Task, keeper: LocalKeeper): SubmissionEvent | undefined {
+  const { info: { id }, record } = task;
+  // The local keeper reports its own request.
+  if (keeper.scheduler.operationsOf(id).some(({ type }) => type === "start")) return undefined;
+  const number = (newestRun(record)?.number ?? 0) + 1;
+  if (number > task.info.runs_max) return undefined;
+  const jobId = keeper.store.runId(id, { number });
+  const request = waitingJob(keeper.list, jobId);
+  if (request === undefined && (currentTrouble(task) === undefined || number > 1)) return undefined;
+  const status = queueStatusOf(keeper.list, jobId, request?.needs ?? task.info.needs);
+  const trouble = keeper.outage?.message ?? (request ? undefined : currentTrouble(task));
+  return { type: "waiting", jobId, queueStatus: { ...status, ...(trouble && { trouble }) } };
+}
+
+async function prepareFolder(
+  { outputFolder, layout }: ResultTarget,
+  jobId: JobId,
+  known: JobRecord | undefined,
+): Promise<ResultFolder> {
+  try {
+    return await ResultFolder.prepare(outputFolder, jobId, layout);
+  } catch (cause) {
+    if (!(cause instanceof Failure) || known?.standing !== "done") throw cause;
+    const message =
+      `${jobId} has finished, and its results may already be downloaded: ${cause.message}`;
+    throw new Failure(cause.kind, message, { cause });
+  }
+}
+
+/** Returns how a run ended, by the task's current record. */
+function outcomeOfRun(task: Task | undefined, run: Run): TrainingOutcome | undefined {
+  const { end } = task?.record.runs.find((one) => runKey(one) === runKey(run)) ?? run;
+  if (end?.state === "succeeded") return end.stopped_early ? "stopped_early" : "completed";
+  return end && (end.state === "cancelled" ? end.state : "failed");
+}
+
+function fetchedTo(target: FollowedTask["target"]): Pick<JobRecord, "fetched_to"> {
+  if (target instanceof VideoPlace) return {};
+  return { fetched_to: { folder: resolve(target.outputFolder), layout: target.layout } };
+}
+
+/** Copies the checkpoints of a run until it is over or `signal` is aborted. Failures are logged. */
+async function backUpCheckpoints(
+  id: JobId,
+  run: Run,
+  { keeper, options: { log } }: JobContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const task = keeper.scheduler.get(id);
+  const worker = keeper.scheduler.presence.get(run.worker);
+  const isWanted = task?.hasInputs === true && task.info.kind === "train" &&
+    task.info.runs_max > 1 && run.end === undefined;
+  if (!isWanted || worker === undefined || !isCapable(worker.metadata, "copies")) return;
+  const options = { job: { job_id: keeper.store.runId(id, run) }, isLastResort: true };
+  for (; !signal.aborted; await pause(BACKUP_RETRY_MS, signal)) {
+    try {
+      const copy = await keeper.store.copy(id);
+      if (copy === undefined) return;
+      const mirror = (link: WorkerClient) => mirrorCheckpoints(link, copy, options);
+      return await keeper.sessions.withLink(run.worker, signal, mirror);
+    } catch (error) {
+      if (!signal.aborted) log.write("info", `Cannot back up checkpoints: ${errorMessage(error)}`);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+/** Reads what a model's folder and its job's record say about it. */
+
+import { basename, dirname } from "node:path";
+import { isJobId } from "../../base/id.ts";
+import type { TrainingOutcome } from "../../client/core/job_state.ts";
+import { type JobRecords, recordedOutcome } from "../../client/job/job_records.ts";
+import { modelTypes, type Provenance, readModelProvenance } from "../../client/job/provenance.ts";
+import { namesIn } from "../../os/folder_content.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
+import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { modelFacts, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
+import { readLastEpoch } from "../../sleap/labels/model_log.ts";
+import { type ModelMetrics, readModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import type { ModelStep } from "./core/local_model.ts";
+
+/** SLEAP names a run after its local start time, as in `260807_175658`. */
+const TIMESTAMP = /(?<!\d)(?:20)?(\d\d)(\d\d)(\d\d)_(\d\d)(\d\d)(\d\d)(?!\d)/;
+
+/** Where further facts come from, and where unreadable files are reported. */
+export interface StepSources {
+  readonly runs: JobRecords;
+  warn(note: string): void;
+}
+
+/** @throws {InputRefused} If the model's configuration cannot be read. */
+export async function describeStep(
+  model: TrainedModelFolder,
+  runner: string,
+  { runs, warn }: StepSources,
+): Promise<ModelStep> {
+  const { folder } = model;
+  const { type = runner, runName: configuredName = "", trainerVersion } = await modelFacts(model);
+  const files = (await namesIn(folder)).map((path) => ({ path }));
+  const [metrics] = await readModelMetrics({ folder, files }, warn);
+  const provenance = await readModelProvenance(folder);
+  const { job_id: runId = "", request } = provenance ?? {};
+  const jobId = isJobId(runId) ? parentJobId(runId) : undefined;
+  const given = request?.options["run_name"];
+  const runName = typeof given === "string" ? decodeNames(given) : undefined;
+  const [, stem, frames] = /^(.+?)(?:\.[a-z_]+)?\.n=(\d+)/.exec(basename(folder)) ?? [];
+  const errorMedianPx = metrics?.error_median_px ?? undefined;
+  const ended = provenance && await runOutcome(provenance, runs);
+  const isTrained = ended === "failed" && errorMedianPx !== undefined && provenance !== undefined &&
+    hasLaterStage(type, provenance);
+  // A publication has only the files that prediction needs.
+  const isDownload = isPublicationId(runId);
+  return {
+    ...model,
+    runner,
+    type,
+    trainerVersion,
+    name: stem ?? runName ?? basename(folder),
+    runName,
+    jobId,
+    origin: isDownload ? dirname(folder) : jobId ?? folder,
+    trainedAtMs: Date.parse(request?.submitted_at ?? "") ||
+      (timestampIn(basename(folder)) ?? timestampIn(configuredName)),
+    outcome: await stepOutcome(folder, isTrained ? "completed" : ended),
+    isOfPair: modelTypes(request).length > 1,
+    labelledFrames: request?.labelled_frames ?? (frames === undefined ? undefined : Number(frames)),
+    errorMedianPx,
+    isUnmeasured: !isDownload && metrics !== undefined &&
+      foundNothing(metrics, jobId !== undefined),
+  };
+}
+
+/** The provenance of earlier releases has no outcome, but this computer may have the job's record. */
+async function runOutcome(
+  { job_id: runId, outcome }: Provenance,
+  runs: JobRecords,
+): Promise<TrainingOutcome | undefined> {
+  if (outcome !== undefined || !isJobId(runId)) return outcome;
+  const record = await runs.find(runId);
+  if (record === undefined) return undefined;
+  return record.heard.is_diverged ? "diverged" : recordedOutcome(record);
+}
+
+/**
+ * Returns whether the run went on to another model or a prediction. A model is evaluated after its
+ * training, so if it has metrics, a failure of that run was the later stage's.
+ */
+function hasLaterStage(type: string, { job_id: runId, request }: Provenance): boolean {
+  const isOneRun = isJobId(runId) && parentJobId(runId) === jobOfRunId(runId);
+  return isOneRun &&
+    (request.options["predict"] === true || modelTypes(request).slice(0, -1).includes(type));
+}
+
+/** Only a model's own log says which one of a pair diverged. */
+async function stepOutcome(
+  folder: string,
+  ofRun: TrainingOutcome | undefined,
+): Promise<TrainingOutcome | undefined> {
+  if (ofRun === "failed" || ofRun === "cancelled") return ofRun;
+  const last = await readLastEpoch(folder);
+  if (last === undefined) return ofRun;
+  return last.isDiverged ? "diverged" : ofRun === "diverged" ? "completed" : ofRun;
+}
+
+/** @param isFromJob Workers always evaluate, whereas a copied model may just lack the files. */
+function foundNothing(metrics: ModelMetrics, isFromJob: boolean): boolean {
+  const { validation_set: set, missing_reason: reason, error_median_px, map, recall } = metrics;
+  if (set !== null) return error_median_px === null && !map && !recall;
+  return reason === "not_evaluated" || (isFromJob && reason === undefined);
+}
+
+function timestampIn(name: string): number | undefined {
+  const [, year, month, day, hour, minute, second] = TIMESTAMP.exec(name) ?? [];
+  if (year === undefined) return undefined;
+  return Date.parse(`20${year}-${month}-${day}T${hour}:${minute}:${second}`) || undefined;
+}

@@ -1,0 +1,72 @@
+/** Finds out from provenance records how predictions were made, and which labels their model learnt. */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { isJobId } from "../../base/id.ts";
+import {
+  PROVENANCE_NAME,
+  provenancePathOf,
+  readProvenance,
+  type RequestInfo,
+} from "../../client/job/provenance.ts";
+import { namesIn } from "../../os/folder_content.ts";
+import type { LocalStore } from "../connection/local_store.ts";
+
+/** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
+const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
+
+/** What this computer knows about earlier jobs. */
+export type SubmittedJobs = Pick<LocalStore, "submission" | "results" | "publishedFolders">;
+
+/** Returns the request that made the predictions at `path`, if its record is still next to them. */
+export async function requestOf(path: string): Promise<RequestInfo | undefined> {
+  const record = await readProvenance(provenancePathOf(path)) ??
+    await readProvenance(join(dirname(path), PROVENANCE_NAME));
+  return record?.request;
+}
+
+/**
+ * Returns whether a prediction counted its frames from the video's start. Those that labels name are
+ * found by seeking, as in SLEAP (`follows_labels` in `exact_frames.py`).
+ */
+export function countsFrames(input: string, request: RequestInfo | undefined): boolean {
+  if (!/\.slp$/i.test(request?.inputs.files[0]?.path ?? input)) return true;
+  const { video_index: video, frame_filter: filter } = request?.options ?? {};
+  return video !== undefined && filter === undefined && hasModel(request);
+}
+
+/** Returns false if the request only tracked existing predictions, or is not known. */
+export function hasModel(request: RequestInfo | undefined): boolean {
+  return request?.model_job !== undefined || Boolean(request?.models.files.length);
+}
+
+/**
+ * Returns the labels on this computer that the models of a prediction were trained on: the files saved
+ * with each model, and the projects themselves, which may have been labelled further.
+ */
+export async function trainingLabels(
+  { models, model_job: job }: RequestInfo,
+  history: SubmittedJobs,
+): Promise<string[]> {
+  const folders = models.files.map(({ path }) => dirname(path));
+  const trainings: (RequestInfo | undefined)[] = [];
+  if (job !== undefined && isJobId(job)) {
+    folders.push(...await history.publishedFolders(job));
+    for (const { id, request_facts: facts } of (await history.submission(job))?.tasks ?? []) {
+      trainings.push(facts);
+      const { folder = "", files = [] } = await history.results(id) ?? {};
+      folders.push(...files.map(({ path }) => dirname(join(folder, path))));
+    }
+  }
+  const saved: string[] = [];
+  for (const folder of new Set(folders.filter((path) => existsSync(path)))) {
+    const names = (await namesIn(folder)).filter((name) => SAVED_LABELS.test(name));
+    saved.push(...names.map((name) => join(folder, name)));
+    const record = await readProvenance(join(folder, PROVENANCE_NAME)) ??
+      await readProvenance(join(dirname(folder), PROVENANCE_NAME));
+    if (record?.request.options["kind"] === "train") trainings.push(record.request);
+  }
+  const projects = trainings.flatMap((training) => training?.inputs.files ?? [])
+    .map(({ path }) => path).filter((path) => /\.slp$/i.test(path) && existsSync(path));
+  return [...new Set([...saved, ...projects])];
+}

@@ -1,0 +1,120 @@
+/** Numbers a review's candidates as SLEAP does, and removes those that the model was trained on. */
+
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { count } from "../../base/text/amount.ts";
+import type { RequestInfo } from "../../client/job/provenance.ts";
+import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
+import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
+import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";
+import type { ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
+import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
+import type { ReviewSource } from "../../sleap/labels/review/review_source.ts";
+import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import {
+  countsFrames,
+  hasModel,
+  requestOf,
+  type SubmittedJobs,
+  trainingLabels,
+} from "./prediction_origin.ts";
+
+/** A predictions file, with the quality of each of its videos. */
+export interface ReviewedFile extends ReviewSource {
+  readonly file: string;
+  readonly rows: readonly VideoQuality[];
+}
+
+/** A frame that may be suggested, and its video. */
+export type ReviewableFrame = ReviewCandidate & ReviewSource["videos"][number];
+
+/** Returns the candidates of all files, and adds what the user should know about them to `warnings`. */
+export async function reviewableFrames(
+  sources: readonly ReviewedFile[],
+  history: SubmittedJobs,
+  warnings: string[],
+): Promise<ReviewableFrame[]> {
+  const predicted = [];
+  const uneven: Record<"renumbered" | "unchecked", string[]> = { renumbered: [], unchecked: [] };
+  let trained: RequestInfo | undefined;
+  for (const source of sources) {
+    const request = await requestOf(source.file);
+    // All files of a job have the same model.
+    trained ??= request;
+    const isCounted = countsFrames(source.rows[0]?.video ?? "", request);
+    const frames: ReviewableFrame[] = [];
+    for (const [index, own] of Map.groupBy(source.candidates, ({ video }) => video)) {
+      const video = source.videos[index];
+      if (video === undefined) continue;
+      const local = resolve(dirname(source.file), video.path);
+      const timeline = isCounted && existsSync(local) ? await readTimeline(local) : undefined;
+      const numberOf = timeline && seekNumbers(timeline);
+      const { figures } = source.rows.find(({ videoIndex }) => videoIndex === index) ?? {};
+      if (numberOf !== undefined) uneven.renumbered.push(video.path);
+      if (isCounted && !timeline && figures && figures.framesRead < figures.framesExpected) {
+        uneven.unchecked.push(video.path);
+      }
+      for (const one of own) {
+        const frame = numberOf === undefined ? one.frame : numberOf(one.frame);
+        if (frame !== undefined) frames.push({ ...one, ...video, frame });
+      }
+    }
+    predicted.push({ path: source.file, frames });
+  }
+  warnings.push(...timingWarnings(uneven));
+  const labelled = trained && hasModel(trained)
+    ? await readLabelled(trained, history, warnings)
+    : [];
+  if (labelled.length === 0) return predicted.flatMap(({ frames }) => frames);
+  const pictured = await withPictures<Pick<ReviewCandidate, "video" | "frame">>(
+    [...predicted, ...labelled],
+    {},
+  );
+  // A frame that only may be labelled goes too: there are enough others.
+  const known = new PictureIndex(pictured.slice(predicted.length).flat());
+  return predicted.flatMap(({ frames }, file) =>
+    frames.filter((_, at) => {
+      const picture = pictured[file]?.[at]?.picture;
+      return picture === undefined || known.matches(picture).length === 0;
+    })
+  );
+}
+
+async function readLabelled(request: RequestInfo, history: SubmittedJobs, warnings: string[]) {
+  const files = [];
+  for (const path of await trainingLabels(request, history)) {
+    try {
+      const frames = await withLabelsFile(path, "r", (file) => labelledFrames(file, path, false));
+      files.push({ path, frames });
+    } catch (error) {
+      if (!(error instanceof LabelsRefused)) throw error;
+      warnings.push(`The review may repeat frames of ${path}: ${error.message}`);
+    }
+  }
+  if (files.length === 0) {
+    warnings.push(
+      "The model's labels are not on this computer, so the review may repeat frames that it was " +
+        "trained on.",
+    );
+  }
+  return files;
+}
+
+function timingWarnings(
+  { renumbered, unchecked }: Record<"renumbered" | "unchecked", readonly string[]>,
+): string[] {
+  return [
+    ...renumbered.slice(0, 1).map((first) =>
+      `Frames were dropped in ${count(renumbered.length, "video")}, such as ${first}. The review ` +
+      "numbers their frames as SLEAP does after a jump, which differs from the predictions."
+    ),
+    ...unchecked.slice(0, 1).map((first) =>
+      `Frames may have been dropped in ${count(unchecked.length, "video")}, such as ${first}, ` +
+      "and SLEAP would then show predictions on other pictures. If it does, re-encode the video " +
+      "and track it again."
+    ),
+  ];
+}

@@ -1,0 +1,33 @@
+/** Turns an export that failed into the error of a job whose predictions have arrived. */
+
+import { Failure } from "../../base/failure.ts";
+import { count } from "../../base/text/amount.ts";
+import { failedExports } from "../../protocol/compat/sentences.ts";
+import { cleanText } from "../../protocol/name/terminal_text.ts";
+import type { BatchVideoView } from "./job_event.ts";
+
+/** Maximum number of failures that an error quotes. */
+const QUOTED_MAX = 5;
+
+/** @throws {Failure} If the warnings of the results in `folder` report a failed export. */
+export function requireExports(folder: string, warnings: readonly string[]): void {
+  refuse(`The predictions are in ${folder}`, failedExports(warnings));
+}
+
+/** @throws {Failure} If the warnings of a video report a failed export. */
+export function requireBatchExports(videos: readonly BatchVideoView[]): void {
+  const failures = videos.flatMap(({ name, warnings = [] }) =>
+    failedExports(warnings).map((warning) => `${cleanText(name)}: ${warning}`)
+  );
+  refuse("All predictions are saved", failures);
+}
+
+function refuse(saved: string, failures: readonly string[]): void {
+  if (failures.length === 0) return;
+  const more = failures.length > QUOTED_MAX ? " …" : "";
+  throw new Failure(
+    "job_failed",
+    `${saved}, but ${count(failures.length, "export")} failed. ` +
+      `${failures.slice(0, QUOTED_MAX).join(" ")}${more}`,
+  );
+}

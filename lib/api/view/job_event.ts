@@ -1,0 +1,112 @@
+/** Defines the one stream of events of any job, and the view of a video that they update. */
+
+import type { JobId, PeerId } from "../../base/id.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
+import type { JobResult } from "../../client/job/following.ts";
+import type { TaskState } from "../../protocol/job/task.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+
+/** One input of a batch. */
+export interface BatchVideoView {
+  /** As the user named it. */
+  readonly name: string;
+  /** Its size, or 0 if that is not known here. */
+  readonly bytes: number;
+  /** Where its predictions are, or will be. */
+  readonly predictions: string;
+  /** `succeeded` once its predictions are in place. */
+  readonly state: TaskState;
+  readonly worker?: PeerId;
+  /** The run that has started for it. */
+  readonly jobId?: JobId;
+  /** A summary of its predictions. */
+  readonly found?: PredictionCount;
+  /** The warnings among its results, such as a missing export or a smaller batch. */
+  readonly warnings?: readonly string[];
+  /** Why it has no predictions. */
+  readonly error?: unknown;
+}
+
+/** An event of a job. In a batch, `task` is the video that it is about, with the event applied. */
+export type ObservedEvent =
+  | { readonly task?: undefined; readonly event: SubmissionEvent | BatchEvent }
+  | { readonly task: BatchVideoView & { readonly index: number }; readonly event: VideoEvent };
+
+/** A remark for the user, such as an outage or a substituted video. */
+export interface Note {
+  readonly type: "note";
+  readonly note: string;
+}
+
+/** One step of a batch as a whole. */
+export type BatchEvent =
+  /** Lists the videos, or replaces some from index `from` on. It precedes all events about them. */
+  | { readonly type: "videos"; readonly from: number; readonly videos: readonly BatchVideoView[] }
+  /** A new batch has its first task, and with it an ID. `videos` are those that have not failed. */
+  | { readonly type: "submitted"; readonly jobId: JobId; readonly videos: readonly string[] }
+  | Note;
+
+/** One step of a video. */
+export type VideoEvent =
+  | SubmissionEvent
+  | Note
+  /** Its predictions are in place. */
+  | {
+    readonly type: "predicted";
+    readonly result: JobResult;
+    readonly found: PredictionCount;
+    readonly warnings: readonly string[];
+  }
+  /** Its worker is lost, and it will run on another. */
+  | { readonly type: "again"; readonly reason: string }
+  /** No worker can run it. This is reported again after `forMs`. */
+  | { readonly type: "paused"; readonly reason: string; readonly forMs: number }
+  /** It has no predictions, and is no longer followed. */
+  | { readonly type: "failed"; readonly error: unknown };
+
+const OTHER_TYPES: Record<Exclude<ObservedEvent["event"], SubmissionEvent>["type"], true> = {
+  ...{ videos: true, submitted: true, note: true },
+  ...{ predicted: true, again: true, paused: true, failed: true },
+};
+
+/** Returns whether an event is a step of an upload, a wait, a run or a download. */
+export function isProgress(event: ObservedEvent["event"]): event is SubmissionEvent {
+  return !(event.type in OTHER_TYPES);
+}
+
+/** Returns a watcher that passes on the progress of a job that is not a batch. */
+export function onlyProgress(watch: ProgressWatcher): (event: ObservedEvent) => void {
+  return ({ task, event }) => {
+    if (task === undefined && isProgress(event)) watch(event);
+  };
+}
+
+/** Returns a video's view after `event`. A late report does not revive a failed video. */
+export function advanceVideo(video: BatchVideoView, event: VideoEvent): BatchVideoView {
+  switch (event.type) {
+    case "note":
+      return video;
+    case "predicted": {
+      const { result: { worker, jobId }, found, warnings } = event;
+      const warned = warnings.length > 0 && { warnings };
+      return { ...video, state: "succeeded", worker, jobId, found, ...warned };
+    }
+    case "again":
+    case "paused":
+      return { ...video, state: "queued" };
+    case "failed":
+      return { ...video, state: "failed", error: event.error };
+    default: {
+      if (video.state === "failed") return video;
+      const isKept = event.type === "handed_over" && video.jobId === undefined;
+      return { ...video, ...runFacts(event), state: isKept ? "queued" : "running" };
+    }
+  }
+}
+
+function runFacts(event: SubmissionEvent): Pick<BatchVideoView, "worker" | "jobId"> {
+  if (event.type === "worker_chosen") return { worker: event.worker.peer_id };
+  if (event.type === "started") return { jobId: event.jobId };
+  const turnAt = event.type === "waiting" ? event.queueStatus.turnAt : undefined;
+  return turnAt === undefined ? {} : { worker: turnAt };
+}

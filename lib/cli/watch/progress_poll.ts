@@ -1,0 +1,81 @@
+/** Asks workers for the names, epochs and losses of their runs, which every member may see. */
+
+import { withProgress } from "../../api/view/active_runs.ts";
+import type { JobView } from "../../api/view/task_view.ts";
+import { Failure } from "../../base/failure.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
+import { SECOND_MS } from "../../base/time.ts";
+import { type LinkedOptions, LinkedSession } from "../../client/room/linked_session.ts";
+import { WorkerClient } from "../../client/room/worker_client.ts";
+import type { WantedRun } from "../../client/monitor/room_monitor.ts";
+import { withinOr } from "../../os/deadline.ts";
+import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
+
+/** How long a view waits for answers. Lower: a distant worker's first answer is missed. */
+const WAIT_MS = 3 * SECOND_MS;
+
+/** A worker keeps one link for each session, so this opens a session of its own, on first use. */
+export class ProgressPoll implements AsyncDisposable {
+  readonly #closed = new AbortController();
+  readonly #options: LinkedOptions;
+  readonly #links = new Map<PeerId, Promise<WorkerClient>>();
+  #linked: Promise<LinkedSession> | undefined;
+
+  constructor(options: LinkedOptions) {
+    this.#options = { ...options, signal: AbortSignal.any([options.signal, this.#closed.signal]) };
+  }
+
+  /** Returns the progress of the runs whose workers answer in time. */
+  async read(runs: readonly WantedRun[]): Promise<Map<JobId, ProgressSummary>> {
+    const found = new Map<JobId, ProgressSummary>();
+    const ask = async ({ runId, worker }: WantedRun) => {
+      try {
+        const link = await this.#link(worker);
+        if (!link.supports("progress")) return;
+        const query = { type: "progress_query", job_id: runId, sequence: 0 } as const;
+        const { progress } = await link.request(query, "progress_report");
+        if (progress !== null) found.set(runId, progress);
+      } catch (error) {
+        if (this.#options.signal.aborted) return;
+        if (!(error instanceof Failure)) throw error;
+        this.#links.delete(worker);
+        this.#options.log.write("info", `Cannot get the progress of ${runId}: ${error.message}`);
+      }
+    };
+    await withinOr(Promise.all(runs.map(ask)), WAIT_MS, []);
+    return found;
+  }
+
+  /** Returns the jobs with the current epochs of their tasks, and the names of other people's. */
+  async addTo(jobs: readonly JobView[]): Promise<JobView[]> {
+    const found = await this.read(
+      jobs.flatMap(({ tasks }) => tasks).flatMap(({ jobId, runId = jobId, worker, state, kind }) =>
+        worker && state === "running" && (kind ?? "train") === "train" ? { runId, worker } : []
+      ),
+    );
+    return jobs.map((job) => withProgress(job, ({ jobId, runId = jobId }) => found.get(runId)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed.abort(new Error("The view was closed"));
+    await Promise.allSettled([...this.#links.values()].map(async (link) => (await link).lost));
+    const linked = await this.#linked?.catch(() => undefined);
+    await linked?.[Symbol.asyncDispose]();
+  }
+
+  #link(worker: PeerId): Promise<WorkerClient> {
+    const options = this.#options;
+    this.#linked ??= LinkedSession.open(options).catch((error: unknown) => {
+      this.#linked = undefined;
+      throw error;
+    });
+    const link = this.#links.get(worker) ??
+      this.#linked.then(({ session, backend }) =>
+        WorkerClient.open(worker, { session, backend, options }, {
+          lost: () => this.#links.delete(worker),
+        })
+      );
+    this.#links.set(worker, link);
+    return link;
+  }
+}

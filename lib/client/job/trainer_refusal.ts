@@ -1,0 +1,104 @@
+/**
+ * Checks a job against the sleap-nn version that each worker publishes. This covers what workers cannot
+ * refuse by themselves: those of earlier releases have no version table, and no worker sees the labels
+ * or models before the upload.
+ */
+
+import type { PeerId } from "../../base/id.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import { poolOf } from "../../protocol/worker/pool.ts";
+import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
+import type { WorkerView } from "../../protocol/worker/worker.ts";
+import { NEWEST_LISTED } from "../../sleap/config/config_keys.ts";
+import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
+import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
+import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
+import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
+import {
+  compareVersions,
+  needsOneAnimal,
+  versionFault,
+} from "../../sleap/runner/sleap_nn_version.ts";
+import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
+import { trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
+import { inputFiles, type JobRequest, type OriginalJob } from "./job_request.ts";
+import { modelConfigs } from "./saved_configs.ts";
+
+const CANNOT_PIN =
+  "The worker is too old for --trainer-version; update sleap-rtc on that worker, or remove the option";
+
+const NO_AUTO_BATCH_SIZE = "--batch-size auto needs a newer sleap-rtc on the worker; update it " +
+  "there, or give a number";
+
+const NO_RENDERING = "--export mp4 needs a newer sleap-rtc on the worker; update it there, or " +
+  "remove the option";
+
+/**
+ * Returns why the sleap-nn of some of `workers` must not run the job.
+ *
+ * @throws {LabelsRefused} If the labels cannot be read.
+ */
+export async function trainerRefusals(
+  request: Omit<JobRequest, "worker">,
+  workers: readonly WorkerView[],
+): Promise<ReadonlyMap<PeerId, string>> {
+  const objections = new Map<PeerId, string>();
+  if (request.spec.runner !== sleapNn.name) return objections;
+  let crowding: Promise<string | undefined> | undefined;
+  let heads: Promise<string[]> | undefined;
+  const pinned = pinnedVersion(request.spec);
+  for (const { peer_id, metadata } of workers) {
+    if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
+      objections.set(peer_id, NO_AUTO_BATCH_SIZE);
+      continue;
+    }
+    if (rendersVideo(request.spec) && !isCapable(metadata, "rendering")) {
+      objections.set(peer_id, NO_RENDERING);
+      continue;
+    }
+    const { version: newest, versions } = trainerFactsOf(metadata);
+    const version = versions.find((one) => one === pinned) ?? newest;
+    const hasTable = isCapable(metadata, "trainer_table");
+    let fault = hasTable || pinned === undefined ? undefined : CANNOT_PIN;
+    if (version !== undefined) {
+      if (!hasTable) fault ??= specFault(request.spec, version);
+      if (compareVersions(version, NEWEST_LISTED) < 0) {
+        fault ??= versionFault(
+          version,
+          request.original?.published?.types ?? await (heads ??= modelHeads(request)),
+        );
+      }
+      if (needsOneAnimal(version)) {
+        fault ??= await (crowding ??= crowdingFault(request.original ?? request));
+      }
+    }
+    if (fault !== undefined) objections.set(peer_id, fault);
+  }
+  return objections;
+}
+
+async function modelHeads(job: OriginalJob): Promise<string[]> {
+  return (await modelConfigs(job)).flatMap((config) => modelTypeIn(config) ?? []);
+}
+
+/** Returns the IDs by which a task names `workers`. A pool stands for the workers that it starts. */
+export function namesInNeeds(workers: readonly WorkerView[]): PeerId[] {
+  const ids = workers.map((worker) => poolOf(worker) ?? worker.peer_id);
+  return [...new Set(ids)].slice(0, NAMED_WORKERS_MAX);
+}
+
+async function crowdingFault(job: OriginalJob): Promise<string | undefined> {
+  const spec = trainingSchema.safeParse(job.spec).data;
+  if (spec?.model_types?.includes("single_instance") !== true) return undefined;
+  const { withLabelsFile } = await import("../../sleap/labels/training_package/labels_file.ts");
+  const { findCrowdedFrame } = await import("../../sleap/labels/training_package/crowded_frame.ts");
+  const labels = [spec.package, ...spec.more_packages ?? [], ...spec.val_packages ?? []];
+  for (const { path, local } of inputFiles(job).filter(({ path }) => labels.includes(path))) {
+    const found = await withLabelsFile(local, "r", findCrowdedFrame);
+    if (found === undefined) continue;
+    return `A single_instance model needs one animal per frame, but ${path} has ${found.animals} ` +
+      `at frame index ${found.frame}; train a top-down or bottom-up model, or remove the extra ` +
+      "instances";
+  }
+  return undefined;
+}

@@ -1,0 +1,87 @@
+/** Converts a `sleap-nn predict` or `sleap-nn track` command line to a job. */
+
+import { existsSync, statSync } from "node:fs";
+import { basename, dirname, join, parse, resolve } from "node:path";
+import { asUsageError } from "../api/requests/input_option.ts";
+import { readPredictLine } from "../api/requests/predict_line.ts";
+import { prepareTracking, type TrackingOptions } from "../api/requests/tracking_request.ts";
+import { UsageError } from "../base/usage_error.ts";
+import { localFiles } from "../client/job/request_facts.ts";
+import { FileSet } from "../os/disk/file_set.ts";
+import { readVideos } from "../sleap/labels/training_package/video_list.ts";
+import { nameOf } from "../sleap/runner/foreign_path.ts";
+import { QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
+import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
+import { AnalysisNames } from "./analysis_names.ts";
+import type { TrainerCall } from "./trainer_call.ts";
+
+/**
+ * @param command `predict` or `track`. They differ in the default output name.
+ * @param args The arguments after the command.
+ * @throws {UsageError} If they are invalid.
+ */
+export async function predictCall(command: string, args: readonly string[]): Promise<TrainerCall> {
+  const { flags, output: named } = readPredictLine(args);
+  const output = resolve(named || await defaultOutput(command, flags));
+  if (existsSync(output) && statSync(output).isDirectory()) {
+    throw new UsageError(`The output ${output} is a folder. Give -o the name of a .slp file.`);
+  }
+  const name = basename(output);
+  const stem = name.replace(/(\.predictions)?\.slp$/, "");
+  const layout = [
+    { from: PREDICTIONS_NAME, to: name },
+    { from: "predictions.", to: `${stem}.` },
+    { from: "", to: `${name}.` },
+  ];
+  const analysis = new AnalysisNames(stem, flags.exports.length > 0 ? await videoNames(flags) : []);
+  const replaced = [
+    name,
+    ...[WARNINGS_NAME, QUALITY_NAME].map((file) => `${name}.${file}`),
+    ...analysis.possible,
+  ];
+  return {
+    prepare: (maps) => prepareTracking(flags, maps),
+    place: (job) => {
+      const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
+      const inputs = new FileSet([flags.file, ...Object.values(localFiles(job)).flat(), ...videos]);
+      for (const file of replaced) {
+        const input = inputs.find(join(dirname(output), file));
+        if (input === undefined) continue;
+        throw new UsageError(
+          `The output ${file} would replace the input ${input}. Choose another name with -o.`,
+        );
+      }
+      return { outputFolder: dirname(output), layout };
+    },
+    overwrites: (file) => replaced.includes(file),
+    renames: (names) => analysis.renames(names),
+    ending: "cancel",
+    viewer: {},
+  };
+}
+
+/** Returns the name that sleap-nn uses for each video in its analysis file names. */
+async function videoNames({ file, videoIndex }: TrackingOptions): Promise<string[]> {
+  const { name, ext } = parse(file);
+  if (ext !== ".slp" || videoIndex !== undefined) return [name];
+  const videos = await asUsageError(file, () => readVideos(file));
+  return videos.map(({ files }, index) => videoName(files, index, file));
+}
+
+function videoName([first, ...more]: readonly string[], index: number, labels: string): string {
+  return more.length === 0 ? parse(nameOf(first ?? labels)).name : `video_${index}`;
+}
+
+/** Returns the output name that sleap-nn 0.3.5 uses by default. */
+async function defaultOutput(
+  command: string,
+  { file, videoIndex, models }: TrackingOptions,
+): Promise<string> {
+  const { dir, name, ext } = parse(file);
+  if (videoIndex === undefined || ext !== ".slp" || models.length === 0 && command !== "track") {
+    return command === "track" ? join(dir, `${name}.predictions.slp`) : `${file}.slp`;
+  }
+  const videos = await asUsageError(file, () => readVideos(file));
+  const video = videoName(videos[videoIndex]?.files ?? [], videoIndex, file);
+  return join(dir, `${name}.${video}.predictions.slp`);
+}

@@ -1,0 +1,51 @@
+/** Writes a training's `viz` folder, where SLEAP's GUI looks for each epoch's preview images. */
+
+import { mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
+import type { Log } from "../base/log.ts";
+import { renamePathSync } from "../os/platform/renaming.ts";
+
+/** Synchronous, so that an image is complete before its epoch is announced. */
+export class PreviewFolder implements Disposable {
+  readonly #folder: string;
+  readonly #log: Log;
+  readonly #written = new Set<string>();
+  #isClosed = false;
+
+  constructor(runFolder: string, log: Log) {
+    this.#folder = join(runFolder, "viz");
+    this.#log = log;
+  }
+
+  /** Saves an image. The first failure is logged and ends the previews, but not the training. */
+  write(name: string, png: Uint8Array): void {
+    if (this.#isClosed) return;
+    const [aside, path] = [join(this.#folder, ".incomplete"), join(this.#folder, name)];
+    try {
+      mkdirSync(this.#folder, { recursive: true });
+      this.#written.add(aside).add(path);
+      writeFileSync(aside, png);
+      renamePathSync(aside, path);
+    } catch (error) {
+      this.#log.write("warning", `Cannot save preview images: ${errorMessage(error)}`);
+      this[Symbol.dispose]();
+    }
+  }
+
+  /** Removes the images, as sleap-nn does. With `keep_viz`, the job's results include them. */
+  [Symbol.dispose](): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    if (this.#written.size === 0) return;
+    try {
+      for (const path of this.#written) rmSync(path, { force: true });
+      for (const folder of [this.#folder, dirname(this.#folder)]) {
+        if (readdirSync(folder).length === 0) rmdirSync(folder);
+      }
+    } catch (error) {
+      // SLEAP removes the folder itself after Cancel.
+      this.#log.write("debug", `Cannot remove preview images: ${errorMessage(error)}`);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+/** Describes a sleap-nn command line as a job, and where its caller expects the results. */
+
+import type { PreparedJob } from "../api/requests/input_option.ts";
+import type { ResultPlace } from "../api/requests/result_place.ts";
+import type { PathMap } from "../protocol/job/mount.ts";
+import type { JobEnding } from "../protocol/job/run.ts";
+import type { ViewerPorts } from "./loss_viewer.ts";
+
+/** One invocation of sleap-nn. */
+export interface TrainerCall {
+  /** Inspects the inputs. `maps` rewrite path prefixes for workers. */
+  prepare(maps: readonly PathMap[]): Promise<PreparedJob>;
+  /** @throws {UsageError} If a result would replace an input. */
+  place(job: PreparedJob): ResultPlace;
+  /** Whether sleap-nn overwrites a file of this name. A worker must not overwrite any other. */
+  overwrites(name: string): boolean;
+  /** Maps result names to the names that sleap-nn would use, where they differ. */
+  renames?(names: readonly string[]): ReadonlyMap<string, string>;
+  /** What Ctrl-C does to the job. */
+  readonly ending: JobEnding;
+  readonly viewer: ViewerPorts;
+  /** Whether the caller looks for preview images in the run folder. */
+  readonly hasPreviews?: boolean;
+}

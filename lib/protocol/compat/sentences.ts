@@ -1,0 +1,87 @@
+/**
+ * Classifies the sentences by which earlier releases tell some failures from others. This is the
+ * only code that reads our own sentences, and none of them may be reworded: those releases read them
+ * too, drop any code that is added to a stored record, and merge records by them.
+ */
+
+/** The reason of a run's end that a keeper has presumed. The worker's own report replaces it. */
+export const OFFLINE = "its worker is offline";
+/** The start of a task's trouble that ends when a worker keeps the task. */
+export const UNKEPT = "No worker can store it now. ";
+/** Why a worker refuses a question about a job that is only reserved. */
+export const NOT_STARTED = "The job has not started: its inputs are still uploading";
+/** Why the link to a removed member is closed. */
+export const INVITE_REVOKED = "The room's owner has revoked this invite";
+/** Why a worker closes a direct call from a computer that it does not know. */
+export const NOT_ADMITTED =
+  "This worker has no record that the server admitted this computer with its invite";
+/** Ends the error of a stage whose batch cannot be smaller. A stage may outlive its worker's upgrade. */
+export const AT_SMALLEST_BATCH = "(at batch size 1)";
+
+const TEMPORARY =
+  /^Not enough disk space|cannot search for the job's files|failed its self-test|no longer installed/;
+const DISK_FAULT = /^(The disk for|Cannot write to|Not enough disk space)/;
+/** The warnings of `export_predictions.py` and `exportLoss`, in every release. */
+const MISSING_EXPORT = /^(No \w+ file was written|The \w+ export is missing)\b/;
+/** With these reasons there was nothing to export, or the owner did not wait for it. */
+const EXCUSED_EXPORT =
+  /, because (no animal was found|the predictions have no frames to export|the job was stopped)\.$/;
+
+/** Returns whether a run's end was only presumed by a keeper. */
+export function isPresumedEnd(end: { readonly reason?: string } | undefined): boolean {
+  return end?.reason === OFFLINE;
+}
+
+/** Returns whether a task's trouble is that no worker can store it. */
+export function isUnkept({ reason }: { readonly reason: string }): boolean {
+  return reason.startsWith(UNKEPT);
+}
+
+/** Returns whether a task has failed because the model or results that it depends on are gone. */
+export function lacksDependency(failure: string | undefined): boolean {
+  return /^It needs the (model|results of) /.test(failure ?? "");
+}
+
+/** Returns whether a job has failed only because `stop` came before it had any result. */
+export function isStoppedWithoutResult({ message }: { readonly message: string }): boolean {
+  return /was stopped before it wrote a (file|complete result)/.test(message);
+}
+
+/** Returns whether a run was out of memory even with the smallest batch. */
+export function isAtSmallestBatch(reason: string): boolean {
+  return reason.endsWith(AT_SMALLEST_BATCH);
+}
+
+/** Returns whether a refusal says that the job is about to start. */
+export function isNotStarted({ reason }: { readonly reason: string }): boolean {
+  return reason === NOT_STARTED;
+}
+
+/** Returns whether the cause of a refusal may pass, whatever its code. */
+export function mayPass(
+  { is_temporary, reason }: { readonly is_temporary?: true; readonly reason: string },
+): boolean {
+  return is_temporary ?? TEMPORARY.test(reason);
+}
+
+/** Returns whether a receiver has ended a transfer because its disk is full or unwritable. */
+export function isDiskFault(
+  { is_disk_fault, reason }: { readonly is_disk_fault?: boolean; readonly reason: string },
+): boolean {
+  return is_disk_fault ?? DISK_FAULT.test(reason);
+}
+
+/** Returns whether a link was closed because the peer doubts our membership. */
+export function doubtsMembership(closeReason: string): boolean {
+  return [INVITE_REVOKED, NOT_ADMITTED].some((text) => closeReason.includes(text));
+}
+
+/** Returns the warnings of a job that report a missing export. */
+export function missingExports(warnings: readonly string[]): string[] {
+  return warnings.filter((warning) => MISSING_EXPORT.test(warning));
+}
+
+/** Returns the warnings of a job that report a failed export. */
+export function failedExports(warnings: readonly string[]): string[] {
+  return missingExports(warnings).filter((warning) => !EXCUSED_EXPORT.test(warning));
+}

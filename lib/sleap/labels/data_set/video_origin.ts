@@ -1,0 +1,108 @@
+/** Reads where the videos of an `.slp` file come from, their channels, and their embedded images. */
+
+import { createHash } from "node:crypto";
+import { Dataset, type File, Group } from "h5wasm/node";
+import { z } from "zod";
+import { decodeJson } from "../../../protocol/name/decode.ts";
+import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
+import { type ListedVideo, listedVideo, videoEntries } from "../training_package/video_list.ts";
+
+/** Packages of packages that are followed. */
+const SOURCES_MAX = 8;
+
+const backendSchema = z.object({
+  backend: z.object({
+    grayscale: z.boolean().optional().catch(undefined),
+    shape: z.array(z.unknown()).optional().catch(undefined),
+  }),
+});
+const sourceSchema = z.object({ source_video: z.looseObject({}) });
+const cropsSchema = z.array(z.object({ video: z.int(), crop: z.array(z.number()) }));
+
+/** A video of a labels file. */
+export interface VideoOrigin {
+  /** The video itself, and then each one that it was made from. An embedded video has no files. */
+  readonly chain: readonly ListedVideo[];
+  /** The part of the picture that the labels use, if not all of it. */
+  readonly crop: string | undefined;
+  /** As sleap-io reads it. Absent if the labels do not say. */
+  readonly colour: "grey" | "colour" | undefined;
+}
+
+/** @throws {LabelsRefused} If the list of videos is missing or invalid. */
+export function videoOrigins(file: File, path: string): VideoOrigin[] {
+  const crops = decodeJson(textAt(file, "video_crops") ?? "[]", cropsSchema);
+  return videoEntries(file, path).map((entry, index) => {
+    const video = listedVideo(entry) ?? { files: [] };
+    const images = imagesOf(file, video);
+    const chain = [video];
+    let source = storedSource(file, video) ?? sourceSchema.safeParse(entry).data?.source_video;
+    while (source !== undefined && chain.length <= SOURCES_MAX) {
+      chain.push(...[listedVideo(source) ?? []].flat());
+      source = sourceSchema.safeParse(source).data?.source_video;
+    }
+    const { grayscale, shape } = backendSchema.safeParse(entry).data?.backend ?? {};
+    const channels = Number(shape?.[3] ?? images?.attrs["channels"]?.value);
+    const isGrey = grayscale ?? (channels > 0 ? channels === 1 : undefined);
+    return {
+      chain,
+      crop: crops.ok ? crops.value.find((one) => one.video === index)?.crop.join() : undefined,
+      colour: isGrey === undefined ? undefined : isGrey ? "grey" : "colour",
+    };
+  });
+}
+
+/** Returns a function that gives the digest of a frame's image, if the video is embedded. */
+export function imageDigester(
+  file: File,
+  video: ListedVideo,
+): (frame: number) => string | undefined {
+  const images = imagesOf(file, video);
+  const numbers = images && memberAt(file, `${groupOf(video)}/frame_numbers`);
+  const count = images?.shape?.[0];
+  if (!(numbers instanceof Dataset) || numbers.shape?.[0] !== count) return () => undefined;
+  const rows = new Map([numbers.to_array()].flat().map((frame, row) => [Number(frame), row]));
+  return (frame) => {
+    const row = rows.get(frame);
+    const [image] = row === undefined ? [] : [images?.slice([[row, row + 1]])].flat();
+    if (!ArrayBuffer.isView(image)) return undefined;
+    const bytes = new Uint8Array(image.buffer, image.byteOffset, image.byteLength);
+    // Each package pads its images with zeros to the length of the longest.
+    const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    return createHash("sha256").update(bytes.subarray(0, end)).digest("hex");
+  };
+}
+
+function imagesOf(file: File, { files, dataset }: ListedVideo): Dataset | undefined {
+  const images = files.length === 0 && dataset ? memberAt(file, dataset) : undefined;
+  return images instanceof Dataset ? images : undefined;
+}
+
+/** A package keeps each video's source next to its images, as an attribute or else a dataset. */
+function storedSource(file: File, video: ListedVideo): unknown {
+  const name = `${groupOf(video)}/source_video`;
+  const group = video.files.length === 0 ? memberAt(file, name) : undefined;
+  if (!(group instanceof Group)) return undefined;
+  const text = textAt(file, `${name}/json`) ?? stringAttribute(group, "json");
+  const decoded = decodeJson(text ?? "", z.looseObject({}));
+  return decoded.ok ? decoded.value : undefined;
+}
+
+function groupOf({ dataset = "" }: ListedVideo): string {
+  return dataset.replace(/\/video$/, "");
+}
+
+function textAt(file: File, name: string): string | undefined {
+  const dataset = memberAt(file, name);
+  return dataset instanceof Dataset ? textsIn(dataset)[0] : undefined;
+}
+
+/** The library throws if a name is missing. */
+function memberAt(file: File, name: string): unknown {
+  let [member, path]: [unknown, string] = [file, ""];
+  for (const part of name.split("/").filter(Boolean)) {
+    if (!(member instanceof Group) || !member.keys().includes(part)) return undefined;
+    member = file.get(path += `/${part}`);
+  }
+  return member;
+}

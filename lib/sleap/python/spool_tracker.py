@@ -1,0 +1,223 @@
+"""Tracks the frames of a spool with sleap-nn, and saves the file that sleap-nn would save."""
+
+import contextlib
+import io
+import os
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    # At run time, the text of these files precedes this one.
+    from exact_frames import open_exactly, replace_reader  # noqa: TC004
+    from pose_tables import TABLES, append_tables, create_tables, open_for_appending  # noqa: TC004
+    from prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames  # noqa: TC004
+
+SPOOL_POLL_S = 0.02
+# With these, a later frame can change an earlier one. The trackers other than the classic one
+# calibrate themselves on all frames.
+WHOLE_VIDEO_OPTIONS = (
+    "is_mot",
+    "link_tracklets",
+    "post_connect_single_breaks",
+    "tracking_clean_instance_count",
+)
+
+
+def has_only_poses(spool: Spool) -> bool:
+    """Returns whether the POSES records, as far as they are written, hold all frames."""
+    records = spool.records()
+    has_rest = any(record.kind == REST and record.size.frames > 0 for record in records[-2:])
+    return records[0].kind == BEGIN and not has_rest
+
+
+def can_track_in_blocks(spool: Spool, args: Sequence[str]) -> bool:
+    if not has_only_poses(spool) or "--embed" in args:
+        return False
+    _, config, _ = next(spool.values(BEGIN))
+    return not any(getattr(config, name, False) for name in WHOLE_VIDEO_OPTIONS)
+
+
+def read_as_predicted(reading: "tuple[str, int] | None") -> None:
+    """Optical flow and embedding must get the predicted frames, and the file has their number."""
+    if reading is not None and (video := open_exactly(reading[0])) is not None:
+        video.limit(reading[1])
+        replace_reader(video, compares=False)
+
+
+@contextlib.contextmanager
+def tracking_progress(args: Sequence[str]) -> Iterator[Callable[[int, int], None]]:
+    from sleap_nn import cli
+
+    if "--gui" in args:
+        yield cli._gui_progress_callback()
+        return
+    bar = cli._make_rich_progress()
+    try:
+        yield cli._rich_task_callback(bar, "Tracking...")
+    finally:
+        bar.stop()
+
+
+def keep_one_tracker() -> None:
+    """Makes each call of `apply_tracking` continue with the tracker of the first."""
+    from loguru import logger
+    from sleap_nn.tracking.tracker import Tracker
+
+    plain_create = Tracker.from_config
+    trackers: list[Any] = []
+
+    def create(**options: Any) -> Any:
+        if not trackers:
+            trackers.append(plain_create(**options))
+            # Each call would log its start and its end.
+            logger.disable("sleap_nn.inference.tracking")
+        return trackers[0]
+
+    Tracker.from_config = staticmethod(create)
+
+
+class TrackedTables:
+    """The tracked frames, in the tables of a temporary file."""
+
+    def __init__(self, file: Any, keeps_empty_frames: bool) -> None:
+        self._file, self._keeps_empty_frames = file, keeps_empty_frames
+        self.tracks: list[Any] = []
+
+    def __len__(self) -> int:
+        return len(self._file["frames"])
+
+    def add(self, labels: Any) -> None:
+        import h5py
+        from sleap_io.io import slp
+
+        # sleap-nn lists the tracks in the order in which they first appear.
+        labels.tracks = self.tracks
+        labels.update()
+        self.tracks = labels.tracks
+        slp.write_lfs(written := io.BytesIO(), labels)
+        with h5py.File(written, "r") as block:
+            if "frames" not in self._file:
+                block.copy("points", self._file)
+                create_tables(self._file, like=block)
+            append_tables(self._file, block, self._keeps_empty_frames)
+
+    def save(self, save_without_frames: Callable[[], None]) -> None:
+        """sleap-io writes the rest of the file, which thus never looks complete without frames."""
+        import h5py
+        from sleap_io.io import slp
+
+        written = []
+
+        def write_tables(path: str, _labels: Any) -> None:
+            written.append(path)
+            with h5py.File(path, "a") as file:
+                for name in ("points", *TABLES):
+                    self._file.copy(name, file)
+
+        slp.write_lfs = write_tables
+        save_without_frames()
+        if not written:
+            raise RuntimeError("This version of sleap-io has saved the file without its frames")
+
+
+@contextlib.contextmanager
+def temporary_tables(beside: str, empty: Any, keeps_empty_frames: bool) -> Iterator[TrackedTables]:
+    """`empty` are labels without frames, from which the tables get their columns."""
+    folder = os.path.dirname(beside)
+    with tempfile.TemporaryFile(dir=folder) as raw, open_for_appending(raw, "w") as file:
+        tables = TrackedTables(file, keeps_empty_frames)
+        tables.add(empty)
+        yield tables
+
+
+def count_frames(provenance: dict[str, Any], frames: int) -> dict[str, Any]:
+    selection = {**provenance.get("frame_selection", {}), "frames_processed": frames}
+    return {**provenance, "frame_selection": selection}
+
+
+def follow_poses(spool: Spool) -> Iterator[Any]:
+    """Yields each POSES record once it is written, until the prediction ends or starts again."""
+    records, position = spool.records(), 1
+    while spool.records() is records:
+        if position == len(records):
+            time.sleep(SPOOL_POLL_S)
+        elif records[position].kind == END:
+            return
+        else:
+            if records[position].kind == POSES:
+                yield spool.load(records[position])
+            position += 1
+
+
+def track_in_blocks(spool: Spool, args: Sequence[str], output: str) -> None:
+    """Follows a prediction that may still run. Saves nothing unless POSES hold all its frames."""
+    from sleap_nn.inference import predictor, run
+
+    while not spool.records():
+        time.sleep(SPOOL_POLL_S)
+    if not can_track_in_blocks(spool, args):
+        return
+    begin = spool.records()[0]
+    labels, config, reading = spool.load(begin)
+    print("Tracking the frames in blocks, as they arrive", flush=True)
+    read_as_predicted(reading)
+    keep_one_tracker()
+    with contextlib.ExitStack() as stack:
+        keeps_empty_frames = "--no_empty_frames" not in args
+        tables = stack.enter_context(temporary_tables(output, labels, keeps_empty_frames))
+        done, total, report = 0, 0, None
+        for packed in follow_poses(spool):
+            tables.add(predictor.apply_tracking(unpack_frames(packed, labels), config, None))
+            done += len(packed)
+            # Until the prediction has ended, the job's progress is the prediction's.
+            if report is None and spool.is_complete():
+                total, report = spool.size().frames, stack.enter_context(tracking_progress(args))
+            if report is not None:
+                report(done, total)
+        if spool.records()[0] != begin or not has_only_poses(spool):
+            return
+        labels, _, _ = next(spool.values(REST))
+        record, rest, options = next(spool.values(END))
+        labels.tracks, labels.provenance = tables.tracks, count_frames(record, len(tables))
+        tables.save(lambda: run.save_predictions(labels, *rest, **options))
+
+
+def load_whole(spool: Spool) -> tuple[Any, Any]:
+    """Returns the labels with all frames, and the tracker's options."""
+    labels, config, reading = next(spool.values(REST))
+    read_as_predicted(reading)
+    poses = [frame for packed in spool.values(POSES) for frame in unpack_frames(packed, labels)]
+    labels.labeled_frames = poses + labels.labeled_frames
+    return labels, config
+
+
+def track_whole(spool: Spool, args: Sequence[str]) -> None:
+    """Does what `Predictor.predict` and `predict` do after the last batch."""
+    from sleap_nn.inference import predictor, provenance, run
+
+    labels, config = load_whole(spool)
+    with tracking_progress(args) as report:
+        labels = predictor.apply_tracking(labels, config, report)
+    if "--no_empty_frames" in args:
+        labels.clean(frames=True, skeletons=False)
+    record, rest, options = next(spool.values(END))
+    record = count_frames(record, len(labels))
+    if hasattr(provenance, "carry_tracking_record"):
+        record = provenance.carry_tracking_record(record, labels, config)
+    labels.provenance = record
+    run.save_predictions(labels, *rest, **options)
+
+
+def save_untracked(spool: Spool, path: str) -> None:
+    """Keeps a prediction that cannot be tracked, in little memory if it has only poses."""
+    if not has_only_poses(spool):
+        load_whole(spool)[0].save(path, embed=False)
+        return
+    labels, _, reading = next(spool.values(REST))
+    read_as_predicted(reading)
+    with temporary_tables(path, labels, keeps_empty_frames=True) as tables:
+        for packed in spool.values(POSES):
+            tables.add(unpack_frames(packed, labels))
+        tables.save(lambda: labels.save(path, embed=False))

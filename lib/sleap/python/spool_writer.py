@@ -1,0 +1,123 @@
+"""Makes sleap-nn write its frames to a spool, instead of collecting, tracking and saving them."""
+
+import pickle
+import sys
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    # At run time, the text of these files precedes this one.
+    from exact_frames import ExactVideo  # noqa: TC004
+    from memory_request import Size  # noqa: TC004
+    from prediction_spool import (  # noqa: TC004
+        BEGIN,
+        END,
+        POSES,
+        REST,
+        SPOOLED_FRAMES,
+        PackedFrame,
+        Spool,
+        pack_frames,
+    )
+
+
+def drop_decoders(labels: Any) -> Any:
+    """An open decoder cannot be pickled. sleap-io opens another when it needs one."""
+    for video in labels.videos:
+        if hasattr(video.backend, "_open_reader"):
+            video.backend._open_reader = None
+    return labels
+
+
+def size_of_labels(labels: Any) -> Size:
+    points = [len(animal.points) for frame in labels for animal in frame]
+    return Size(len(labels), len(points), sum(points))
+
+
+class SpoolWriter:
+    """Writes no END if sleap-nn tracks and saves by itself, as with an embedding model."""
+
+    def __init__(self, spool: Spool) -> None:
+        self._spool = spool
+        self._reading: tuple[str, int] | None = None
+        self._has_rest = False
+
+    def use_reader(self, video: ExactVideo) -> None:
+        self._reading = (video.path, video.stop)
+
+    def begin(self, labels: Any, config: Any) -> None:
+        self._spool.append(BEGIN, (drop_decoders(labels), config, self._reading))
+
+    def divert_calls(self) -> None:
+        """Passes on sleap-nn's calls to track and to save."""
+        from sleap_nn.inference import predictor, run
+
+        plain_track, plain_save = predictor.apply_tracking, run.save_predictions
+
+        def track(labels: Any, config: Any, progress: Any) -> Any:
+            rest = (drop_decoders(labels), config, self._reading)
+            try:
+                self._spool.append(REST, rest, size_of_labels(labels))
+            except (TypeError, AttributeError, pickle.PicklingError) as error:
+                if any(record.kind == POSES for record in self._spool.records()):
+                    raise
+                print(f"The job keeps its GPU while it tracks: {error}", file=sys.stderr)
+                return plain_track(labels, config, progress)
+            self._has_rest = True
+            return labels
+
+        def save(labels: Any, *args: Any, **options: Any) -> None:
+            if self._has_rest:
+                self._spool.append(END, (labels.provenance, args, options))
+            else:
+                plain_save(labels, *args, **options)
+
+        predictor.apply_tracking, run.save_predictions = track, save
+
+    def divert_batches(self) -> None:
+        """Passes on the frames of one video as they are predicted."""
+        from sleap_nn.inference.predictor import Predictor
+
+        plain_provider, plain_batches = Predictor._make_provider, Predictor._batch_iter
+        plain_summary = Predictor._log_inference_summary
+        videos: list[Any] = []
+
+        def make_provider(*args: Any, **options: Any) -> Any:
+            provider, found = plain_provider(*args, **options)
+            videos[:] = found or []
+            return provider, found
+
+        def batches(predictor: Any, *args: Any, **options: Any) -> Any:
+            predicted = plain_batches(predictor, *args, **options)
+            if predictor.tracker_config is None or len(videos) != 1:
+                return predicted
+            self.begin(predictor.to_labels([], videos=videos), predictor.tracker_config)
+            return self._spool_batches(predicted, predictor, videos)
+
+        def summarize(predictor: Any, *, n_frames: int, n_objects: int, **options: Any) -> None:
+            sizes = [record.size for record in self._spool.records() if record.kind == POSES]
+            n_frames += sum(size.frames for size in sizes)
+            n_objects += sum(size.animals for size in sizes)
+            plain_summary(predictor, n_frames=n_frames, n_objects=n_objects, **options)
+
+        Predictor._make_provider, Predictor._batch_iter = make_provider, batches
+        Predictor._log_inference_summary = summarize
+
+    def _spool_batches(self, batches: Iterable[Any], predictor: Any, videos: Any) -> Iterator[Any]:
+        """From the first batch that is out of order or has more than poses, sleap-nn gets all."""
+        pending: list[PackedFrame] = []
+        last, remaining = -1, iter(batches)
+        for batch in remaining:
+            frames = pack_frames(predictor.to_labels([batch], videos=videos, keep_empty_frames=True))
+            indexes = [last, *(index for index, _ in frames or [])]
+            if frames is None or indexes != sorted(indexes):
+                yield batch
+                break
+            last = indexes[-1]
+            pending += frames
+            if len(pending) >= SPOOLED_FRAMES:
+                self._spool.append_poses(pending)
+                pending = []
+        if pending:
+            self._spool.append_poses(pending)
+        yield from remaining

@@ -1,0 +1,70 @@
+"""Runs a job's last prediction with `--tracking`, after which the job needs no GPU."""
+
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    # At run time, the text of these files precedes this one.
+    from exact_frames import open_exactly, parse_frames, predict_exactly, value_of  # noqa: TC004
+    from fork_safety import is_cuda_initialized, postpone_cuda  # noqa: TC004
+    from gpu_unneeded import give_up_gpu  # noqa: TC004
+    from prediction_entry import main  # noqa: TC004
+    from prediction_spool import Spool  # noqa: TC004
+    from quick_exit import run_and_exit  # noqa: TC004
+    from required_gpus import require_gpus  # noqa: TC004
+    from spool_writer import SpoolWriter  # noqa: TC004
+    from tracking_forks import import_for_forks, track_beside  # noqa: TC004
+
+# These take a few seconds to track. Lower: short videos pay for two forks, and gain nothing.
+LONG_FRAMES_MIN = 1_000
+
+
+def is_long(args: Sequence[str]) -> bool:
+    """Returns whether the prediction covers many frames of one video."""
+    path, frames = value_of(args, "--data_path") or "", value_of(args, "--frames")
+    index = value_of(args, "--video_index")
+    if frames is not None and len(parse_frames(frames)) < LONG_FRAMES_MIN:
+        return False
+    if any(arg.startswith("--only_") for arg in args):
+        return False
+    video = open_exactly(path, int(index) if index and path.endswith(".slp") else None)
+    return video is not None and video.claimed >= LONG_FRAMES_MIN
+
+
+def predict_into(spool: Spool, args: Sequence[str]) -> None:
+    writer = SpoolWriter(spool)
+    writer.divert_batches()
+    writer.divert_calls()
+    require_gpus()
+    predict_exactly(args, writer.use_reader)
+
+
+def give_up_gpu_at_tracking() -> None:
+    """A prediction on the CPU has no CUDA context to free, so it needs no fork for that."""
+    from sleap_nn.inference import predictor
+
+    plain_track = predictor.apply_tracking
+
+    def track(*args: Any, **options: Any) -> Any:
+        give_up_gpu()
+        return plain_track(*args, **options)
+
+    predictor.apply_tracking = track
+
+
+def predict_and_track(args: Sequence[str]) -> None:
+    if sys.platform == "linux" and is_long(args):
+        import_for_forks()
+        if not is_cuda_initialized():
+            track_beside(lambda spool: predict_into(spool, args), args)
+            return
+    if value_of(args, "--device") == "cpu":
+        give_up_gpu_at_tracking()
+    require_gpus()
+    predict_exactly(args)
+
+
+if sys.platform == "linux":
+    postpone_cuda()
+run_and_exit(lambda: main(predict_and_track))

@@ -1,0 +1,124 @@
+/** Runs the handover of a worker that is drained or shutting down, and reports what only it has. */
+
+import { errorMessage } from "../base/error_message.ts";
+import type { Log } from "../base/log.ts";
+import { formatDuration, SECOND_MS } from "../base/time.ts";
+import type { Departure } from "../keeper/core/handover.ts";
+import { groupCopies, taskCopy } from "../keeper/core/single_copy.ts";
+import { systemClock } from "../os/clock.ts";
+import { pause } from "../os/pause.ts";
+import type { FailoverService } from "./failover_service.ts";
+import { HANDED_OVER, HandoverFile, type HandoverReport, lossWarning } from "./handover_report.ts";
+import { handoverLimits, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
+
+/** Between two reports of a drained worker. */
+const REPORT_MS = SECOND_MS / 2;
+/** Between two checks at shutdown. Higher: every restart takes longer. */
+const POLL_MS = 50;
+/** A wait at shutdown is explained once it has lasted this long. */
+const QUIET_MS = SECOND_MS;
+
+/** What a departure works with. */
+export interface DepartureParts {
+  readonly failover: Pick<FailoverService, "leave" | "keeper">;
+  /** The worker's folder. */
+  readonly folder: string;
+  readonly log: Log;
+  /** Returns whether a job is running. */
+  isBusy(): boolean;
+}
+
+export class WorkerDeparture {
+  readonly #parts: DepartureParts;
+  #isDrained = false;
+  /** Set once the worker is shutting down. */
+  #shutdown: Departure | undefined;
+  #lastMessage = "";
+
+  constructor(parts: DepartureParts) {
+    this.#parts = parts;
+  }
+
+  /** `sleap-rtc drain` has begun or ended. */
+  setDrained(isDrained: boolean): void {
+    if (isDrained === this.#isDrained) return;
+    this.#isDrained = isDrained;
+    this.#lastMessage = "";
+    this.#announce();
+  }
+
+  /** Keeps the answer for `sleap-rtc drain` current, until `ended` is aborted. */
+  async report(ended: AbortSignal): Promise<void> {
+    const file = new HandoverFile(this.#parts.folder);
+    for (let lastFault = ""; !ended.aborted; await pause(REPORT_MS, ended)) {
+      if (!this.#isDrained) continue;
+      const report = await this.#report();
+      if (!report.is_copying) this.#logOutcome(report);
+      await file.write(report).catch((error: unknown) => {
+        const fault = `Cannot save the state of the handover: ${errorMessage(error)}`;
+        if (fault !== lastFault) this.#parts.log.write("warning", fault);
+        lastFault = fault;
+      });
+    }
+  }
+
+  /**
+   * Hands over while the worker's jobs end, and then for as long as `policy` allows.
+   *
+   * @param drained Resolves when the worker no longer waits for its jobs and their clients.
+   */
+  async shutDown(
+    policy: ShutdownPolicy,
+    drained: Promise<void>,
+    ended: AbortSignal,
+  ): Promise<void> {
+    const { failover, log, isBusy } = this.#parts;
+    const startedAt = systemClock.now();
+    this.#shutdown = policy.job === "stays" ? "restart" : "retirement";
+    this.#announce();
+    await drained;
+    const drainedAt = systemClock.now();
+    const limits = handoverLimits(policy, { drainedMs: drainedAt - startedAt, isBusy: isBusy() });
+    for (let isExplained = false; !ended.aborted; await pause(POLL_MS, ended)) {
+      const pending = (await failover.keeper.handovers()).filter(({ isPending }) => isPending);
+      const limitMs = pending.some(({ isLastCopy }) => isLastCopy) ? limits.lastMs : limits.spareMs;
+      const now = systemClock.now();
+      if (pending.length === 0 || now >= startedAt + limitMs) return;
+      if (isExplained || now < drainedAt + QUIET_MS) continue;
+      isExplained = true;
+      const message = "Copying models, jobs and results to other workers for up to " +
+        `${formatDuration(startedAt + limitMs - now)}. Press Ctrl-C again to exit now.`;
+      log.write("info", message, { event: "handing_over" });
+    }
+  }
+
+  /** Logs what only this worker has, also if a second signal has ended the handover. */
+  async end(): Promise<void> {
+    if (this.#shutdown === undefined) return;
+    const report = await this.#report();
+    this.#lastMessage = "";
+    if (report.only_here.length > 0) this.#logOutcome(report);
+  }
+
+  #announce(): void {
+    this.#parts.failover.leave(this.#isDrained ? "retirement" : this.#shutdown);
+  }
+
+  async #report(): Promise<HandoverReport> {
+    const handovers = await this.#parts.failover.keeper.handovers();
+    const last = handovers.filter(({ isLastCopy }) => isLastCopy);
+    return {
+      is_copying: handovers.some(({ isPending }) => isPending),
+      only_here: groupCopies(last.map(({ task }) => taskCopy(task))),
+    };
+  }
+
+  #logOutcome(report: HandoverReport): void {
+    const warning = lossWarning(report);
+    const message = warning ?? HANDED_OVER;
+    if (message === this.#lastMessage) return;
+    this.#lastMessage = message;
+    const event = warning === undefined ? "handed_over" : "last_copies";
+    this.#parts.log.write(warning === undefined ? "info" : "warning", message, { event });
+  }
+}

@@ -1,0 +1,39 @@
+"""Writes tracked predictions of two animals that walk at random. Arguments: FILE FRAMES"""
+
+import sys
+
+import h5py
+import numpy as np
+import sleap_io as sio
+
+ANIMALS, POINTS = 2, 13
+
+path, count = sys.argv[1], int(sys.argv[2])
+random = np.random.default_rng(1)
+shape = (count, 1_024, 1_024, 1)
+video = sio.Video("video.mp4", backend_metadata={"shape": shape}, open_backend=False)
+skeleton = sio.Skeleton([f"point{index}" for index in range(POINTS)])
+poses = [
+    sio.PredictedInstance.from_numpy(np.ones((POINTS, 2)), skeleton, track=sio.Track(f"track_{at}"))
+    for at in range(ANIMALS)
+]
+sio.Labels([sio.LabeledFrame(video, 0, poses)]).save(path)
+with h5py.File(path, "r+") as file:
+    frames, instances, points = (
+        np.tile(file.pop(name)[:], count) for name in ("frames", "instances", "pred_points")
+    )
+    frames["frame_id"] = frames["frame_idx"] = np.arange(count)
+    frames["instance_id_start"] = frames["frame_id"] * ANIMALS
+    frames["instance_id_end"] = frames["instance_id_start"] + ANIMALS
+    instances["instance_id"] = np.arange(count * ANIMALS)
+    instances["frame_id"] = instances["instance_id"] // ANIMALS
+    instances["point_id_start"] = instances["instance_id"] * POINTS
+    instances["point_id_end"] = instances["point_id_start"] + POINTS
+    instances["score"], instances["tracking_score"] = random.random((2, len(instances)))
+    # Models compute in single precision, which takes up to 17 digits as a double.
+    for axis in "xy":
+        steps = random.normal(0, 1, (count, ANIMALS * POINTS))
+        points[axis] = np.abs(512 + steps.cumsum(axis=0)).astype(np.float32).ravel()
+    points["score"] = random.random(len(points), np.float32)
+    points["visible"] = random.random(len(points)) > 0.03
+    file.update(frames=frames, instances=instances, pred_points=points)

@@ -1,0 +1,123 @@
+/** Tests what a leaving worker copies, what it waits for, and what it reports. */
+
+import { deepEqual } from "node:assert/strict";
+import type { Departure } from "../../../lib/keeper/core/handover.ts";
+import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
+import { copiesText, groupCopies, taskCopy } from "../../../lib/keeper/core/single_copy.ts";
+import type { Task } from "../../../lib/keeper/core/task_record.ts";
+import { type Holder, taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
+import { INFO, keeper, run, task } from "./tasks.ts";
+
+const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
+
+function held(has: Holder["has"], ...workers: SeenWorker[]): Holder[] {
+  return workers.map(({ peer_id: worker }, rank) => ({ worker, has, rank, version: 1 }));
+}
+
+/** Returns the scheduler of `a`, which has begun to leave. */
+function leaving(departure: Departure, kept: Task, workers: SeenWorker[]): SchedulerBench {
+  const bench = new SchedulerBench(A.peer_id, [kept], workers);
+  bench.step({ type: "leaving", departure });
+  return bench;
+}
+
+/** Returns the workers that are offered the task, and its state. */
+function progress({ scheduler }: SchedulerBench): unknown[] {
+  const [state] = scheduler.handovers;
+  return [
+    ...scheduler.operationsOf(INFO.id).flatMap((one) => one.type === "replicate" ? one.to : []),
+    ...state?.isLastCopy ? ["last"] : [],
+    ...state?.isPending ? ["pending"] : [],
+  ];
+}
+
+Deno.test("handover: a restart copies only last copies, and a retirement replaces this worker", () => {
+  const both = task({ holders: held("inputs", B, A) });
+  deepEqual(progress(leaving("restart", both, [A, B, C])), []);
+  deepEqual(progress(leaving("restart", both, [A, C])), [C.peer_id, "last", "pending"]);
+  deepEqual(progress(leaving("retirement", both, [A, B])), []);
+  const bench = leaving("retirement", both, [A, B, C]);
+  deepEqual(progress(bench), [C.peer_id, "pending"]);
+  bench.step({ type: "leaving", departure: undefined });
+  deepEqual(progress(bench), []);
+});
+
+Deno.test("handover: it reports a task at once if no worker that stays may have it", () => {
+  const own = task({ holders: held("inputs", A) });
+  const unfit = [
+    keeper("b", LEAVING_PROPERTIES),
+    keeper("b", {}, { status: "draining" }),
+    keeper("b", { time_left_ms: 1e9 }),
+    keeper("b", { capabilities: [] }),
+    keeper("b", {}, { invite: "stranger" }),
+  ];
+  for (const other of unfit) deepEqual(progress(leaving("retirement", own, [A, other])), ["last"]);
+  deepEqual(progress(leaving("retirement", task(own.record, { runs_max: 1 }), [A, B])), ["last"]);
+});
+
+Deno.test("handover: a result stays pending until the other worker has its files", () => {
+  const done = (...copies: SeenWorker[]) => [
+    run(1, "succeeded", { copies: copies.map(({ peer_id }) => peer_id) }),
+  ];
+  // The model that made it was withdrawn, which must not hold the result back.
+  const after = [jobIdSchema.parse("job-bbbbbbbbbbbb")];
+  const result = task({ holders: held("record", A), runs: done(A) }, { after });
+  const bench = leaving("restart", result, [A, B]);
+  bench.step({ type: "inputs_lost", id: INFO.id, reason: "" });
+  deepEqual(progress(bench), [B.peer_id, "last", "pending"]);
+  bench.step({ type: "news", id: INFO.id, record: { holders: held("record", A, B) } });
+  deepEqual(progress(bench), ["last", "pending"]);
+  bench.step({ type: "news", id: INFO.id, record: { runs: done(B) } });
+  deepEqual(progress(bench), []);
+});
+
+Deno.test("handover: a drained keeper may fetch a result, which is still reported", () => {
+  const drained = keeper("b", LEAVING_PROPERTIES);
+  const runs = [run(1, "succeeded", { copies: [A.peer_id] })];
+  const bench = leaving("retirement", task({ holders: held("record", B, A), runs }), [A, drained]);
+  deepEqual(progress(bench), ["last", "pending"]);
+  const record = { runs: [run(1, "succeeded", { copies: [B.peer_id] })] };
+  bench.step({ type: "news", id: INFO.id, record });
+  deepEqual(progress(bench), ["last"]);
+});
+
+Deno.test("handover: a keeper that does not answer is waited for briefly, and then replaced", () => {
+  const bench = new SchedulerBench(A.peer_id, [task({ holders: held("inputs", A, B) })], [A, B, C]);
+  bench.silent = B.peer_id;
+  bench.step({ type: "leaving", departure: "restart" });
+  deepEqual(progress(bench), ["last", "pending"]);
+  bench.wait(5_000);
+  deepEqual(progress(bench), [C.peer_id, "last", "pending"]);
+});
+
+Deno.test("single copies are grouped by job and kind", () => {
+  const tasks = [task({ runs: [run(1, "succeeded")] }), task(), task()]
+    .map((one, at) => task(one.record, { id: taskIdIn(INFO.id, at + 1) }));
+  deepEqual(
+    copiesText(groupCopies(tasks.map(taskCopy))),
+    `the unfinished ${INFO.id} (2 tasks), the results of ${INFO.id}`,
+  );
+});
+
+Deno.test("handover: the record of a downloaded task goes along with the rest of its job", () => {
+  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const runs = [run(1, "succeeded", { is_fetched: true })];
+  const downloaded = task({ holders: held("nothing", A), runs }, { id: first, count: 2 });
+  const leavingWith = (record: Parameters<typeof task>[0]) => {
+    const other = task(record, { id: second, count: 2 });
+    const bench = new SchedulerBench(A.peer_id, [downloaded, other], [A, B]);
+    bench.step({ type: "leaving", departure: "retirement" });
+    return bench;
+  };
+  const offers = ({ scheduler }: SchedulerBench) =>
+    scheduler.operationsOf(first).map(({ type }) => type);
+  deepEqual(offers(leavingWith(downloaded.record)), []);
+  const bench = leavingWith({ holders: held("inputs", A, B) });
+  deepEqual(offers(bench), ["replicate"]);
+  deepEqual(bench.scheduler.handovers.map(({ isLastCopy }) => isLastCopy), [false]);
+  bench.step({ type: "news", id: first, record: { holders: held("nothing", A, B) } });
+  deepEqual([offers(bench), bench.scheduler.handovers], [[], []]);
+});

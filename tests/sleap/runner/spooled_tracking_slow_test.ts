@@ -1,0 +1,152 @@
+/** Compares tracking beside the prediction, and that of shards, with direct runs of sleap-nn. */
+
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { z } from "zod";
+import { shardParts } from "../../../lib/api/requests/video_shards.ts";
+import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
+import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
+import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
+import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
+import { SHARD_SCORES } from "../../../lib/sleap/runner/shard_command.ts";
+import {
+  type TrackerSettings,
+  trackingOptionArgs,
+} from "../../../lib/sleap/runner/tracking_option.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sized } from "../../support/test_size.ts";
+import EQUAL_PREDICTIONS from "../../system/harness/equal_predictions.py" with { type: "text" };
+import { generatedModel, installGeneratedPoses } from "../../system/harness/generated_poses.ts";
+import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
+
+const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
+const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
+const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
+const REUSED = /computed (\d+) of the tracker's (\d+) scores/;
+const BATCH_SIZE = 25;
+const answerSchema = z.object({ code: z.int(), output: z.string() });
+
+interface Case {
+  readonly options: TrackerSettings;
+  /** Whether it is tracked only once all frames are there. */
+  readonly isWhole?: true;
+  readonly model?: "classes";
+  readonly shards?: number;
+  /** Whether the merge takes most of its scores from the shards. */
+  readonly isScored?: true;
+}
+
+const SHORT: readonly Case[] = [
+  { options: {}, shards: 2, isScored: true },
+  { options: { max_tracks: 2, no_empty_frames: true, use_flow: true } },
+  { options: { tracker: "bytetrack", no_empty_frames: true }, isWhole: true },
+  { options: { max_tracks: 2 }, model: "classes", isWhole: true },
+];
+const SCORED: readonly Case[] = [
+  { options: { max_tracks: 2, no_empty_frames: true } },
+  { options: { features: "bboxes", scoring_method: "iou", track_matching_method: "greedy" } },
+  { options: { features: "centroids", scoring_method: "euclidean_dist", min_match_points: 2 } },
+  { options: { tracking_clean_instance_count: 2 }, isWhole: true },
+  { options: { link_tracklets: true, gui: true }, isWhole: true },
+];
+const CASES = sized(SHORT, [
+  ...SHORT.map((each) => each.model ? each : { ...each, shards: 3 }),
+  { options: { post_connect_single_breaks: true, max_instances: 2 }, isWhole: true },
+  { options: { use_kalman: true, tracking_target_instance_count: 2 }, shards: 2 },
+  { options: { tracking_pre_cull_to_target: 1, tracking_target_instance_count: 2, gui: true } },
+  { options: { min_new_track_points: 2, min_match_points: 2, tracking_window_size: 70 } },
+  ...SCORED.map((each): Case => ({ ...each, shards: 3, isScored: true })),
+]);
+
+Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
+  ignore: lacks("sleap-nn") || Deno.build.os !== "linux",
+}, (test) =>
+  withFolder(async (folder) => {
+    const at = (...names: string[]) => join(folder, ...names);
+    const path = await installGeneratedPoses(folder, PYTHON);
+    const python = join(path, "..", "python");
+    await using forks = startForks(python);
+    await pythonOutput(PYTHON, ANIMALS, "clips", folder, "1", "1000");
+    const poses = { rate: 1e9, parts: 3, is_patchy: true };
+    await generatedModel(at("poses"), poses);
+    await generatedModel(at("classes"), { ...poses, has_classes: true });
+
+    const runJob = async (spec: JobSpec, name: string) => {
+      await removeTree(at(name));
+      await Deno.mkdir(at(name), { recursive: true });
+      const job = runnerJobOf(spec);
+      for (const { name, text } of job.texts) await Deno.writeTextFile(at(name), text);
+      const [stage] = job.stages({ inputOf: at, output: at(name), texts: folder, names: "" }, {
+        programs: { "sleap-nn": { path, python, version: "0.3.5" } },
+        self: { executable: "", leading: [] },
+      });
+      return await forks.run(...stage?.command.args.slice(1) ?? []);
+    };
+
+    for (const { options: given, isWhole = false, model = "poses", shards, isScored } of CASES) {
+      await test.step(`${model} ${JSON.stringify(given)}`, async () => {
+        const options = { tracking: true, ...given } as const;
+        const spec = {
+          ...{ kind: "track", runner: "sleap-nn", run_name: "run", package: "clip1.mp4" },
+          ...{ models: [model], options, batch_size: BATCH_SIZE },
+        };
+        await forks.run(
+          ...[DIRECT, "predict", "--data_path", at("clip1.mp4"), "--model_paths", at(model)],
+          ...["-o", at("direct.slp"), "--batch_size", `${BATCH_SIZE}`],
+          ...trackingOptionArgs(options),
+        );
+        const compare = async (output: string, ...differing: string[]) => {
+          match(output, new RegExp(GPU_UNNEEDED));
+          doesNotMatch(output, /has failed/);
+          equal(/needed\n.*Started tracking.*Finished tracking/s.test(output), isWhole, output);
+          deepEqual(await namesIn(at("job")), ["predictions.slp"]);
+          await forks.run(
+            EQUAL_PREDICTIONS,
+            at("job/predictions.slp"),
+            at("direct.slp"),
+            ...differing,
+          );
+        };
+        const output = await runJob(spec, "job");
+        await compare(output);
+        match(output, /Inference complete \| frames=1000 \| instances=[1-9]/);
+        if (shards === undefined) return;
+        const parts = shardParts(spec, shards).map((part) => part.spec);
+        for (const [index, part] of parts.slice(0, -1).entries()) {
+          doesNotMatch(await runJob(part, `shards/${index + 1}`), /has failed/);
+        }
+        // As if the first shard's tracker had been killed in the middle of a line.
+        const scores = at("shards/1", SHARD_SCORES);
+        if (isScored) await Deno.truncate(scores, (await Deno.stat(scores)).size - 1_000);
+        const merged = await runJob(parts.at(-1) ?? spec, "job");
+        await compare(merged, "provenance_json");
+        const [, reused = 0, total = 0] = REUSED.exec(merged)?.map(Number) ?? [];
+        ok(isScored ? reused > 0.9 * total : total === 0, `${reused} of ${total} scores`);
+      });
+    }
+  }));
+
+/** `run` returns a program's output, and throws if it fails. */
+function startForks(python: string) {
+  const child = spawn(python, ["-c", FORKED_COMMANDS], { stdio: ["pipe", "pipe", "inherit"] });
+  const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  const closed = once(child, "close");
+  return {
+    async run(...args: string[]): Promise<string> {
+      child.stdin.write(`${JSON.stringify(args)}\n`);
+      const { value: answer = "" } = await answers.next();
+      const { code, output } = answerSchema.parse(JSON.parse(answer));
+      equal(code, 0, output);
+      return output;
+    },
+    async [Symbol.asyncDispose]() {
+      child.stdin.end();
+      await closed;
+    },
+  };
+}

@@ -1,0 +1,50 @@
+/** Installs the real sleap-nn with the network of `generated_poses.py`, which needs no training. */
+
+import { join } from "node:path";
+import SOURCE from "./generated_poses.py" with { type: "text" };
+import { configFor } from "./models.ts";
+import { layerEnvironment, writeSleapNnProgram } from "./paced_sleap_nn.ts";
+
+/** How a model behaves. */
+export interface GeneratedModel {
+  /** Frames per second. */
+  readonly rate: number;
+  /** Body parts of each animal. */
+  readonly parts: number;
+  /** Whether most frames are empty, and the others have one to three animals instead of two. */
+  readonly is_patchy: boolean;
+  /** Whether it gives each animal a class, as a multi-class model does. */
+  readonly has_classes?: boolean;
+}
+
+/** Creates the environment `folder/generated` on top of the Python `base`, and returns its sleap-nn. */
+export async function installGeneratedPoses(folder: string, base: string): Promise<string> {
+  const { python, packages, basePackages } = await layerEnvironment(
+    join(folder, "generated"),
+    base,
+  );
+  await Deno.writeTextFile(join(packages, "generated_poses.py"), SOURCE);
+  await Deno.writeTextFile(join(packages, "generated_poses.pth"), "import generated_poses");
+  // The worker reads the version from this name.
+  for await (const { name } of Deno.readDir(basePackages)) {
+    if (!/^sleap_nn-.*\.dist-info$/.test(name)) continue;
+    await Deno.symlink(join(basePackages, name), join(packages, name));
+  }
+  return await writeSleapNnProgram(python);
+}
+
+/** Writes a model to `folder`, and returns that. */
+export async function generatedModel(folder: string, model: GeneratedModel): Promise<string> {
+  await Deno.mkdir(folder);
+  await Deno.writeTextFile(join(folder, "best.ckpt"), JSON.stringify(model));
+  const config = configFor("bottomup", { epochs: 1, steps: 1 });
+  await Deno.writeTextFile(join(folder, "training_config.yaml"), config);
+  return folder;
+}
+
+/** Returns the time at which the prediction with this output has predicted its last frame. */
+export function lastFrameMs(output: string): number {
+  const time = /The last frame was predicted at (\d+)/.exec(output)?.[1];
+  if (time === undefined) throw new Error(`The prediction has not ended:\n${output}`);
+  return Number(time);
+}
