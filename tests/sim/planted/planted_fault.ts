@@ -16,6 +16,7 @@ import type { ClientJobFactory } from "../client/job_errand.ts";
 import type { JobsFactory } from "../job/job_surroundings.ts";
 import type { LinkFactory } from "../link/sim_end.ts";
 import type { NodeFactory } from "../world/surroundings.ts";
+import { isInCatalog } from "./catalog.ts";
 
 /** One replacement in the text of one file. */
 export interface Replacement {
@@ -126,6 +127,10 @@ export async function withCopy<T>(
   replacements: readonly Replacement[],
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
+  const unlisted = replacements.find((one) => !isInCatalog(name, one));
+  if (unlisted !== undefined) {
+    throw new Error(`Add the fault in ${name}/${unlisted.file} to tests/sim/planted/catalog.ts`);
+  }
   const source = new URL(`../../../${name}/`, import.meta.url);
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-planted-" });
   try {
@@ -163,7 +168,8 @@ function withImportsFrom(source: URL, file: string, text: string): string {
   });
 }
 
-function replaceOnce(text: string, { file, sound, faulty }: Replacement): string {
+/** @throws {Error} Unless the original text occurs exactly once. */
+export function replaceOnce(text: string, { file, sound, faulty }: Replacement): string {
   const parts = text.split(sound);
   if (parts.length !== 2) {
     throw new Error(`Expected one ${JSON.stringify(sound)} in ${file}, got ${parts.length - 1}`);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { automergeReady } from "../base/automerge.ts";
 import { SERVER } from "../network/signal_server.ts";
 import { withPlantedFault } from "../planted/planted_fault.ts";
+import { PLANTED_IN_STORIES } from "../planted/planted_stories.ts";
 import { pending } from "../referee/convergence.ts";
 import type { NodeFactory } from "../world/surroundings.ts";
 import { between, Lab } from "./story_lab.ts";
@@ -50,12 +51,7 @@ Deno.test("the half that reaches the server leads, and the half with the old adm
 });
 
 Deno.test("planted fault is found: a stale record of the server is a witness", async () => {
-  const faults = [{
-    file: "membership/server_view.ts",
-    sound: "!this.#reachable || now - this.#heardAt > this.#timing.freshMs",
-    faulty: "!this.#reachable",
-  }];
-  await withPlantedFault(faults, (createNode) => {
+  await withPlantedFault([PLANTED_IN_STORIES.staleWitness], (createNode) => {
     assert.equal(leadersOfHalves(createNode), "w0* w2*");
   });
 });
@@ -116,12 +112,7 @@ Deno.test("newcomers known to only one side of a partition do not give that side
 });
 
 Deno.test("planted fault is found: a newcomer counts as a voter at once", async () => {
-  const faults = [{
-    file: "election/voter_set.ts",
-    sound: "return count * 2 > this.#settled.size;",
-    faulty: "return count >= 0;",
-  }];
-  await withPlantedFault(faults, (createNode) => {
+  await withPlantedFault([PLANTED_IN_STORIES.instantVoter], (createNode) => {
     assert.ok(leadersInCut("w0", 300, createNode).includes("w0 w1"));
   });
 });

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { automergeReady } from "../base/automerge.ts";
 import { withPlantedFault } from "../planted/planted_fault.ts";
+import { PLANTED_IN_STORIES } from "../planted/planted_stories.ts";
 import type { NodeFactory } from "../world/surroundings.ts";
 import { between, Lab } from "./story_lab.ts";
 
@@ -64,8 +65,10 @@ Deno.test("an unreachable newcomer does not disturb the room's admin or its succ
 });
 
 Deno.test("planted fault is found: an outnumbered worker claims a vacancy at once", async () => {
-  const faults = [{ file: "election/quorum.ts", sound: "!isOutnumbered ||", faulty: "true ||" }];
-  await withPlantedFault(faults, (createNode) => assert.equal(successor(createNode), "w3*"));
+  await withPlantedFault(
+    [PLANTED_IN_STORIES.hastyClaim],
+    (createNode) => assert.equal(successor(createNode), "w3*"),
+  );
 });
 
 Deno.test("newcomers that cannot reach a room do not take the role from an admin that answers", () => {

@@ -5,6 +5,7 @@ import { SeededRandom } from "../../../lib/base/random.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
 import { automergeReady } from "../base/automerge.ts";
 import { withPlantedFault } from "../planted/planted_fault.ts";
+import { PLANTED_IN_STORIES } from "../planted/planted_stories.ts";
 import { pending } from "../referee/convergence.ts";
 import { drawMalice } from "../trouble/malice.ts";
 import { recover } from "../trouble/recovery.ts";
@@ -113,12 +114,7 @@ Deno.test("a member cannot raise the term beyond what the server would grant", (
 });
 
 Deno.test("planted fault is found: a term is bounded by the last that was heard", async () => {
-  const faults = [{
-    file: "election/term.ts",
-    sound: "return term <= Math.max(this.#held + 1, this.#serverTerm + GOSSIP_JUMP_MAX);",
-    faulty: "return term <= this.#held + TERM_JUMP_MAX;",
-  }];
-  await withPlantedFault(faults, (createNode) => {
+  await withPlantedFault([PLANTED_IN_STORIES.unboundedTerm], (createNode) => {
     assert.ok(termAfterFalseSteps(createNode) >= TERM_JUMP_MAX);
   });
 });
