@@ -13,7 +13,7 @@ import { requireValue } from "../../lib/cli/option/typed_value.ts";
 import { localTime } from "../../lib/cli/terminal/local_time.ts";
 import { diskAmount } from "../../lib/os/disk_space.ts";
 
-const SEEDED = { seed: 1, numRuns: 300 };
+const RUNS = { numRuns: 300 };
 const at = (local: string): number => new Date(local).getTime();
 const NOW = at("2026-06-10T12:30");
 const value = <T>(parsed: Parsed<T>): T => requireValue("value", parsed);
@@ -129,7 +129,7 @@ Deno.test("every printed duration, size and time is accepted", () => {
         equal(localTime(value(parseTime(printed, NOW, "future")), precision), printed);
       }
     }),
-    SEEDED,
+    RUNS,
   );
 });
 
@@ -142,6 +142,6 @@ Deno.test("printed frames select the same frames again", () => {
       );
       deepEqual(new Set(read), new Set(frames));
     }),
-    SEEDED,
+    RUNS,
   );
 });

@@ -75,7 +75,7 @@ const WHOLE: readonly z.ZodType[] = [
   legacyRelaySchema,
 ];
 /** The number of values to generate for each message type. */
-const RUNS = { numRuns: 8, seed: 2 };
+const RUNS = { numRuns: 8 };
 
 for (const [name, options] of UNIONS) {
   Deno.test(`${name}: valid messages survive a round trip`, () => {
@@ -145,7 +145,7 @@ Deno.test("garbage gives a reason, and never throws", () => {
         const decoded = decodeJson(text, schema);
         assert.ok(!decoded.ok && decoded.reason.length > 0 && decoded.reason.length <= 500);
       }),
-      { numRuns: 100, seed: 3 },
+      { numRuns: 100 },
     );
   }
 });
@@ -160,7 +160,7 @@ Deno.test("a message with one corrupted field never makes a decoder throw", () =
         const decoded = decode({ ...value, [name]: spoilt }, schema);
         assert.equal(typeof (decoded.ok ? "" : decoded.reason), "string");
       }),
-      { numRuns: 50, seed: 4 },
+      { numRuns: 50 },
     );
   }
 });

@@ -65,7 +65,7 @@ Deno.test("results get their run's name, and stay in their folder", () => {
       const place = placeOfResult(`${encodeName(name)}/best.ckpt`, []);
       ok(relativePathSchema.safeParse(place).success && place.split("/").length === 2, place);
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
 

@@ -1,16 +1,18 @@
 /** Tests that `doctor` names each kind of fault on the way to a server. */
 
 import { deepEqual, match } from "node:assert/strict";
-import { HOUR_MS } from "../../../lib/base/time.ts";
+import { HOUR_MS, MINUTE_MS } from "../../../lib/base/time.ts";
 import type { Finding } from "../../../lib/client/doctor/finding.ts";
 import { checkServer } from "../../../lib/client/doctor/server_check.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../../signaling/test_certificate.ts";
 
 const { signal } = new AbortController();
+/** A DNS label has at most 63 characters, so the lookup fails without asking a name server. */
+const UNKNOWN_HOST = `${"x".repeat(64)}.invalid`;
 
 async function findingsAt(server: string, authority?: string): Promise<Finding[]> {
   const room = authority === undefined ? { server } : { server, authority };
-  return await Array.fromAsync(checkServer({ room, signal, answerMs: 2_000 }));
+  return await Array.fromAsync(checkServer({ room, signal, answerMs: 2 * MINUTE_MS }));
 }
 
 /** Asserts each finding's level and part, such as `ok server`, and its text. */
@@ -41,8 +43,8 @@ const health = (aheadMs: number) => ({
 
 Deno.test("doctor: an unknown host name", async () => {
   assertFound(
-    await findingsAt("http://lab.invalid:8080"),
-    ["error server", /Cannot find the host lab\.invalid \(DNS lookup failed\); check the name/],
+    await findingsAt(`http://${UNKNOWN_HOST}:8080`),
+    ["error server", /Cannot find the host x+\.invalid \(DNS lookup failed\); check the name/],
   );
 });
 
@@ -116,7 +118,7 @@ Deno.test("doctor: a server that closes the connection without answering", async
 
 Deno.test("doctor: an unreachable proxy", async () => {
   const before = Deno.env.get("HTTP_PROXY");
-  Deno.env.set("HTTP_PROXY", "http://proxy.invalid:3128");
+  Deno.env.set("HTTP_PROXY", `http://${UNKNOWN_HOST}:3128`);
   try {
     assertFound(
       await findingsAt("http://lab.example.org:8080"),

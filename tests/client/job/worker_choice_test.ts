@@ -30,6 +30,7 @@ const properties = (properties: WorkerView["metadata"]["properties"]) => ({
 });
 const used = (more: WorkerView["metadata"]["properties"]) =>
   properties({ gpu_memory_mb: 24_000, ...more });
+const NOW_MS = Date.UTC(2026, 0, 1);
 const WISH: WorkerConstraints = { runner: "sleap-nn" };
 const cases: [string, WorkerView[], WorkerConstraints, string[], string[]][] = [
   ["nobody", [], WISH, [], ["the room has no workers"]],
@@ -43,7 +44,7 @@ const cases: [string, WorkerView[], WorkerConstraints, string[], string[]][] = [
     [worker("a", {
       status: "busy",
       current_job: serving("busy", "z").current_job ?? null,
-      metadata: { tags: [], properties: { free_at_ms: Date.now() + 89_000 } },
+      metadata: { tags: [], properties: { free_at_ms: NOW_MS + 89_000 } },
     })],
     WISH,
     [],
@@ -150,7 +151,7 @@ const cases: [string, WorkerView[], WorkerConstraints, string[], string[]][] = [
 ];
 for (const [what, workers, wish, chosen, objections] of cases) {
   Deno.test(`worker choice: ${what}`, () => {
-    const choice = chooseWorkers(workers, wish);
+    const choice = chooseWorkers(workers, wish, NOW_MS);
     deepEqual(choice.candidates.map(({ peer_id }) => String(peer_id)), chosen);
     deepEqual(choice.objections, objections);
   });

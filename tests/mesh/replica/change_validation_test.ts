@@ -13,7 +13,7 @@ import { metadataOf, peer, room } from "../peers.ts";
 
 await automergeReady();
 
-const RUNS = { numRuns: 200, seed: 5 };
+const RUNS = { numRuns: 200 };
 /** The byte range of a chunk's checksum, which is a prefix of the digest of the remaining bytes. */
 const CHECKSUM = { from: 4, to: 8 };
 

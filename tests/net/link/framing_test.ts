@@ -15,6 +15,7 @@ import {
   FrameError,
   FrameReader,
 } from "../../../lib/net/link/framing.ts";
+import { CONFIG_OPTION } from "../../support/deno_config.ts";
 
 /** Valid Unicode text, with UTF-8 characters of 1 to 4 bytes and byte order marks. */
 const text = fc.string({ unit: fc.constantFrom("a", "é", "€", "😀", "\ufeff", "\0", '"') });
@@ -53,15 +54,24 @@ Deno.test("data survives any split", () => {
   ));
 });
 
-Deno.test("a message sent in fragments of one byte takes no more memory than its bytes", () => {
+/** Needs its own process, in which no other test allocates and garbage can be collected at will. */
+const ONE_BYTE_FRAGMENTS = `
+  import { FrameReader } from "${import.meta.resolve("../../../lib/net/link/framing.ts")}";
+  const retained = () => (gc(), Deno.memoryUsage().heapUsed + Deno.memoryUsage().external);
   const reader = new FrameReader();
-  const before = Deno.memoryUsage().rss;
-  const parts = 1024 * 1024;
-  for (let count = 1; count < parts; count++) reader.read(Uint8Array.of(1, 0, 120));
-  const megabytes = (Deno.memoryUsage().rss - before) / 1e6;
-  ok(megabytes < 150, `${megabytes} MB`);
-  const read = reader.read(Uint8Array.of(1, 1, 120));
-  equal(read?.kind === "message" && read.text.length, parts);
+  const before = retained();
+  for (let count = 1; count < 1024 * 1024; count++) reader.read(Uint8Array.of(1, 0, 120));
+  const bytes = retained() - before;
+  console.log(JSON.stringify([bytes, reader.read(Uint8Array.of(1, 1, 120)).text.length]));`;
+
+Deno.test("a message sent in fragments of one byte takes no more memory than its bytes", async () => {
+  const { stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["eval", CONFIG_OPTION, "--v8-flags=--expose-gc", ONE_BYTE_FRAGMENTS],
+    stderr: "inherit",
+  }).output();
+  const [bytes, length] = JSON.parse(new TextDecoder().decode(stdout));
+  equal(length, 1024 * 1024);
+  ok(bytes < 8 * length, `${bytes} bytes`);
 });
 
 Deno.test("data between the fragments of a message disturbs neither", () => {

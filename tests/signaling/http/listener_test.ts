@@ -3,7 +3,9 @@
 import assert from "node:assert/strict";
 import { type Log, SILENT_LOG } from "../../../lib/base/log.ts";
 import { type SignalingOptions, startSignaling } from "../../../signaling/server.ts";
+import { until } from "../../support/condition.ts";
 import { CONFIG_OPTION } from "../../support/deno_config.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 import { frameHead, openStranger, writeAll } from "../../system/harness/stranger.ts";
 import { eventually } from "../lab_peer.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../test_certificate.ts";
@@ -79,17 +81,33 @@ Deno.test("listener: an oversized body is refused, with or without Content-Lengt
     assert.match(chunked, /^HTTP\/1\.1 413 .*BODY_TOO_LARGE/s);
   }));
 
-Deno.test("listener: an incomplete request times out", () =>
-  withServer({ limits: { requestMs: 200 } }, async (url) => {
-    const head = "POST /create-room HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\n";
-    assert.doesNotMatch(await converse(url, `${head}x`), /200/);
-    // The deadline also covers slow headers, and a request that never starts.
-    assert.equal(await converse(url, "GET /health HTTP/1.1\r\n", "Host: a\r\n"), "");
-    assert.equal(await converse(url), "");
-    // An idle keep-alive connection is closed too.
-    const health = "GET /health HTTP/1.1\r\nHost: a\r\n\r\n";
-    assert.match(await converse(url, health), /^HTTP\/1\.1 200/);
-  }));
+Deno.test("listener: an incomplete request times out, and so does an idle connection", async () => {
+  const requestMs = 12_345;
+  using timers = holdTimers(requestMs);
+  await withServer({ limits: { requestMs } }, async (url) => {
+    const { hostname, port } = new URL(url);
+    const post = "POST /create-room HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\n";
+    const get = "GET /health HTTP/1.1\r\nHost: a\r\n";
+    const afterTimeout = async (connection: Deno.TcpConn) => {
+      let text: string | undefined;
+      const hearing = heard(connection).then((all) => text = all);
+      await eventually("the timeout", () => text ?? void timers.fire());
+      return await hearing;
+    };
+    for (const text of [`${post}x`, get, ""]) {
+      using connection = await Deno.connect({ hostname, port: Number(port) });
+      await writeAll(connection, new TextEncoder().encode(text));
+      await until("the deadline to start", () => timers.pending > 0);
+      assert.equal(await afterTimeout(connection), "");
+    }
+    using idle = await Deno.connect({ hostname, port: Number(port) });
+    await writeAll(idle, new TextEncoder().encode(`${get}\r\n`));
+    const first = new Uint8Array(4_096);
+    await idle.read(first);
+    assert.match(new TextDecoder().decode(first), /^HTTP\/1\.1 200/);
+    await afterTimeout(idle);
+  });
+});
 
 Deno.test("listener: a client that does not read its responses is disconnected", () =>
   withServer({ limits: { requestMs: 200 } }, async (url) => {
@@ -131,13 +149,17 @@ Deno.test("listener: a healthy port is not reopened, with or without TLS", async
   const log: Log = { write: (level, message) => void notices.push(`${level}: ${message}`) };
   const at = { hostname: "127.0.0.1", port: 0, store: "memory" } as const;
   const tls = { cert: CERTIFICATE, key: CERTIFICATE_KEY };
-  // A higher value tests fewer probes. A lower one makes a busy machine look unresponsive.
-  const limits = { probeMs: 1_000 };
+  const limits = { probeMs: 12_345 };
+  using timers = holdTimers(limits.probeMs);
   const servers = await Promise.all([
     startSignaling({ ...at, limits, dataFolder: `${dataFolder}/plain` }, log),
     startSignaling({ ...at, limits, dataFolder: `${dataFolder}/tls`, tls }, log),
   ]);
-  await new Promise((resolve) => setTimeout(resolve, 2.5 * limits.probeMs));
+  for (let round = 0; round < 3; round++) {
+    timers.fire();
+    assert.equal(timers.pending, servers.length);
+    await until("the probes to be answered", () => timers.pending === 0);
+  }
   await Promise.all(servers.map((server) => server.stop()));
   await Deno.remove(dataFolder, { recursive: true });
   assert.deepEqual(notices.filter((notice) => !notice.startsWith("info")), []);

@@ -146,26 +146,36 @@ Deno.test("socket: bad frames of a registered peer are answered and it stays; hu
     assert.equal(await second.socket.ended(), 1003);
   }));
 
-Deno.test("socket: unregistered, silent and flooding peers are disconnected", () =>
-  withServer(async (url, room) => {
+Deno.test("socket: a peer that does not register is disconnected", () =>
+  withServer(async (url) => {
     const stranger = new LabSocket(url);
-    const { socket: silent } = await enter(url, new PeerKey("silent"), room);
-    const { socket: flood } = await enter(url, new PeerKey("flood"), room);
-    for (let count = 0; count <= 50; count++) flood.say({ type: "pong" });
-    assert.equal((await flood.next("error")).code, "RATE_LIMITED");
-    // The close code is not checked: Deno drops a connection that receives data after it has
-    // closed.
-    await flood.ended();
     assert.equal((await stranger.next("error")).code, "NOT_REGISTERED");
     assert.equal(await stranger.ended(), 1008);
-    await silent.next("ping");
-    assert.equal(await silent.ended(), 1008);
-  }, {
-    registerMs: 200,
-    pingIntervalMs: 100,
-    silenceMs: 600,
-    frames: { capacity: 50, perSecond: 0.1 },
-  }));
+  }, { registerMs: 200 }));
+
+Deno.test("socket: a silent peer is pinged", () =>
+  withServer(async (url, room) => {
+    const { socket } = await enter(url, new PeerKey("silent"), room);
+    await socket.next("ping");
+    assert.equal(socket.closed, undefined);
+    await socket.close();
+  }, { pingIntervalMs: 100 }));
+
+Deno.test("socket: a peer that stays silent is disconnected", () =>
+  withServer(async (url, room) => {
+    const { socket } = await enter(url, new PeerKey("silent"), room);
+    assert.equal(await socket.ended(), 1008);
+  }, { pingIntervalMs: 100, silenceMs: 600 }));
+
+Deno.test("socket: a flooding peer is disconnected", () =>
+  withServer(async (url, room) => {
+    const { socket } = await enter(url, new PeerKey("flood"), room);
+    for (let count = 0; count <= 50; count++) socket.say({ type: "pong" });
+    assert.equal((await socket.next("error")).code, "RATE_LIMITED");
+    // The close code is not checked: Deno drops a connection that receives data after it has
+    // closed.
+    await socket.ended();
+  }, { frames: { capacity: 50, perSecond: 0.001 } }));
 
 Deno.test("socket: open sockets are limited per address, and closing one frees a slot", () =>
   withServer(async (url) => {

@@ -26,7 +26,7 @@ Deno.test("a transfer name is always valid and keeps the extension", () => {
       doesNotThrow(() => hydraText(name));
       match(name, /\.pkg\.slp$/);
     }),
-    { seed: 1, examples: [["12:30:00"], ["a>b"], ["${x}"], ["-1"], ["con"]] },
+    { examples: [["12:30:00"], ["a>b"], ["${x}"], ["-1"], ["con"]] },
   );
 });
 

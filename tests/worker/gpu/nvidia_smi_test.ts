@@ -3,7 +3,8 @@
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { join } from "node:path";
 import { NvidiaSmi, parseGpus, parseProcesses } from "../../../lib/worker/gpu/nvidia_smi.ts";
-import { until, withFolder } from "../../support/condition.ts";
+import { eventually, until, withFolder } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 import { smiAnswers, stubSmi } from "./stub_driver.ts";
 
 const A5000 = "0, GPU-aaaa-0, 550.54.15, 24564, 1200, 23364, 35, NVIDIA RTX A5000";
@@ -109,13 +110,18 @@ test("a failure is reported with its exit code and first line", async (folder) =
 
 test("a hung call is killed in time, with its children", async (folder) => {
   const pidFile = join(folder, "pid");
+  await Deno.writeTextFile(pidFile, "");
   // The child ignores SIGTERM and holds the output open.
-  const path = await stubSmi(folder, `(trap '' TERM; echo $$ >> ${pidFile}; sleep 600) & wait`);
-  await rejects(
-    new NvidiaSmi(path, { coldAnswerMsMax: 300 }).list(),
-    /did not respond within 0\.3 s/,
-  );
-  const pids = (await Deno.readTextFile(pidFile)).trim().split("\n").map(Number);
+  const script = `(trap '' TERM; exec sleep 600) & echo $$ $! >> ${pidFile}; wait`;
+  const path = await stubSmi(folder, script);
+  using timers = holdTimers(300);
+  const listing = new NvidiaSmi(path, { coldAnswerMsMax: 300 }).list();
+  const pids = await eventually("a shell and its child for each query", () => {
+    const started = Deno.readTextFileSync(pidFile).match(/\d+/g)?.map(Number);
+    return started?.length === 2 * timers.pending ? started : undefined;
+  });
+  timers.fire();
+  await rejects(listing, /did not respond within 0\.3 s/);
   await until("the whole group to end", () => !pids.some(isAlive));
 });
 

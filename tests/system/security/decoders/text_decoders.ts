@@ -52,7 +52,7 @@ import { valuesOf } from "../../../protocol/arbitrary.ts";
 import { type Decoder, ofText } from "./decoder.ts";
 
 /** Sampling options for the valid examples of each message type. */
-const EXAMPLES = { numRuns: 2, seed: 5 };
+const EXAMPLES = { numRuns: 2 };
 
 /** Inputs that only a schema decodes. */
 const SCHEMAS: readonly (readonly [name: string, schema: z.ZodType])[] = [

@@ -1,0 +1,14 @@
+/**
+ * Seeds fast-check, so that a commit always gets the same result. `scopes` in `deno.json` maps
+ * `fast-check` to this module for all files in `tests`.
+ */
+
+import fc from "fast-check";
+
+const text = Deno.env.get("TEST_SEED") || "1";
+if (!/^\d{1,9}$/.test(text)) {
+  throw new Error(`TEST_SEED must be a whole number of up to nine digits, not "${text}"`);
+}
+fc.configureGlobal({ seed: Number(text) });
+
+export default fc;
