@@ -125,7 +125,8 @@ export class WorkerMachine extends Machine {
     const program = this.#running;
     this.#running = undefined;
     this.resume();
-    program?.signal(signal);
+    // `end` sends the SIGTERM. A second one would tell the worker to skip its handover.
+    if (signal === "SIGKILL") program?.signal(signal);
     await program?.end(WORKER_MS);
   }
 
