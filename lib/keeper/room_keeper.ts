@@ -63,6 +63,8 @@ import { type TaskHeader, TaskStore } from "./task_store.ts";
 const KEPT_TASKS_MAX = 5 * TASKS_MAX;
 /** How long a handover waits for a worker that is joining. Higher: an unreachable one delays restarts. */
 const JOINING_MS = 5 * SECOND_MS;
+/** The time to read the server's notice of such a worker, which a stop signal can overtake. */
+const NOTICE_MS = SECOND_MS / 4;
 
 /** The worker's services that its keeper uses. */
 export interface RoomKeeperOptions extends SessionPoolOptions {
@@ -303,7 +305,8 @@ export class RoomKeeper implements KeptTasks {
   async handovers(): Promise<TaskScheduler["handovers"]> {
     await this.#adoptions.released();
     this.#look();
-    const mayGetHelp = systemClock.now() < this.#leftAt + JOINING_MS && this.#hasNewcomer;
+    const waitMs = this.#hasNewcomer ? JOINING_MS : NOTICE_MS;
+    const mayGetHelp = systemClock.now() < this.#leftAt + waitMs;
     return this.#keeper.scheduler.handovers
       .map((one) => one.isLastCopy && mayGetHelp ? { ...one, isPending: true } : one);
   }

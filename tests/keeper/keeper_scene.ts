@@ -1,11 +1,12 @@
 /** A real keeper in this process, alone in its room, and members who offer it tasks. */
 
-import type { JobId } from "../../lib/base/id.ts";
+import type { JobId, PeerId } from "../../lib/base/id.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
 import { type KeeperMesh, RoomKeeper, type TaskRequest } from "../../lib/keeper/room_keeper.ts";
 import { taskTermsOf } from "../../lib/keeper/task_order.ts";
+import type { Liveness } from "../../lib/mesh/membership/member.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { RoomMembership } from "../../lib/net/room/room_membership.ts";
 import { Claims } from "../../lib/os/claims.ts";
@@ -27,6 +28,8 @@ export class KeeperScene implements AsyncDisposable {
   readonly finished: readonly Task[];
   /** The runs that it has put into the room's queue. */
   readonly queued = new Set<JobId>();
+  /** The other workers that the mesh knows of. */
+  readonly liveness = new Map<PeerId, Liveness>();
   /** A keeper that is cut off from its room makes no decisions. */
   isCutOff = false;
   /** If set, the room's queue refuses every request with this reason. */
@@ -42,7 +45,7 @@ export class KeeperScene implements AsyncDisposable {
       self,
       admin: self,
       entries,
-      liveness: new Map(),
+      liveness: this.liveness,
       get partitioned() {
         return isCutOff();
       },

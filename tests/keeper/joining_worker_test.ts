@@ -1,0 +1,29 @@
+/** Tests that a leaving worker with an only copy waits for a replacement that is still joining. */
+
+import { deepEqual } from "node:assert/strict";
+import { systemClock } from "../../lib/os/clock.ts";
+import { jobIdSchema } from "../../lib/protocol/name/name.ts";
+import { selfOf } from "../net/link/hello_self.ts";
+import { withFolder } from "../support/condition.ts";
+import { keeper } from "./core/tasks.ts";
+import { KeeperScene } from "./keeper_scene.ts";
+
+Deno.test("handover: it waits briefly for the notice of a newcomer, and longer for its link", () =>
+  withFolder(async (folder) => {
+    await using scene = await KeeperScene.open(folder);
+    await scene.offer(selfOf("laptop", "a", "client"), jobIdSchema.parse("job-first0000000"));
+    const { now } = systemClock;
+    using cleanup = new DisposableStack();
+    cleanup.defer(() => Object.assign(systemClock, { now }));
+    const leftAt = now();
+    const pendingAfter = async (elapsedMs: number) => {
+      Object.assign(systemClock, { now: () => leftAt + elapsedMs });
+      if (elapsedMs === 0) scene.keeper.leave("retirement");
+      return (await scene.keeper.handovers()).map(({ isPending }) => isPending);
+    };
+    deepEqual(await pendingAfter(0), [true]);
+    deepEqual(await pendingAfter(500), [false]);
+    scene.liveness.set(keeper("new").peer_id, "unknown");
+    deepEqual(await pendingAfter(4_900), [true]);
+    deepEqual(await pendingAfter(5_100), [false]);
+  }));
