@@ -3,11 +3,12 @@
 # along with the network switch and the differential test.
 set -eu
 cd "$(dirname "$0")/.."
-ruff() { uv tool run --quiet ruff@0.17.8 check --no-cache "$@"; }
+pins=.ci/python/tools.txt
+ruff() { uv tool run --quiet --constraints $pins ruff check --no-cache "$@"; }
 
 ruff
 # SLEAP's packages have no type information, so their imports are not followed.
 ruff --show-files | cut -c "$(pwd -P | wc -c)"- | sed -n 's#^/\(.*\.py\)$#\1#p' |
   awk '!/^tests\// || /^tests\/system\/(differential|harness\/network)\//' |
-  xargs uv tool run --quiet --with hatchling mypy@2.5.0 \
+  xargs uv tool run --quiet --constraints $pins --with hatchling mypy \
     --strict --ignore-missing-imports --follow-imports=silent --cache-dir=/dev/null

@@ -2,10 +2,6 @@
 
 import process from "node:process";
 
-/** System tests of the five main commands, a training, and the loss of a worker. */
-const SYSTEM_TESTS = ["conformance", "readme", "failover"]
-  .map((name) => `tests/system/${name}_slow_test.ts`);
-
 /** The arguments to `deno` for each check, cheapest first. */
 const STEPS = [
   "fmt --check",
@@ -13,7 +9,7 @@ const STEPS = [
   "check .",
   "task test",
   "task simulate --seeds 1..100",
-  `task test --slow ${SYSTEM_TESTS.join(" ")}`,
+  "task test --gate",
 ];
 
 /** Runs one step with inherited output. */

@@ -2,6 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import process from "node:process";
 import { hostAddresses } from "../lib/net/link/webrtc/host_address.ts";
 import { installed } from "./system/harness/daemon.ts";
 
@@ -19,6 +20,7 @@ const REQUIREMENTS = {
   cc: { advice: "install a C compiler on Linux", isMet: () => IS_LINUX && !!installed("cc") },
   chromium: program("chromium", "chromium-browser", "google-chrome"),
   curl: program("curl"),
+  fuse: { advice: "provide /dev/fuse", isMet: () => existsSync("/dev/fuse") },
   haproxy: program("haproxy"),
   "installed program": variable("SLEAP_RTC_E2E_BIN", "an installed sleap-rtc"),
   ip: program("ip"),
@@ -76,9 +78,11 @@ export function isExpectedSkip(name: string): boolean {
     (name.endsWith(NEEDS_NON_ROOT) && Deno.uid() === 0);
 }
 
-/** One line of advice for each missing requirement. */
-export function missingRequirements(): string[] {
-  return Object.entries(REQUIREMENTS).filter(([, { isMet }]) => !isMet())
+/** One line of advice for each missing requirement that is not in `except`. */
+export function missingRequirements(except: readonly string[] = []): string[] {
+  return Object.entries(REQUIREMENTS).filter(([name, { isMet }]) =>
+    !except.includes(name) && !isMet()
+  )
     .map(([name, { advice }]) => `Missing ${name}: ${advice}.`);
 }
 
@@ -105,4 +109,11 @@ function canMount(...flags: readonly string[]): boolean {
   } finally {
     Deno.removeSync(folder);
   }
+}
+
+// Fails unless every requirement is met, except for those that the arguments name.
+if (import.meta.main) {
+  const missing = missingRequirements(Deno.args);
+  for (const line of missing) process.stderr.write(`${line}\n`);
+  process.exitCode = missing.length === 0 ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-# Tries new seeds each night. The tests of a commit always use the same ones.
+# Runs all tests each night, and tries new seeds. The tests of a commit always use the same ones.
 name: Nightly
 
 on:
@@ -10,15 +10,18 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   seeds:
     strategy:
       fail-fast: false
       matrix:
-        generator: [simulator, lab-day, differential]
+        generator: [properties, simulator, lab-day, differential]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
-      - uses: ./.github/actions/run-part
+      - uses: ./.github/actions/run-ci
         with:
-          part: seeds ${{ matrix.generator }}
+          command: .ci/full seeds ${{ matrix.generator }}

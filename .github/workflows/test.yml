@@ -1,4 +1,5 @@
-# Runs the parts of .ci/run side by side. The job `complete` fails unless every test ran and passed.
+# A pull request runs the gate. All other events also run the parts of .ci/full, side by side, and the
+# job `complete` then fails unless every test ran and passed.
 name: Test
 
 on:
@@ -15,25 +16,34 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  linux:
+  gate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/run-ci
+        with:
+          command: .ci/run
+
+  full:
+    if: github.event_name != 'pull_request'
     strategy:
       fail-fast: false
       matrix:
         part:
-          - quick
-          - source
-          - installs
           - windows
-          - release
+          - installs
           - compat
+          - release
+          - slow --shard 1/6
+          - slow --shard 2/6
+          - slow --shard 3/6
+          - slow --shard 4/6
+          - slow --shard 5/6
+          - slow --shard 6/6
           # The runner's user is not root, so this part runs the root tests with sudo.
           - other-user
-          - slow 1/6
-          - slow 2/6
-          - slow 3/6
-          - slow 4/6
-          - slow 5/6
-          - slow 6/6
+          - gui
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
@@ -41,27 +51,12 @@ jobs:
         with:
           # The compatibility tests run earlier releases.
           fetch-depth: 0
-      - uses: ./.github/actions/run-part
+      - uses: ./.github/actions/run-ci
         with:
-          part: ${{ matrix.part }}
-        env:
-          TEST_REPORTS: ${{ runner.temp }}/reports
-      - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
-        with:
-          name: reports-${{ strategy.job-index }}
-          path: ${{ runner.temp }}/reports
-          if-no-files-found: ignore
-          overwrite: true
-      - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
-        with:
-          name: screenshots-${{ strategy.job-index }}
-          path: dist/screenshots
-          if-no-files-found: ignore
-          overwrite: true
+          command: .ci/full ${{ matrix.part }}
 
   others:
+    if: github.event_name != 'pull_request'
     strategy:
       fail-fast: false
       matrix:
@@ -73,19 +68,19 @@ jobs:
       - run: npx -y deno@2.9.6 task test
 
   complete:
-    needs: [linux, others]
+    needs: [gate, full, others]
     # A skipped job would count as a passed check.
-    if: always()
+    if: always() && github.event_name != 'pull_request'
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:
-          pattern: reports-*
+          pattern: results-*
           path: dist/reports
       - run: npx -y deno@2.9.6 task check-shards dist/reports
       - name: Every job passed
-        run: test "$RESULTS" = "success success"
+        run: test "$RESULTS" = "success success success"
         env:
           RESULTS: ${{ join(needs.*.result, ' ') }}

@@ -41,7 +41,7 @@ from job_checks import GROUPS, job_checks
 from machines import ROOT
 from release import Checkout, Release
 from tour_checks import tour_checks
-from verdict import check, verdicts
+from verdict import broken, check, verdicts
 
 LAST_RELEASE = "a89c847a"
 GROUP_NAMES = ["help", "tour", *GROUPS]
@@ -85,5 +85,7 @@ if __name__ == "__main__":
     options = parser.parse_args()
     commits = [full_commit(parser, name) for name in options.commits or [LAST_RELEASE]]
     check("all checks run", main, commits, options.only or GROUP_NAMES, not options.no_cache)
+    if broken:
+        print("Failed tests:", *broken, sep="\n")
     print(f"{sum(verdicts)} of {len(verdicts)} hold")
     sys.exit(0 if all(verdicts) else 1)

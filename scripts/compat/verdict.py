@@ -9,6 +9,8 @@ from machines import TEMP
 # What a missing or changed answer raises in the code that reads it.
 FAULTS = (AssertionError, AttributeError, LookupError, OSError, TypeError, ValueError)
 verdicts: list[bool] = []
+# The report of each failed check, which is repeated at the end.
+broken: list[str] = []
 
 
 def fault_text(error: Exception) -> str:
@@ -26,4 +28,6 @@ def check(title: str, test: Callable[..., object], *args: object) -> bool:
     lines += [f"         {fault}".replace(f"{TEMP}/", "") for fault in faults]
     print("\n".join(lines) + "\n", end="", flush=True)
     verdicts.append(not faults)
+    if faults:
+        broken.append("\n".join(lines))
     return not faults

@@ -18,6 +18,22 @@ export const EXAMPLES = [
   "lib/protocol",
 ];
 
+/** The slow files that `.ci/run` runs. `.ci/full` runs all the others. */
+export const GATE_TESTS = [
+  // The installed program, with an election after a kill.
+  "binary",
+  "conformance",
+  // A job that outlives its worker and its laptop.
+  "failover",
+  // The five main commands.
+  "readme",
+  // A training and a tracking with the real sleap-nn.
+  "real_trainer",
+  "track",
+  "unattended",
+  "up",
+].map((name) => `tests/system/${name}_slow_test.ts`);
+
 /** Folders so large that each subfolder gets a process. */
 const SPLIT = ["tests/worker/"];
 const PROGRAMS = ["tests/system/"];

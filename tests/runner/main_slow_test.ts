@@ -1,11 +1,22 @@
 /** Tests the test command's last line and exit code. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { withFolder } from "../support/condition.ts";
 import { runDenoTest } from "./test_process.ts";
 
 const SCRIPT = join(import.meta.dirname ?? ".", "main.ts");
+
+/** Runs the test command, and returns its output and exit code. */
+async function runCommand(args: readonly string[], env: Readonly<Record<string, string>>) {
+  const { code, stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", SCRIPT, ...args],
+    env: { TEST_COMMAND: "", TEST_SEED: "", ...env },
+    stderr: "null",
+  }).output();
+  return { code, text: new TextDecoder().decode(stdout).trimEnd() };
+}
 
 /** Tests a file with `source`; returns the last line and the exit code. */
 async function runOn(
@@ -18,12 +29,8 @@ async function runOn(
   try {
     const file = join(folder, "sample_test.ts");
     await Deno.writeTextFile(file, source);
-    const { code, stdout } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", SCRIPT, ...args, file],
-      env: { CI, TEST_REPORTS },
-      stderr: "null",
-    }).output();
-    return [new TextDecoder().decode(stdout).trimEnd().split("\n").at(-1), code];
+    const { code, text } = await runCommand([...args, file], { CI, TEST_REPORTS });
+    return [text.split("\n").at(-1), code];
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -55,6 +62,47 @@ Deno.test("the test command ends with the counts, and fails if no test passed", 
   ];
   for (const [source, args, wanted] of table) deepEqual(await runOn(source, args), wanted);
 });
+
+Deno.test("a failure is repeated at the end, with its error, its programs' logs and a command", () =>
+  withFolder(async (folder) => {
+    const file = join(folder, "sample_test.ts");
+    await Deno.writeTextFile(
+      file,
+      `
+      import "${import.meta.resolve("../support/isolated_assert.ts")}";
+      import { Program } from "${import.meta.resolve("../../lib/demo/lab/program.ts")}";
+      Deno.test("it's bad", async (t) => {
+        const args = ["eval", "console.error('last words')"];
+        await new Program({ bin: Deno.execPath(), args, env: {}, cwd: "." }).exited(120_000);
+        await t.step("inner", () => { throw new Error("1 < 2"); });
+      });
+      Deno.test("good", () => {});
+    `,
+    );
+    const { text } = await runCommand([file], { TEST_COMMAND: ".ci/full slow", TEST_SEED: "7" });
+    const [, summary = ""] = text.split("\nFailed tests:\n");
+    match(summary, /^FAILED it's bad .*sample_test.ts/m);
+    match(summary, /it's bad > inner: Error: 1 < 2/);
+    doesNotMatch(summary, /good/);
+    ok(summary.includes(`Repeat: TEST_SEED=7 .ci/full slow --filter 'it'\\''s bad' ${file}\n`));
+    const logs = /^ {2}Logs: (.*)$/m.exec(summary)?.[1] ?? "";
+    const texts = readdirSync(logs).map((name) => Deno.readTextFileSync(join(logs, name)));
+    await Deno.remove(logs, { recursive: true });
+    deepEqual(texts, ["last words\n"]);
+  }));
+
+Deno.test("--resume repeats a file until it has passed", () =>
+  withFolder(async (folder) => {
+    const file = join(folder, "sample_test.ts");
+    const resume = async (body: string) => {
+      await Deno.writeTextFile(file, `Deno.test("a", () => { ${body} });`);
+      const { code, text } = await runCommand(["--resume", file], { TEST_REPORTS: folder });
+      return [text.split("\n").at(-1), code];
+    };
+    deepEqual(await resume("throw 1"), ["0 passed, 1 failed", 1]);
+    deepEqual(await resume(""), ["1 passed, 0 failed", 0]);
+    deepEqual(await resume("throw 1"), ["0 passed, 0 failed", 0]);
+  }));
 
 Deno.test("--full selects the full size and adds the longer scenarios", async () => {
   const source = `
@@ -102,7 +150,13 @@ Deno.test("test files that share a process are still checked for leaks", () =>
     );
     const { counts, output } = await runDenoTest(
       { name: "group", kind: "timed", imports: [good, leaky] },
-      { flags: [], isShown: false, isFull: false, signal: new AbortController().signal },
+      {
+        flags: [],
+        testArgs: [],
+        isShown: false,
+        isFull: false,
+        signal: new AbortController().signal,
+      },
     );
     deepEqual(counts, { passed: 1, failed: 1, skipped: [] });
     match(output, /Leaks detected/);

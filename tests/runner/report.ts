@@ -5,9 +5,13 @@ export interface Case {
   /** The file that declares it, which can be a helper of the test file. */
   readonly file: string;
   readonly name: string;
+  /** The name of its test, which is its own unless it is a step. */
+  readonly test: string;
   readonly isStep: boolean;
   readonly outcome: "passed" | "failed" | "skipped";
   readonly seconds: number;
+  /** The message and stack of a failure. */
+  readonly error: string | undefined;
 }
 
 /** The numbers of passed, failed and skipped tests. */
@@ -24,6 +28,8 @@ const NOTHING: Counts = { passed: 0, failed: 0, skipped: [] };
 const SUITE = /<testsuite name="(?:\.\/)?([^"]*)"([\s\S]*?)<\/testsuite>/g;
 /** Matches a test or step: its name, its other attributes, and its result. */
 const CASE = /<testcase name="([^"]*)"([^>]*?)(?:\/>|>([\s\S]*?)<\/testcase>)/g;
+/** Matches a failure: its message, and its details. */
+const FAILURE = /<(failure|error)\b(?: message="([^"]*)")?[^>]*?(?:\/>|>([\s\S]*?)<\/\1>)/;
 
 /**
  * Lists the tests in a report. Steps follow their test, in the same suite, as `test > step`. Tests
@@ -40,12 +46,20 @@ export function parseCases(report: string): Case[] {
     const tests: string[] = [];
     for (const [, name = "", attributes = "", body = ""] of suite.matchAll(CASE)) {
       const time = / time="([\d.]+)"/.exec(attributes)?.[1];
-      const isFailed = body.includes("<failure") || body.includes("<error");
-      const outcome = isFailed ? "failed" : body.includes("<skipped") ? "skipped" : "passed";
+      const failure = FAILURE.exec(body);
+      const outcome = failure ? "failed" : body.includes("<skipped") ? "skipped" : "passed";
       if (outcome === "skipped" && time === undefined) continue;
-      const isStep = tests.some((test) => name.startsWith(`${test} &gt; `));
-      if (!isStep) tests.push(name);
-      cases.push({ file, name: decode(name), isStep, outcome, seconds: Number(time ?? 0) });
+      const parent = tests.find((test) => name.startsWith(`${test} &gt; `));
+      if (parent === undefined) tests.push(name);
+      cases.push({
+        file,
+        name: decode(name),
+        test: decode(parent ?? name),
+        isStep: parent !== undefined,
+        outcome,
+        seconds: Number(time ?? 0),
+        error: failure ? decode(failure[3]?.trim() || failure[2] || "Failed") : undefined,
+      });
     }
   }
   return cases;

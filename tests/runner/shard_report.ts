@@ -1,13 +1,12 @@
-/** The report that each test command leaves, and the check that several of them cover the suite. */
+/** The report that each test process leaves, and the check that several of them cover the suite. */
 
 import { z } from "zod";
 import { timesSchema } from "./schedule.ts";
 
-/** Names the folder in which each test command writes a report. */
+/** Names the folder in which the runner writes its reports. */
 export const REPORTS_VARIABLE = "TEST_REPORTS";
 
-/** One entry for each `deno test` process. */
-export const shardReportSchema = z.array(z.object({
+export const runReportSchema = z.object({
   name: z.string(),
   /** The time of each file. It is empty if `--filter` left tests out. */
   seconds: timesSchema,
@@ -15,10 +14,10 @@ export const shardReportSchema = z.array(z.object({
   /** Tests and steps, each as `FILE: NAME`. */
   ran: z.array(z.string()).readonly(),
   skipped: z.array(z.string()).readonly(),
-}));
+});
 
 /** The outcome of one `deno test` process. */
-export type RunReport = z.infer<typeof shardReportSchema>[number];
+export type RunReport = z.infer<typeof runReportSchema>;
 
 /** Returns one line for each failed run, and each of `files` or its tests that ran in no shard. */
 export function findGaps(files: readonly string[], runs: readonly RunReport[]): string[] {

@@ -1,6 +1,6 @@
 /** Tests the commands in the GitHub workflows. `actionlint` checks their syntax. */
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -12,22 +12,22 @@ const WORKFLOWS = join(ROOT, ".github", "workflows");
 
 const jobSchema = z.object({
   needs: z.union([z.string(), z.array(z.string())]).optional(),
+  if: z.string().optional(),
   uses: z.string().optional(),
   strategy: z.object({ matrix: z.record(z.string(), z.array(z.string())) }).optional(),
-  steps: z.array(z.object({ run: z.string().optional() })).default([]),
+  steps: z.array(z.object({
+    run: z.string().optional(),
+    with: z.object({ command: z.string().optional() }).optional(),
+  })).default([]),
 });
 const workflowSchema = z.object({ jobs: z.record(z.string(), jobSchema) });
 
-const CI_SCRIPT = Deno.readTextFileSync(join(ROOT, ".ci", "run"));
+const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
+const FULL = read(".ci/full");
+const CI_SCRIPTS = [read(".ci/install.sh"), read(".ci/run"), FULL].join("\n");
 
 function jobsOf(name: string) {
   return workflowSchema.parse(parse(Deno.readTextFileSync(join(WORKFLOWS, name)))).jobs;
-}
-
-/** The labels of a `case` in `.ci/run`. */
-function casesOf(subject: string): string[] {
-  const body = CI_SCRIPT.split(`case ${subject} in`)[1]?.split("esac")[0] ?? "";
-  return body.match(/(?<=^ +)[a-z-]+(?=\))/gm) ?? [];
 }
 
 /** Every command of every workflow. */
@@ -35,8 +35,8 @@ const commands = [...Deno.readDirSync(WORKFLOWS)].flatMap(({ name }) =>
   Object.values(jobsOf(name)).flatMap(({ steps }) => steps.flatMap(({ run }) => run ?? []))
 );
 
-Deno.test("workflows and .ci/run use only scripts and tasks that exist", () => {
-  const text = [...commands, CI_SCRIPT].join("\n");
+Deno.test("workflows and CI scripts use only scripts and tasks that exist", () => {
+  const text = [...commands, CI_SCRIPTS].join("\n");
   const scripts = text.match(/\bscripts\/\S+/g) ?? [];
   const tasks = text.match(/(?<= task )[\w-]+/g) ?? [];
   ok(scripts.length > 0 && tasks.length > 0);
@@ -44,13 +44,39 @@ Deno.test("workflows and .ci/run use only scripts and tasks that exist", () => {
   for (const task of tasks) ok(task in config.tasks, task);
 });
 
-Deno.test("the workflows run every part of .ci/run, and every shard", () => {
-  const parts = jobsOf("test.yml")["linux"]?.strategy?.matrix["part"] ?? [];
-  const names = parts.map((part) => part.split(" ")[0]);
-  deepEqual(new Set([...names, "seeds"]), new Set(casesOf("${1-}")));
+Deno.test("the workflows run every part of .ci/full, every shard and every generator", () => {
+  const parts = jobsOf("test.yml")["full"]?.strategy?.matrix["part"] ?? [];
+  const names = new Set([...parts.map((part) => part.split(" ")[0]), "complete"]);
+  const listed = [...FULL.matchAll(/PARTS=\((?:"\S+" )?(.*)\)/g)].flatMap(([, words = ""]) =>
+    words.split(" ")
+  );
+  deepEqual(names, new Set(listed));
+  deepEqual(new Set([...names, "seeds"]), new Set(FULL.match(/(?<=^run_)[\w-]+/gm)));
   const shards = parts.filter((part) => part.startsWith("slow"));
-  deepEqual(shards, shards.map((_, index) => `slow ${index + 1}/${shards.length}`));
-  deepEqual(jobsOf("nightly.yml")["seeds"]?.strategy?.matrix["generator"], casesOf("$1"));
+  deepEqual(shards, shards.map((_, index) => `slow --shard ${index + 1}/${shards.length}`));
+  const generators = jobsOf("nightly.yml")["seeds"]?.strategy?.matrix["generator"];
+  deepEqual(generators, FULL.match(/(?<=^ +)[a-z-]+(?=\) )/gm));
+});
+
+Deno.test("a pull request runs only the gate, and the nightly run has all tests", () => {
+  const { gate, ...others } = jobsOf("test.yml");
+  deepEqual([gate?.if, gate?.steps.at(-1)?.with?.command], [undefined, ".ci/run"]);
+  for (const job of Object.values(others)) {
+    ok(job.if?.endsWith("github.event_name != 'pull_request'"));
+  }
+  equal(jobsOf("nightly.yml")["test"]?.uses, "./.github/workflows/test.yml");
+});
+
+Deno.test("every Python package of the gate has one version, and no address", () => {
+  for (const name of ["sleap", "tools"]) {
+    const lines = (kind: string) => read(`.ci/python/${name}.${kind}`).match(/^[^#\n].*/gm) ?? [];
+    const pins = lines("txt").map((line) => line.split(" ; ")[0] ?? "");
+    ok(pins.length > 0);
+    for (const pin of pins) match(pin, /^[\w.-]+==[\w.]+$/);
+    for (const wanted of lines("in").map((line) => line.replace(/\[.*\]/, ""))) {
+      ok(pins.some((pin) => pin === wanted || pin.startsWith(`${wanted}==`)), wanted);
+    }
+  }
 });
 
 Deno.test("a release is published only after every job of the test workflow", () => {
@@ -62,18 +88,18 @@ Deno.test("a release is published only after every job of the test workflow", ()
   deepEqual(publish?.needs, ["test", "try"]);
 });
 
-Deno.test("workflows use the Deno of .ci/run", () => {
+Deno.test("workflows use the Deno of the CI scripts", () => {
   const versionsIn = (text: string): string[] => text.match(/deno@[\d.]+/g) ?? [];
-  const [wanted] = versionsIn(CI_SCRIPT);
-  for (const version of versionsIn(commands.join("\n"))) equal(version, wanted);
+  const [wanted] = versionsIn(CI_SCRIPTS);
+  for (const version of versionsIn([...commands, CI_SCRIPTS].join("\n"))) equal(version, wanted);
 });
 
-Deno.test("the packages have the program's version and depend on the Deno of .ci/run", () => {
-  const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
-  const deno = CI_SCRIPT.match(/deno@([\d.]+)/)?.[1];
+Deno.test("the packages have the program's version and depend on the Deno of the CI scripts", () => {
+  const deno = CI_SCRIPTS.match(/deno@([\d.]+)/)?.[1];
   const npm = JSON.parse(read("package.json"));
   deepEqual([npm.version, npm.optionalDependencies.deno], [config.version, deno]);
   const python = read("lib/python/pyproject.toml");
   equal(python.match(/^version = "(.*)"/m)?.[1], config.version);
   deepEqual(python.match(/(?<=deno==)[\d.]+/g), [deno, deno]);
+  ok(read(".ci/python/tools.txt").includes(`\ndeno==${deno}\n`));
 });

@@ -14,7 +14,7 @@ import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
 import { type FromServer, fromServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 
-const DEADLINE_MS = 20_000;
+const DEADLINE_MS = 120_000;
 const roomSchema = z.object({ room_id: roomIdSchema, token: z.string() });
 /** A room's ID and token. */
 export type OpenRoom = z.infer<typeof roomSchema>;

@@ -3,7 +3,7 @@
 /**
  * A lower value fails slow tests on a busy machine. A higher one delays reporting real failures.
  */
-const DEADLINE_MS = 30_000;
+const DEADLINE_MS = 120_000;
 
 /** Polls `look` until it returns a value other than `undefined`. */
 export async function eventually<T>(

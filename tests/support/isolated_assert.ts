@@ -4,6 +4,7 @@
  */
 
 import { isolate } from "./isolation.ts";
+import { saveProgramLogs } from "./program_logs.ts";
 
 export {
   AssertionError,
@@ -30,3 +31,4 @@ export {
 
 // Benchmarks, threads and the programs that tests start also import test support.
 if (/_test\.[jt]s$/.test(Deno.mainModule ?? "")) addEventListener("unload", isolate());
+if (/_(test|trial)\.[jt]s$/.test(Deno.mainModule ?? "")) saveProgramLogs();

@@ -15,16 +15,13 @@ import { writeSamplePackage } from "../../lib/sleap/labels/training_package/labe
 import { fixture } from "../fixtures/fixture.ts";
 import { SAMPLE_CONFIG } from "../sleap/config/sample_config.ts";
 import { breakRelayedFlows } from "./harness/broken_flow.ts";
-import { eventually } from "./harness/condition.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
 import { InstalledProgram } from "./harness/installed_program.ts";
 import { endsWith } from "./harness/stage.ts";
 import { BIN, startScript } from "./harness/tested_program.ts";
 import { trained } from "./harness/training_outcome.ts";
 
 const BUILD_MS = 180_000;
-const START_MS = 30_000;
-/** Time to detect a dead admin (2.5 s, or 3 s of silence) and elect the next, on a busy machine. */
-const ELECTION_MS = 20_000;
 const WORKERS = [["large", "24000"], ["middle", "16000"], ["small", "8000"]] as const;
 /** About three seconds of training, which is longer than detaching and reattaching take. */
 const EPOCHS = 200;
@@ -100,7 +97,7 @@ async function startServer(
 ): Promise<{ readonly server: Program; readonly url: string }> {
   const at = ["--host", "127.0.0.1", "--port", port];
   const server = program.start("signal", ...at, "--json", "--verbose");
-  const { url } = await server.line(isReady, "that the server is ready", START_MS);
+  const { url } = await server.line(isReady, "that the server is ready", HANG_MS);
   return { server, url: String(url) };
 }
 
@@ -125,8 +122,8 @@ async function startWorkers(
     event === "mesh_complete" && workers === WORKERS.length;
   return new Map(
     await Promise.all(workers.map(async (worker): Promise<[string, Program]> => {
-      const { peer_id } = await worker.line(isReady, "that the worker is ready", START_MS);
-      await worker.line(isMeshed, "that it is linked to the 2 others", START_MS);
+      const { peer_id } = await worker.line(isReady, "that the worker is ready", HANG_MS);
+      await worker.line(isMeshed, "that it is linked to the 2 others", HANG_MS);
       return [String(peer_id), worker];
     })),
   );
@@ -137,7 +134,7 @@ async function startWorkers(
  */
 async function rightsOf(program: Program): Promise<readonly unknown[]> {
   const isSaid = ({ message }: Line) => message === "Permissions of this process";
-  const { run_programs, load_native_code } = await program.line(isSaid, "its rights", START_MS);
+  const { run_programs, load_native_code } = await program.line(isSaid, "its rights", HANG_MS);
   return [run_programs, load_native_code];
 }
 
@@ -149,7 +146,7 @@ async function adminOf(program: InstalledProgram, count: number): Promise<string
     const living = workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
     const isSettled = living.length === count && living.some((id) => id === admin_peer_id);
     return isSettled && admin_peer_id !== null ? admin_peer_id : undefined;
-  }, ELECTION_MS);
+  }, HANG_MS);
 }
 
 /** Starts a training, detaches midway, and follows it to download the results into `model`. */
@@ -157,9 +154,9 @@ async function trainAndFollow(program: InstalledProgram, labels: string): Promis
   const room = ["--invite-file", "invite", "--json"];
   const training = ["--runner", "demo", "--epochs", String(EPOCHS), "--output", "model"];
   const client = program.start("train", labels, ...training, ...room);
-  const { job_id } = await client.line(({ event }) => event === "started", "its start", START_MS);
+  const { job_id } = await client.line(({ event }) => event === "started", "its start", HANG_MS);
   const isHalfway = ({ event, epoch }: Line) => event === "epoch" && epoch === DETACH_EPOCH;
-  await client.line(isHalfway, `epoch ${DETACH_EPOCH}`, START_MS);
+  await client.line(isHalfway, `epoch ${DETACH_EPOCH}`, HANG_MS);
   client.signal("SIGINT");
   const { stderr } = await endsWith(client, 130);
   assert.match(stderr, new RegExp(`sleap-rtc follow ${job_id}`));
@@ -196,7 +193,7 @@ async function bringVideo(program: InstalledProgram): Promise<void> {
   );
   const room = ["--invite-file", "invite", "--json"];
   const worker = program.start("worker", "--name", "real", "--gpu-memory", "0", ...room);
-  await worker.line(isReady, "that the worker is ready", START_MS);
+  await worker.line(isReady, "that the worker is ready", HANG_MS);
   await adminOf(program, WORKERS.length);
   await program.run("train", "flies.slp", "--config", "flies.yaml", "--dry-run", ...room);
   assert.ok(existsSync(join(programs, "python.ran")), "Python was not started");

@@ -12,13 +12,12 @@ import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { decodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { startFakeCognito } from "../cli/fake_cognito.ts";
 import { FREE_WORKER_FILTERS, WirePeer } from "../conformance/wire_peer.ts";
-import { eventually } from "./harness/condition.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
 import { fakeDriver } from "./harness/fake_driver.ts";
 import { holdTrainings, slowTrainer } from "./harness/slow_trainer.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
 
-const WAIT_MS = 60_000;
 const HOUR_MS = 3_600_000;
 
 const workerListSchema = z.object({
@@ -72,7 +71,7 @@ Deno.test({
         eventually(`${count} free workers on the server`, async () => {
           const found = await client.discoverPeers(FREE_WORKER_FILTERS);
           return found.length === count ? found : undefined;
-        }, WAIT_MS);
+        }, HANG_MS);
       const discover = async (env: Record<string, string>) => {
         const printed = await endsWith(
           run("laptop", "discover --json", { ...exported, ...env }),
@@ -87,7 +86,7 @@ Deno.test({
           await eventually(
             "a ready worker",
             () => / ready in room /.exec(worker.text.stdout)?.[0],
-            WAIT_MS,
+            HANG_MS,
           );
         }
         await freeWorkers(2);
@@ -104,7 +103,7 @@ Deno.test({
           const { via, workers } = await discover({});
           const free = workers.filter(({ status }) => status === "available");
           return via === "admin" && free.length === 2 || undefined;
-        }, WAIT_MS);
+        }, HANG_MS);
         const { workers, admin_peer_id, timestamp } = await query(8000);
         assert.deepEqual(workers.map(({ status }) => status), ["available", "available"]);
         assert.equal(admin_peer_id, workers[0]?.peer_id);
@@ -119,7 +118,7 @@ Deno.test({
         const training = run("laptop", "train data.slp", exported);
         await freeWorkers(1);
         await release();
-        await endsWith(training, 0, WAIT_MS);
+        await endsWith(training, 0);
         assert.equal(globSync("**/best.ckpt", { cwd: project }).length, 1);
         await freeWorkers(2);
       });
@@ -141,7 +140,7 @@ Deno.test({
           ...off,
           SLEAP_RTC_LOG: "json",
         });
-        const ready = await standalone.line(({ event }) => event === "ready", "ready", WAIT_MS);
+        const ready = await standalone.line(({ event }) => event === "ready", "ready", HANG_MS);
         await freeWorkers(3);
         for (const [env, via] of [[{}, "admin"], [off, "server"]] as const) {
           const list = await discover(env);

@@ -6,11 +6,10 @@ import { join } from "node:path";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { startFakeCognito } from "../cli/fake_cognito.ts";
 import { sectionCommands } from "../docs/markdown.ts";
-import { eventually } from "./harness/condition.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
 import { endsWith } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
 
-const COMMAND_MS = 90_000;
 const HOUR_MS = 3_600_000;
 /** Keeps a server off the network and off the default port. */
 const PRIVATE_ADDRESS = ["--host", "127.0.0.1", "--port", "0"];
@@ -40,7 +39,7 @@ class Terminals implements AsyncDisposable {
   /** Runs a command that must succeed, and returns its standard output. */
   async run(words: readonly string[], env?: Readonly<Record<string, string>>): Promise<string> {
     const program = this.start(words, env);
-    await endsWith(program, 0, COMMAND_MS);
+    await endsWith(program, 0);
     return program.text.stdout;
   }
 
@@ -52,7 +51,7 @@ class Terminals implements AsyncDisposable {
 /** Waits until a running command prints a match of `pattern`, and returns the match. */
 function printed(program: Program, pattern: RegExp): Promise<string> {
   const find = () => pattern.exec(program.text.stdout + program.text.stderr)?.[0];
-  return eventually(`output that matches ${pattern}`, find, COMMAND_MS);
+  return eventually(`output that matches ${pattern}`, find, HANG_MS);
 }
 
 Deno.test("e2e: the README's five commands run a room and clean a user pool", async () => {

@@ -7,14 +7,12 @@ import { existsSync, globSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
 import { type JobNotification, notificationSchema } from "../../lib/os/webhook.ts";
-import { eventually } from "./harness/condition.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
 import { configFor } from "./harness/models.ts";
 import { processesOf } from "./harness/process_table.ts";
 import { trackerScene } from "./harness/slow_tracker.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
-
-const LIMIT_MS = 60_000;
 
 function webhook(): AsyncDisposable & { url: string; posts: JobNotification[] } {
   const posts: JobNotification[] = [];
@@ -28,7 +26,7 @@ function webhook(): AsyncDisposable & { url: string; posts: JobNotification[] } 
 
 function backgroundEnds(stage: Stage): Promise<true> {
   const isOver = () => backgroundPids(stage).length === 0 || undefined;
-  return eventually("the end of the background process", isOver, LIMIT_MS);
+  return eventually("the end of the background process", isOver, HANG_MS);
 }
 
 function backgroundPids({ folder }: Stage): number[] {
@@ -44,7 +42,7 @@ Deno.test("e2e: detached jobs run, queue, download their results and notify", ()
     const labels = await stage.package();
     const release = await holdTrainings(stage);
     const said = async (...args: string[]) =>
-      (await endsWith(stage.lab.start(args), 0, LIMIT_MS)).stdout.trim();
+      (await endsWith(stage.lab.start(args), 0)).stdout.trim();
     const detach = async (run: string, ...more: string[]) =>
       await said(
         "train",
@@ -59,10 +57,10 @@ Deno.test("e2e: detached jobs run, queue, download their results and notify", ()
       watch.line(
         (line) => JSON.stringify(line).includes(`"${job}","standing":"${standing}"`),
         standing,
-        LIMIT_MS,
+        HANG_MS,
       );
     const posted = (job: string) =>
-      eventually("a post", () => posts.find(({ job_id }) => job_id === job), LIMIT_MS);
+      eventually("a post", () => posts.find(({ job_id }) => job_id === job), HANG_MS);
 
     const first = await detach(
       "good",
@@ -87,7 +85,7 @@ Deno.test("e2e: detached jobs run, queue, download their results and notify", ()
     await eventually(
       "the command",
       () => existsSync(join(stage.folder, "done.ckpt")) || undefined,
-      LIMIT_MS,
+      HANG_MS,
     );
     match((await posted(second.job_id)).text, /failed: .*CUDA out of memory/);
     ok((await Deno.readTextFile(second.log)).includes("CUDA out of memory"));
@@ -105,7 +103,7 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
     await stage.workers(["gpu-a", "gpu-b"].map((name) => ({ name, trainer: scene.trainer })));
     const videos = join(stage.folder, "videos");
     const track = ["track", videos, "--model", scene.model, "--detach", "--notify", hook.url];
-    const { stdout, stderr } = await endsWith(stage.lab.start(track), 0, LIMIT_MS);
+    const { stdout, stderr } = await endsWith(stage.lab.start(track), 0);
     match(stdout, /^job-[a-z0-9]+\n$/);
     match(stderr, /You can switch this computer off\.\nStored on gpu-a, gpu-b\. There is a second/);
     const folder = join(stage.folder, "home", "background");
@@ -114,13 +112,13 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
 
     await stage.lab.killServer();
     for (const pid of backgroundPids(stage)) Deno.kill(pid, "SIGKILL");
-    await eventually("a post", () => hook.posts[0], LIMIT_MS);
-    await stage.lab.start(["jobs"]).exited(LIMIT_MS);
+    await eventually("a post", () => hook.posts[0], HANG_MS);
+    await stage.lab.start(["jobs"]).exited(HANG_MS);
     equal(backgroundPids(stage).length, 1);
     await stage.lab.restartServer();
     const follow = stage.lab.start(["follow", stdout.trim()]);
     await Deno.remove(scene.hold);
-    await endsWith(follow, 0, LIMIT_MS);
+    await endsWith(follow, 0);
 
     await backgroundEnds(stage);
     deepEqual(hook.posts.map(({ status }) => status), ["lost", "done"]);
@@ -142,20 +140,20 @@ Deno.test("e2e: the lab's webhook fires once for another worker's job while the 
         SLEAP_RTC_WEBHOOK: hook.url,
       })
     );
-    for (const one of posters) await one.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+    for (const one of posters) await one.line(({ event }) => event === "ready", "ready", HANG_MS);
     const release = await holdTrainings(stage);
     const laptop = { SLEAP_RTC_HOME: join(stage.folder, "laptop") };
     const train = ["train", await stage.package(), ...await slowTraining(stage, 1), "--detach"];
-    const jobId = (await endsWith(stage.lab.start(train, laptop), 0, LIMIT_MS)).stdout.trim();
+    const jobId = (await endsWith(stage.lab.start(train, laptop), 0)).stdout.trim();
     for (const { pid } of processesOf(laptop.SLEAP_RTC_HOME)) Deno.kill(pid, "SIGKILL");
     await release();
-    await eventually("a post", () => hook.posts[0], LIMIT_MS);
+    await eventually("a post", () => hook.posts[0], HANG_MS);
 
     // The restarted background process finds that another command has the results, and downloads
     // nothing.
     const output = ["--output", join(stage.folder, "elsewhere")];
-    await endsWith(stage.lab.start(["results", jobId, ...output], laptop), 0, LIMIT_MS);
-    const listed = await endsWith(stage.lab.start(["jobs", "--json"], laptop), 0, LIMIT_MS);
+    await endsWith(stage.lab.start(["results", jobId, ...output], laptop), 0);
+    const listed = await endsWith(stage.lab.start(["jobs", "--json"], laptop), 0);
     match(listed.stdout, /"epochs":1,/);
     await backgroundEnds(stage);
     const logs = join(laptop.SLEAP_RTC_HOME, "logs");
@@ -175,15 +173,15 @@ Deno.test("e2e: the lab's webhook reports a batch that is cancelled before all o
     await Deno.writeFile(scene.videos[1] ?? "", new Uint8Array(2_000_000));
     const worker = ["worker", "--json", ...scene.trainer, "--inputs-max", "1MB"];
     const poster = stage.lab.start(worker, { SLEAP_RTC_WEBHOOK: hook.url });
-    await poster.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+    await poster.line(({ event }) => event === "ready", "ready", HANG_MS);
     const run = async (computer: string, ...args: string[]) => {
       const command = stage.lab.start(args, { SLEAP_RTC_HOME: join(stage.folder, computer) });
-      return (await endsWith(command, 0, LIMIT_MS)).stdout.trim();
+      return (await endsWith(command, 0)).stdout.trim();
     };
     const jobId = await run("laptop", "track", ...scene.videos, "--model", scene.model, "--detach");
     await run("laptop", "cancel", jobId);
 
-    await eventually("a post", () => hook.posts[0], LIMIT_MS);
+    await eventually("a post", () => hook.posts[0], HANG_MS);
     for (const computer of ["laptop", "desktop"]) {
       equal(JSON.parse(await run(computer, "why", jobId, "--json")).state, "cancelled", computer);
     }
@@ -200,7 +198,7 @@ Deno.test("e2e: a detached sweep delivers its runs after `stop`, and after `resu
     const release = await holdTrainings(stage);
     const laptop = { SLEAP_RTC_HOME: join(stage.folder, "laptop") };
     const run = async (...args: string[]) =>
-      (await endsWith(stage.lab.start(args, laptop), 0, LIMIT_MS)).stdout.trim();
+      (await endsWith(stage.lab.start(args, laptop), 0)).stdout.trim();
     const train = ["train", await stage.package(), ...await slowTraining(stage, 1), "--detach"];
     const models = (folder: string) =>
       readdirSync(join(stage.folder, folder), { recursive: true }).map(String)
@@ -208,7 +206,7 @@ Deno.test("e2e: a detached sweep delivers its runs after `stop`, and after `resu
 
     const stopped = await run(...train, "--sweep", "batch-size=1,2,4", "--output", "stopped");
     const hasModel = ({ peerId }: LabWorker) => models(join("home", "workers", peerId)) > 0;
-    await eventually("two trainings", () => workers.every(hasModel) || undefined, LIMIT_MS);
+    await eventually("two trainings", () => workers.every(hasModel) || undefined, HANG_MS);
     await run("stop", stopped);
     await backgroundEnds(stage);
     equal(models("stopped"), 2);
@@ -218,8 +216,8 @@ Deno.test("e2e: a detached sweep delivers its runs after `stop`, and after `resu
     await release();
     await eventually("the second run's results", async () => {
       const results = stage.lab.start(["results", `${whole}t2`, "--output", "second"], laptop);
-      return (await results.exited(LIMIT_MS)).success || undefined;
-    }, LIMIT_MS);
+      return (await results.exited(HANG_MS)).success || undefined;
+    }, HANG_MS);
     await run("jobs");
     await backgroundEnds(stage);
     deepEqual([models("second"), models("whole")], [1, 2]);
@@ -238,11 +236,11 @@ Deno.test("e2e: `stop` ends both models of a pair that trains on two workers, an
       configs.push("--config", path);
     }
     const args = [await stage.package(), ...configs, "--predict", "--detach", "--output", "pair"];
-    const { stdout } = await endsWith(stage.lab.start(["train", ...args], laptop), 0, LIMIT_MS);
+    const { stdout } = await endsWith(stage.lab.start(["train", ...args], laptop), 0);
     const models = (...folder: string[]) => globSync(join(stage.folder, ...folder, "**/best.ckpt"));
     const hasModel = ({ peerId }: LabWorker) => models("home", "workers", peerId).length > 0;
-    await eventually("two trainings", () => workers.every(hasModel) || undefined, LIMIT_MS);
-    await endsWith(stage.lab.start(["stop", stdout.trim()], laptop), 0, LIMIT_MS);
+    await eventually("two trainings", () => workers.every(hasModel) || undefined, HANG_MS);
+    await endsWith(stage.lab.start(["stop", stdout.trim()], laptop), 0);
     await backgroundEnds(stage);
     deepEqual(models("pair").map((path) => basename(dirname(path))).toSorted(), [
       "animal.1.centroid",

@@ -9,11 +9,10 @@ import { join } from "node:path";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { MODEL_NAME } from "../../lib/demo/model/output_folder.ts";
 import { withFolder } from "../support/condition.ts";
-import { eventually } from "./harness/condition.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
 import { endsWith } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
 
-const LIMIT_MS = 90_000;
 const UP = "up --runner demo --gpu-memory 8000 --json";
 
 Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
@@ -24,11 +23,10 @@ Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
       const program = new Program({ bin: BIN, args: line.split(" "), env, cwd });
       return started.adopt(program, async () => void await program.end());
     };
-    const run = (home: string, line: string, code = 0) =>
-      endsWith(start(home, line), code, LIMIT_MS);
+    const run = (home: string, line: string, code = 0) => endsWith(start(home, line), code);
     const up = async (options = "") => {
       const program = start("gpu", UP + options);
-      const ready = await program.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+      const ready = await program.line(({ event }) => event === "ready", "ready", HANG_MS);
       for (const name of ["invite", "user_invite"]) {
         await Deno.writeTextFile(join(cwd, name), String(ready[name]), { mode: 0o600 });
       }
@@ -62,7 +60,7 @@ Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
     // The lab's shared invite is enough to back up a job from a personal invite.
     await run("gpu-2", "join invite");
     const other = start("gpu-2", "worker --runner demo --gpu-memory 1000 --json");
-    const { peer_id } = await other.line(({ event }) => event === "ready", "ready", LIMIT_MS);
+    const { peer_id } = await other.line(({ event }) => event === "ready", "ready", HANG_MS);
     await run("gpu", "invite --for ann --role user --output ann.invite");
     await run("laptop", "join ann.invite");
     const training = start(
@@ -73,21 +71,21 @@ Deno.test("e2e: up hosts one room across restarts, until it is deleted", () =>
     const job = await eventually(
       "a backup",
       () => existsSync(copies) ? readdirSync(copies)[0] : undefined,
-      LIMIT_MS,
+      HANG_MS,
     );
     await training.end();
     await run("laptop", `cancel ${job}`);
     await other.end();
 
     await run("gpu", "room rotate");
-    equal((await second.program.end(LIMIT_MS)).code, 0);
+    equal((await second.program.end(HANG_MS)).code, 0);
 
     const third = await up(" --port 0");
     notEqual(third.ready["invite"], first.ready["invite"]);
     notEqual(third.ready["user_invite"], first.ready["user_invite"]);
     await run("newcomer", "join invite");
     await run("gpu", "room delete --yes");
-    await endsWith(third.program, 5, LIMIT_MS);
+    await endsWith(third.program, 5);
 
     const { ready } = await up(" --no-invite");
     notEqual(ready["room_id"], first.ready["room_id"]);

@@ -1,5 +1,6 @@
 /** Runs this program as a child process and collects its JSON output. */
 
+import { channel } from "node:diagnostics_channel";
 import { variableKey } from "../../os/platform/environment.ts";
 import { type PipedChild, startPiped } from "../../os/platform/piped_child.ts";
 import { selfCommand } from "../../os/self_command.ts";
@@ -18,6 +19,15 @@ export interface ProgramOptions {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
 }
+
+/** Text that a process has printed. Tests subscribe to it, to keep the logs of a failure. */
+export interface ProgramOutput {
+  readonly pid: number;
+  readonly args: readonly string[];
+  readonly text: string;
+}
+
+const OUTPUT = channel("sleap-rtc.program.output");
 
 /** Characters kept per stream. Higher: more memory. Lower: the start of a long log is lost. */
 const TEXT_LENGTH_MAX = 1_000_000;
@@ -45,8 +55,8 @@ export class Program {
     });
     this.#hasStdin = script !== undefined;
     this.#read = Promise.all([
-      this.#collect("stdout", this.#child.stdout),
-      this.#collect("stderr", this.#child.stderr),
+      this.#collect("stdout", this.#child.stdout, args),
+      this.#collect("stderr", this.#child.stderr, args),
     ]);
     this.#child.status.then(() => {
       this.#ended = true;
@@ -168,10 +178,12 @@ export class Program {
   async #collect(
     name: "stdout" | "stderr",
     stream: ReadableStream<Uint8Array>,
+    args: readonly string[],
   ): Promise<void> {
     let rest = "";
     for await (const text of stream.pipeThrough(new TextDecoderStream())) {
       this.#text[name] = (this.#text[name] + text).slice(-TEXT_LENGTH_MAX);
+      OUTPUT.publish({ pid: this.pid, args, text } satisfies ProgramOutput);
       const lines = (rest + text).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) this.#addLine(line);

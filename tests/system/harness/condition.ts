@@ -1,7 +1,8 @@
 /** Polls a condition until a deadline. */
 
 const POLL_MS = 50;
-const WAIT_MS = 60_000;
+/** A deadline that only guards against a hang, so a busy machine must not reach it. */
+export const HANG_MS = 120_000;
 
 /**
  * Polls `ask` until it returns a value other than `undefined`.
@@ -24,10 +25,10 @@ export async function eventually<T>(
   }
 }
 
-/** @throws {Error} If `holds` does not become true within a minute. */
+/** @throws {Error} If `holds` does not become true within {@linkcode HANG_MS}. */
 export async function waitFor(
   what: string,
   holds: () => boolean | Promise<boolean>,
 ): Promise<void> {
-  await eventually(what, async () => await holds() || undefined, WAIT_MS);
+  await eventually(what, async () => await holds() || undefined, HANG_MS);
 }

@@ -1,6 +1,6 @@
 /**
  * The harness of the system tests: a server, a room and workers in a temporary folder. It removes
- * all its processes and files afterwards.
+ * all its processes afterwards, and its files unless the test has failed.
  */
 
 import assert from "node:assert/strict";
@@ -15,13 +15,9 @@ import type { Program } from "../../../lib/demo/lab/program.ts";
 import type { Site } from "../../../lib/demo/lab/site.ts";
 import type { RtcChoice } from "../../../lib/settings/config.ts";
 import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
-import { IS_FULL, report } from "../../support/test_size.ts";
-import { eventually } from "./condition.ts";
+import { eventually, HANG_MS } from "./condition.ts";
 import { processesOf } from "./process_table.ts";
 import { BIN } from "./tested_program.ts";
-
-const MESH_MS = 30_000;
-const GONE_MS = 10_000;
 
 /** Options of a stage. By default it runs the tested program on loopback. */
 export interface StageOptions extends LabOverrides {
@@ -68,8 +64,8 @@ export class Stage implements AsyncDisposable {
     const workers = await this.lab.addWorkers(
       options.map((worker, index) => ({ gpuMemoryMb: 24_000 - 1_000 * index, ...worker })),
     );
-    await this.lab.meshed(workers, MESH_MS);
-    await this.lab.listed(workers, MESH_MS, new AbortController().signal);
+    await this.lab.meshed(workers, HANG_MS);
+    await this.lab.listed(workers, HANG_MS, new AbortController().signal);
     return workers;
   }
 
@@ -101,16 +97,9 @@ export class Stage implements AsyncDisposable {
     return join(this.folder, "results");
   }
 
-  /** Keeps the folder, with the logs of the server and the workers, to diagnose a failure. */
-  async keep(): Promise<void> {
+  /** Keeps the folder, with the journals and job logs, to diagnose a failure. */
+  keep(): void {
     this.#isKept = true;
-    const { server, workers } = this.lab;
-    for (const { name, program } of [{ name: "server", program: server }, ...workers]) {
-      await Deno.writeTextFile(
-        join(this.folder, `${name}.${program.pid}.log`),
-        program.text.stderr,
-      );
-    }
   }
 
   /** Ends the lab's programs, including paused workers. */
@@ -148,21 +137,20 @@ async function play(options: StageOptions, body: (stage: Stage) => Promise<void>
   try {
     await body(stage);
   } catch (error) {
-    // A full-size run takes too long to repeat just for its logs.
-    if (IS_FULL) await stage.keep();
-    report({ logs: stage.folder });
+    stage.keep();
+    if (error instanceof Error) error.message += `\nThe lab's files are in ${stage.folder}`;
     throw error;
   }
   await stage.stop();
   const isEmpty = () => processesOf(stage.folder).length === 0 || undefined;
-  await eventually("no process of the lab", isEmpty, GONE_MS);
+  await eventually("no process of the lab", isEmpty, HANG_MS);
 }
 
 /** Asserts that `program` exits with `code` within `limitMs`, and returns its output. */
 export async function endsWith(
   program: Program,
   code: number,
-  limitMs = 30_000,
+  limitMs = HANG_MS,
 ): Promise<{ readonly stdout: string; readonly stderr: string }> {
   const status = await program.exited(limitMs);
   assert.equal(status.code, code, `${program.text.stdout}\n${program.text.stderr}`);

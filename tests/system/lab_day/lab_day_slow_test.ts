@@ -9,7 +9,7 @@ import { PINNED_SEEDS } from "./generator.ts";
 /** Higher: the tests in the other lanes miss their deadlines. */
 const DAYS_AT_ONCE = 3;
 
-Deno.test(needsRoot("lab day: no job gets stuck, and every result is right"), async () => {
+Deno.test(needsRoot("lab day: no job gets stuck, and every result is right", "fuse"), async () => {
   // The last day is the longest.
   const verdicts = await pLimit(DAYS_AT_ONCE).map(PINNED_SEEDS.toReversed(), playDay);
   const failed = verdicts.filter(({ findings }) => findings.length);

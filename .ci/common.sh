@@ -1,0 +1,88 @@
+# shellcheck shell=bash
+# Runs and reports the steps of .ci/run and .ci/full. Each sets `script` to its own path first.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+exec </dev/null
+export CI=true NO_COLOR=1 DENO_NO_UPDATE_CHECK=1
+
+work=$(mktemp -d)
+# Holds each step's log and test reports.
+results=$PWD/dist/ci/$(basename "${script:?}")
+failed=()
+declare -A running repeat
+
+as_root() {
+  if [ "$(id -u)" = 0 ]; then
+    "$@"
+  else
+    sudo --non-interactive --preserve-env env "HOME=$HOME" "PATH=$PATH" "$@"
+  fi
+}
+
+# `start NAME COMMAND...` starts a step in its own process group. `finish NAME` must follow.
+start() {
+  mkdir -p "$results/$1"
+  : >"$results/$1/log"
+  set -m
+  (
+    export TEST_REPORTS=$results/$1 TEST_COMMAND="$script $1"
+    "${@:2}"
+  ) >>"$results/$1/log" 2>&1 &
+  running[$1]=$!
+  set +m
+}
+
+# Prints a step's output until it ends, and adds it to `failed` if it fails.
+finish() {
+  printf '\n== %s (at %d s)\n' "$1" "$SECONDS"
+  tail -n +1 --follow --sleep-interval=0.2 --pid="${running[$1]}" "$results/$1/log"
+  wait "${running[$1]}" || failed+=("$1")
+  unset "running[$1]"
+}
+
+# Never call this in a condition, where Bash would ignore the errors inside the step.
+step() {
+  start "$@"
+  finish "$1"
+}
+
+stop_if_failed() { [ ${#failed[@]} = 0 ] || exit 1; }
+
+# Sets the command that repeats a step: this script with the given arguments.
+repeat_with() {
+  local word
+  repeat[$1]=$script
+  for word in "${@:2}"; do repeat[$1]+=$(printf ' %q' "$word"); done
+}
+
+# Repeats the failures at the end: the list of failed tests if the step has one, or its last lines.
+explain() {
+  local log=$results/$1/log
+  printf '\n== FAILED: %s\n' "$1"
+  if grep -aqx 'Failed tests:' "$log"; then
+    sed -n '/^Failed tests:$/,$p' "$log"
+  else
+    tail -n 30 "$log"
+  fi
+  printf 'Log of the step: %s\nRepeat the step: %s\n' "$log" "${repeat[$1]-$script $1}"
+}
+
+end() {
+  local status=$? name
+  for name in "${!running[@]}"; do kill -- "-${running[$name]}" 2>/dev/null || true; done
+  rm -rf "$work"
+  for name in "${failed[@]}"; do explain "$name"; done
+  if [ ${#failed[@]} -gt 0 ]; then
+    printf '\n%s failed after %d s, in: %s\n' "$script" "$SECONDS" "${failed[*]}"
+    exit 1
+  fi
+  exit "$status"
+}
+trap end EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
+
+passed() {
+  stop_if_failed
+  printf '\n%s passed in %d s\n' "$script" "$SECONDS"
+}
