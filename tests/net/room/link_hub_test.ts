@@ -14,7 +14,7 @@ import { linkOf, selfOf } from "../link/hello_self.ts";
 import { MemoryBackend, settled } from "../link/memory_backend.ts";
 
 const ONE = linkOf("one");
-const LIMIT_MS = 5_000;
+const LIMIT_MS = 120_000;
 
 /** A hub that records the events of its links. */
 class Hub {

@@ -236,9 +236,14 @@ Deno.test("legacy room: extension and deletion need no credentials, within limit
 
 Deno.test("legacy room: a registered socket outlives the registration deadline, but not silence", () =>
   withServer(
-    { limits: { registerMs: 1_000, pingIntervalMs: 100, silenceMs: 1_500, tickMs: 20 } },
+    { limits: { registerMs: 60_000, pingIntervalMs: 100, silenceMs: 60_500, tickMs: 20 } },
     async (scene) => {
       const worker = await scene.join(await createRoom(scene.url), "w", "worker");
+      // The server's clock jumps past the registration deadline.
+      const now = performance.now.bind(performance);
+      using cleanup = new DisposableStack();
+      cleanup.defer(() => void Reflect.deleteProperty(performance, "now"));
+      performance.now = () => now() + 60_000;
       assert.equal(await worker.ended(), 1008);
       assert.deepEqual(worker.heard.map((frame) => frame["type"]), ["challenge"]);
     },
