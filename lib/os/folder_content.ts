@@ -28,6 +28,12 @@ export async function modifiedMs(path: string): Promise<number | undefined> {
   return (await infoIfPresent(path))?.mtime?.getTime();
 }
 
+/** Returns whether `path` is a folder such as `/tmp`: writable by everyone, with the sticky bit. */
+export async function isPublicFolder(path: string): Promise<boolean> {
+  const mode = (await infoIfPresent(path))?.mode ?? 0;
+  return (mode & 0o1002) === 0o1002;
+}
+
 /** The entries of `folder` with their modification times. */
 export async function datedEntries(
   folder: string,

@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
 import { modelTypes, PROVENANCE_NAME } from "../../client/job/provenance.ts";
-import { modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
+import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
@@ -111,7 +111,8 @@ export class LocalModels {
 
   /**
    * Returns the nearest project at or above `folder`. The search ends below the home folder, whose
-   * models would otherwise pass for those of everything in it.
+   * models would otherwise pass for those of everything in it. It also ends below a folder such as
+   * `/tmp`, which any program's `.slp` file would turn into a project.
    */
   async projectAround(folder: string, home = homedir()): Promise<string | undefined> {
     const submissions = await this.#store.submissions(this.#warn);
@@ -120,7 +121,9 @@ export class LocalModels {
     );
     for (const [depth, candidate] of ancestorsOf(folder).entries()) {
       if (depth > 0 && pathKey(candidate) === pathKey(home)) break;
-      if (destinations.includes(candidate) || await this.#isProject(candidate)) return candidate;
+      if (destinations.includes(candidate)) return candidate;
+      if (depth > 0 && await isPublicFolder(candidate)) break;
+      if (await this.#isProject(candidate)) return candidate;
     }
     return undefined;
   }

@@ -512,6 +512,19 @@ test("the project is the nearest one above, but not home or a bare models folder
   equal(await local.projectOf(rig), folder);
 });
 
+if (Deno.build.os !== "windows") {
+  test("a stray labels file does not make a folder such as /tmp the project", async (project) => {
+    const { folder, local } = project;
+    const own = join(folder, "study");
+    await Deno.mkdir(own);
+    await Deno.writeTextFile(join(folder, "stray.slp"), "");
+    equal(await local.projectOf(own), folder);
+    await Deno.chmod(folder, 0o1777);
+    equal(await local.projectOf(own), own);
+    equal(await local.projectAround(folder), folder);
+  });
+}
+
 test("a mistyped name gets a suggestion", async (project) => {
   project.published = [publication("flies-v1", "one")];
   for (const name of ["flies_v1", "Flies-v1"]) {
