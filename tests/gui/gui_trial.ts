@@ -71,7 +71,9 @@ function trial(name: string, trainer: "real" | "stand-in", body: (scene: Scene) 
       await run(stage, PYTHON, join(HERE, "make_project.py"), dirname(project));
       const program = join(trainer === "real" ? dirname(PYTHON) : folder, "sleap-nn");
       if (trainer === "stand-in") await Deno.writeTextFile(program, STAND_IN, { mode: 0o755 });
-      await stage.worker("gpu", ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"]);
+      const options = ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"];
+      const gpu = trainer === "real" ? { gpuMemoryMb: 0 } as const : {};
+      await stage.workers([{ name: "gpu", trainer: options, ...gpu }]);
       const { executable, leading } = programCommand();
       const play: Scene["play"] = (scenario, command, env) =>
         new Program({
