@@ -75,7 +75,7 @@ function print(line: string): void {
 function runsForPaths(paths: readonly string[]): Run[] {
   const kinds = Map.groupBy(paths, (path) => path.startsWith("lib/"));
   return [...kinds].map(([isLib, args]) => ({
-    name: isLib ? "examples" : "tests",
+    name: isLib ? "examples" : args.join(" "),
     kind: "timed",
     args: isLib ? ["--doc", ...args] : args,
   }));
