@@ -30,8 +30,13 @@ export async function modifiedMs(path: string): Promise<number | undefined> {
 
 /** Returns whether `path` is a folder such as `/tmp`: writable by everyone, with the sticky bit. */
 export async function isPublicFolder(path: string): Promise<boolean> {
-  const mode = (await infoIfPresent(path))?.mode ?? 0;
-  return (mode & 0o1002) === 0o1002;
+  try {
+    return (((await Deno.stat(path)).mode ?? 0) & 0o1002) === 0o1002;
+  } catch (error) {
+    const { NotFound, PermissionDenied } = Deno.errors;
+    if (error instanceof NotFound || error instanceof PermissionDenied) return false;
+    throw error;
+  }
 }
 
 /** The entries of `folder` with their modification times. */
