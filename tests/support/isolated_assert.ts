@@ -8,25 +8,28 @@ import { saveProgramLogs } from "./program_logs.ts";
 
 export {
   AssertionError,
-  deepEqual,
   deepStrictEqual,
   default,
   doesNotMatch,
   doesNotReject,
   doesNotThrow,
-  equal,
   fail,
   ifError,
   match,
-  notDeepEqual,
   notDeepStrictEqual,
-  notEqual,
   notStrictEqual,
   ok,
   partialDeepStrictEqual,
   rejects,
   strictEqual,
   throws,
+} from "node:assert/strict";
+// Deno's own exports of these names compare loosely, unlike Node's: `equal(1, "1")` passes.
+export {
+  deepStrictEqual as deepEqual,
+  notDeepStrictEqual as notDeepEqual,
+  notStrictEqual as notEqual,
+  strictEqual as equal,
 } from "node:assert/strict";
 
 // Benchmarks, threads and the programs that tests start also import test support.

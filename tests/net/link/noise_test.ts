@@ -51,7 +51,8 @@ Deno.test("the handshake matches another implementation's output", () => {
   deepEqual([caller.hash.toHex(), keys.hash.toHex()], [KNOWN.hash, KNOWN.hash]);
   const sealed = ["one", "two"].map((words) => caller.sending.seal(text(words)));
   deepEqual(sealed.map((bytes) => bytes.toHex()), KNOWN.toAnswerer);
-  deepEqual(sealed.map((bytes) => keys.receiving.open(bytes)), [text("one"), text("two")]);
+  const opened = sealed.map((bytes) => new TextDecoder().decode(keys.receiving.open(bytes)));
+  deepEqual(opened, ["one", "two"]);
   equal(keys.sending.seal(text("three")).toHex(), KNOWN.toCaller);
 });
 

@@ -26,7 +26,7 @@ const invites = fc.record({
   room_id: base32(12).map(room),
   token: base32(26),
   secret: base32(26),
-});
+}, { noNullPrototype: true });
 
 function reasonOf(text: string): string {
   const decoded = decodeInvite(text);
