@@ -35,7 +35,9 @@ start() {
 # Prints a step's output until it ends, and adds it to `failed` if it fails.
 finish() {
   printf '\n== %s (at %d s)\n' "$1" "$SECONDS"
-  tail -n +1 --follow --sleep-interval=0.2 --pid="${running[$1]}" "$results/$1/log"
+  tail -n +1 --follow --sleep-interval=0.2 --pid="${running[$1]}" "$results/$1/log" &
+  # Bash handles a signal during `wait`, but not during a command in the foreground.
+  wait $!
   wait "${running[$1]}" || failed+=("$1")
   unset "running[$1]"
 }
