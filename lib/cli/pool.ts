@@ -10,6 +10,7 @@ export const poolCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: poolOptions,
+  isLongRunning: () => true,
   async run(given, io) {
     const { runSlurmPool } = await import("./pool/slurm_pool.ts");
     return await runSlurmPool(given, io);

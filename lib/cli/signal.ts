@@ -73,6 +73,7 @@ export const signalCommand = defineCommand({
   ],
   exits: ["serverUnreachable"],
   parser,
+  isLongRunning: () => true,
   async run(given, io) {
     const { host, port, data, json, isProxied, roomsMax, pendingPerAddressMax, relayRate } = given;
     const publicUrl = given.publicUrl === undefined

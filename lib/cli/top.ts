@@ -47,6 +47,7 @@ export const dashboardCommand = defineCommand({
   exits: WORKER_EXITS,
   // It takes all options of `top`, but does not list the two that are of no use here.
   parser: merge(modeOptions({ hidden: true }), dashboardParser),
+  isLongRunning: () => true,
   run: (given, io) => runTop({ ...given, web: true }, io),
 });
 
@@ -59,6 +60,7 @@ export const topCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser: topParser,
+  isLongRunning: (args) => args.includes("--web"),
   run: runTop,
 });
 

@@ -122,6 +122,7 @@ export const trackCommand = defineCommand({
   ],
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser: trackParser,
+  isLongRunning: (args) => args.includes("--watch"),
   run(typed, io) {
     checkWatchFlags(typed);
     return (typed.watch ? track : withLegacy(unattended(track)))(typed, io);

@@ -55,6 +55,7 @@ export const upCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: upParser,
+  isLongRunning: () => true,
   async run(given, io) {
     const { installationFolder, loadConfig } = await import("../settings/config.ts");
     const { hostRoom, lockUpFolder } = await import("./room/hosted_room.ts");

@@ -16,6 +16,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { openMounts } from "../files/mounts/configured_mounts.ts";
 import { guardAgainstBrokenConnections } from "../os/broken_connection.ts";
 import { systemClock } from "../os/clock.ts";
+import { startFolder } from "../os/start_folder.ts";
 import { USER_CANNOT_WORK } from "../protocol/member/invite_role.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
@@ -121,6 +122,7 @@ export const workerCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: merge(workerParser, legacyOption("worker")),
+  isLongRunning: () => true,
   async run(given, io) {
     const { loadConfig, roomAccessOf } = await import("../settings/config.ts");
     const { isSavedUser } = await import("../settings/room_access.ts");
@@ -187,7 +189,7 @@ export async function serveRoom(
     if (smallAllocation !== undefined) log.write("warning", smallAllocation);
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
-    const folder = resolve(place.folder ?? join(home, "workers", peerId));
+    const folder = resolve(startFolder(), place.folder ?? join(home, "workers", peerId));
     const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),

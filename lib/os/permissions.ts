@@ -11,6 +11,7 @@ import { IS_BUNDLE } from "../base/bundled.ts";
 import type { Log } from "../base/log.ts";
 import { isWithin } from "./platform/paths.ts";
 import { PLATFORM } from "./platform/platform.ts";
+import { fromStartFolder } from "./start_folder.ts";
 
 /** Revoked together, because either one can substitute for the other. */
 const REVOKED = ["run", "ffi"] as const;
@@ -36,7 +37,8 @@ export async function dropPermissions(): Promise<void> {
   const variables = Object.entries(Deno.env.toObject())
     .flatMap(([name, value]) => PATH_VARIABLE.test(name) ? [value] : []);
   // `--output=PATH` and `--mount LABEL=PATH` end in a path.
-  keepPermissionsFor([".", ...[...Deno.args, ...variables].flatMap((word) => word.split("="))]);
+  const paths = [".", ...[...Deno.args, ...variables].flatMap((word) => word.split("="))];
+  keepPermissionsFor(paths.map(fromStartFolder));
   if (hasGuardedFiles) return;
   for (const name of REVOKED) await Deno.permissions.revoke({ name });
 }

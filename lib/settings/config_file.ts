@@ -1,10 +1,11 @@
 /** Finds and parses the settings file. */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parse as parseToml, TomlError } from "smol-toml";
 import { pasteProblem, quote } from "../base/text.ts";
 import { readText, TextFileError, type TextKind } from "../os/disk/text_file.ts";
 import { warnIfShared } from "../os/private_file.ts";
+import { fromStartFolder } from "../os/start_folder.ts";
 import {
   ConfigError,
   type Environment,
@@ -45,12 +46,35 @@ export async function fileLayer(
       `The settings file ${named} does not exist. Create it, or unset SLEAP_RTC_CONFIG.`,
     );
   }
-  for (const path of [LOCAL_CONFIG, join(settingsFolder(env), "config.toml")]) {
-    const text = await readIfPresent(path);
-    if (text === undefined || isOriginalConfig(text, path)) continue;
-    return await warnOfSharedSecrets(parseLayer(text, path), path, warn);
+  const path = await localSettingsFile(warn) ?? join(settingsFolder(env), "config.toml");
+  const text = await readIfPresent(path);
+  if (text === undefined || isOriginalConfig(text, path)) return {};
+  return await warnOfSharedSecrets(parseLayer(text, path), path, warn);
+}
+
+/**
+ * Returns the path of `sleap-rtc.toml` in the start folder, if it has this program's settings.
+ *
+ * @throws {ConfigError} If the file is unreadable or not TOML.
+ */
+export async function localSettingsFile(
+  warn: (sentence: string) => void = () => {},
+): Promise<string | undefined> {
+  const path = fromStartFolder(LOCAL_CONFIG);
+  // Unlike reading the file, this needs only the permission to enter its folder.
+  const isHidden = await Deno.lstat(path).then(
+    () => false,
+    (error: unknown) => error instanceof Deno.errors.PermissionDenied,
+  );
+  if (isHidden) {
+    warn(
+      `Warning: this account cannot open the current folder, ${dirname(path)}, so a ` +
+        `${LOCAL_CONFIG} in it is ignored.`,
+    );
+    return undefined;
   }
-  return {};
+  const text = await readIfPresent(path);
+  return text === undefined || isOriginalConfig(text, path) ? undefined : path;
 }
 
 /** Returns `layer`, after a warning if it has a secret that other users can read. */

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { readTextSync, TextFileError } from "../os/disk/text_file.ts";
+import { fromStartFolder } from "../os/start_folder.ts";
 import { ConfigError, type Sourced } from "./setting.ts";
 
 /**
@@ -17,7 +18,8 @@ const FILE_BYTES_MAX = 1024 * 1024;
  */
 export function readAuthority({ value: path, from }: Sourced<string>): string {
   try {
-    const text = readTextSync(path, { what: "CA certificate", bytesMax: FILE_BYTES_MAX });
+    const kind = { what: "CA certificate", bytesMax: FILE_BYTES_MAX };
+    const text = readTextSync(fromStartFolder(path), kind);
     new X509Certificate(text);
     return text;
   } catch (cause) {

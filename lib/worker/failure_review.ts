@@ -14,7 +14,12 @@ import type { MountTable } from "../files/mounts/mount_table.ts";
 import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
-import { machineFaultOf } from "../sleap/runner/machine_fault.ts";
+import {
+  errorQuote,
+  type MachineFault,
+  machineFaultOf,
+  READER_ADVICE,
+} from "../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../sleap/runner/out_of_memory.ts";
 import { runnerJobOf } from "../sleap/runner/registry.ts";
 import { failed } from "./core/jobs/verdict.ts";
@@ -52,7 +57,9 @@ export async function reviewRun(
     remark(`The job will run again, because ${outage}`);
     return { type: "lost", reason: `${outage} on its worker` };
   }
-  const fault = machineFaultOf(reason, exitCode);
+  const fault: MachineFault | undefined = verdict.isReaderCrash
+    ? { part: "worker", quote: errorQuote(reason), advice: READER_ADVICE }
+    : machineFaultOf(reason, exitCode);
   watch?.failed(slots, fault !== undefined);
   // An error that a full GPU and a broken one share moves the job first.
   const advised = isOutOfGpuMemory(reason) ? `${memoryAdvice(spec, reason)} ${reason}` : reason;

@@ -48,6 +48,7 @@ export function fakeIo(options: FakeIoOptions = {}): FakeIo {
     isColored: options.isColored ?? false,
     columns: options.columns ?? 80,
     rows: options.rows ?? 24,
+    leaveStartFolder() {},
     interruption: () => controller.signal,
     insistence: () => new AbortController().signal,
   };

@@ -1,6 +1,6 @@
 /** Tests which failed runs are retried elsewhere, which are final, and the reported reason. */
 
-import { equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { sha256Of } from "../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
@@ -91,6 +91,21 @@ for (const [what, reason, spec, wanted, isFaulty = false] of runs) {
     equal(failures, 1);
   });
 }
+
+Deno.test("a crash of the worker's reader moves the job, and is known by its code", async () => {
+  const review = (code: object) =>
+    reviewRun({
+      spec: { ...TRAINING, ...movable() },
+      inputs: () => Promise.resolve(undefined),
+      slots: [0],
+      gpuUuids: ["GPU-0"],
+      verdict: { type: "failed", exitCode: null, reason: "the reader crashed", ...code },
+      remark: () => {},
+    }, { self: peerIdSchema.parse("box"), mounts: MountTable.none, watch: undefined });
+  const moved = { type: "lost", reason: "the reader crashed", suspect: "box" };
+  deepEqual(await review({ isReaderCrash: true }), moved);
+  equal((await review({})).type, "failed");
+});
 
 Deno.test("a run that fails while the mount of its inputs is away runs again", async () => {
   const review = (

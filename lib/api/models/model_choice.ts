@@ -7,6 +7,7 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
 import { pathKind } from "../../os/folder_content.ts";
+import { startFolder } from "../../os/start_folder.ts";
 import {
   isPublicationId,
   LATEST_MODEL,
@@ -61,8 +62,8 @@ export async function chooseModels(
   sources: ModelSources,
 ): Promise<ChosenModels> {
   const kind = await pathKind(file);
-  const projects = [outsideModels(".")];
-  for (const folder of [...kind ? [kind === "folder" ? file : dirname(file)] : [], "."]) {
+  const projects = [outsideModels(startFolder())];
+  for (const folder of [...kind ? [kind === "folder" ? file : dirname(file)] : [], startFolder()]) {
     const project = await sources.local.projectAround(folder);
     if (project !== undefined && !projects.includes(project)) projects.push(project);
   }

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
+import { fromStartFolder } from "../../os/start_folder.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
 import { isRenderedVideo } from "../../sleap/runner/result_files.ts";
@@ -40,7 +41,7 @@ export interface NamedFiles {
 
 /** Returns whether a value of `--model` has to be looked up. An existing path always wins. */
 export function isModelName(text: string): boolean {
-  return !existsSync(text) && basename(text) === text;
+  return basename(text) === text && !existsSync(fromStartFolder(text));
 }
 
 /**

@@ -6,6 +6,7 @@ import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { diskAmount, freeBytes } from "../../os/disk_space.ts";
+import { startFolder } from "../../os/start_folder.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { decodeFileName } from "../../protocol/name/name_encoding.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
@@ -110,7 +111,7 @@ export async function projectFolderOf(file: string): Promise<string> {
   for (const candidate of [folder, dirname(folder)]) {
     if (await isWritable(candidate) && await hasProject(candidate)) return candidate;
   }
-  return resolve(".");
+  return startFolder();
 }
 
 /** Whether a folder has a SLEAP labels file, other than a package or predictions. */

@@ -9,6 +9,7 @@ import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { isClosedTask } from "../../keeper/core/task_record.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { HangGuard } from "../../os/hang_guard.ts";
+import { fromStartFolder, startFolder } from "../../os/start_folder.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
@@ -173,13 +174,14 @@ async function requireFolder(path: string, guard: HangGuard): Promise<void> {
 }
 
 /** A share that is away leaves a dangling link, or a folder above that is missing or empty too. */
-async function isWrongName(path: string, guard: HangGuard): Promise<boolean> {
+async function isWrongName(given: string, guard: HangGuard): Promise<boolean> {
+  const path = fromStartFolder(given);
   const isMissing = await guard.run(path, () => Deno.lstat(path)).then(
     () => false,
     (error: unknown) => error instanceof Deno.errors.NotFound,
   );
   const parent = dirname(path);
-  if (!isMissing || parent === ".") return isMissing;
+  if (!isMissing || parent === startFolder()) return isMissing;
   return await guard.run(parent, () => namesIn(parent, 1)).then(
     ({ length }) => length > 0,
     () => false,

@@ -7,6 +7,7 @@ import { formatUsage, type Usage, type UsageTerm } from "@optique/core/usage";
 import { containsInvite, safeMessage } from "../../base/text.ts";
 import { expandPath } from "../../os/platform/wildcards.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { expandPathArguments, withAbsolutePaths } from "../option/path_arguments.ts";
 import {
   EXIT,
   EXIT_MEANINGS,
@@ -18,7 +19,6 @@ import { errorObject, printUsageErrorJson } from "./error_object.ts";
 import { type FailureReport, failureReportOf } from "./failure_report.ts";
 import { COMMON_OPTIONS, optionLines } from "./help_page.ts";
 import { packArguments, unpackArguments } from "./long_line.ts";
-import { expandPathArguments } from "./path_arguments.ts";
 import { withRoomFlags } from "./room_hint.ts";
 
 /** Optique can only customize its built-in errors one option at a time. */
@@ -48,6 +48,8 @@ export interface CommandDefinition<T extends object> {
   /** Exit codes besides those that all commands share. */
   readonly exits: readonly ExitName[];
   readonly parser: Parser<"sync", T, unknown>;
+  /** Whether it runs until it is stopped. It then gets absolute paths, and leaves its start folder. */
+  isLongRunning?(args: readonly string[]): boolean;
   /** Runs the command. A thrown error is printed and determines the exit code. */
   run(given: T, io: Io): Promise<number>;
 }
@@ -102,7 +104,13 @@ async function execute<T extends object>(
   if (secret !== undefined) return refuse(secret);
   let words: string[];
   try {
-    words = packArguments(expandPathArguments(args, definition.parser.usage, expandPath));
+    const { usage } = definition.parser;
+    words = expandPathArguments(args, usage, (typed) => expandPath(typed));
+    if (definition.isLongRunning?.(args)) {
+      words = withAbsolutePaths(words, usage);
+      io.leaveStartFolder();
+    }
+    words = packArguments(words);
   } catch (error) {
     return await printFailure(error, { json: args.includes("--json") }, io);
   }

@@ -11,6 +11,7 @@ import { option } from "@optique/core/primitives";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { startFolder } from "../../os/start_folder.ts";
 import type { Config, Environment } from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
 import { userFolders } from "../../settings/user_folders.ts";
@@ -85,5 +86,7 @@ export function secretFiles(flags: Partial<RoomFlags>, env: Environment): string
   const files = [inviteFile, tokenFile, secretFile, env("SLEAP_RTC_CONFIG"), LOCAL_CONFIG];
   const folders = userFolders(env);
   if (folders !== undefined) files.push(resolve(folders.config, "config.toml"));
-  return files.flatMap((file) => file === undefined || file === "-" ? [] : [resolve(file)]);
+  return files.flatMap((file) =>
+    file === undefined || file === "-" ? [] : [resolve(startFolder(), file)]
+  );
 }

@@ -1,6 +1,5 @@
 /** Defines the options of `pool`, and forwards some of them to its workers. */
 
-import { resolve } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
@@ -103,7 +102,7 @@ export function forwardedPoolArguments(given: PoolFlags): readonly string[] {
     "--map": given.maps,
     "--sandbox": given.sandbox,
     "--rtc": given.rtc,
-    "--ca": given.ca && resolve(given.ca),
+    "--ca": given.ca,
     "--log-level": given.verbose ? "debug" : given.logLevel,
   };
   const options = Object.entries(values)

@@ -11,15 +11,17 @@ import { openMounts } from "../../files/mounts/configured_mounts.ts";
 import { guardAgainstBrokenConnections } from "../../os/broken_connection.ts";
 import { systemClock } from "../../os/clock.ts";
 import { selfCommand } from "../../os/self_command.ts";
+import { fromStartFolder } from "../../os/start_folder.ts";
 import { PoolFolder } from "../../pool/slurm/pool_folder.ts";
 import { PoolRunner } from "../../pool/slurm/pool_runner.ts";
 import { requestedGpus, sbatchOptionFault } from "../../pool/slurm/sbatch.ts";
 import { SchedulerError, SubmitLimitError } from "../../pool/slurm/scheduler.ts";
-import { Slurm } from "../../pool/slurm/slurm.ts";
+import { Slurm, type SlurmOptions } from "../../pool/slurm/slurm.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
 import { seatName, SEATS } from "../../protocol/worker/pool.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../settings/config.ts";
+import { localSettingsFile } from "../../settings/config_file.ts";
 import { loadIdentity } from "../../settings/credentials.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import { runWorker, type WorkerReady } from "../../worker/worker.ts";
@@ -68,7 +70,14 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   const { log, stop } = await openLog(given, io, "info");
   using _log = { [Symbol.dispose]: stop };
   using _guard = guardAgainstBrokenConnections(log);
-  const { slurm, timeLimitMs } = slurmFor(given, { folder, roomId, self, log });
+  // The workers start in another folder, and must read the same settings.
+  const settings = io.env("SLEAP_RTC_CONFIG") || await localSettingsFile();
+  const environment = { ...Deno.env.toObject(), ...settings && { SLEAP_RTC_CONFIG: settings } };
+  const ca = config.get("ca")?.value;
+  const { slurm, timeLimitMs } = slurmFor(
+    { ...given, ca: ca && fromStartFolder(ca) },
+    { folder, roomId, self, environment, log },
+  );
   await trySubmission(slurm, log);
   const gpus = requestedGpus(sbatchOptions);
   if (gpus === undefined) {
@@ -120,7 +129,9 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
 
 function slurmFor(
   given: PoolFlags,
-  { folder, roomId, self, log }: { folder: PoolFolder; roomId: RoomId; self: PeerId; log: Log },
+  { folder, roomId, self, environment, log }:
+    & Pick<SlurmOptions, "folder" | "environment" | "log">
+    & { roomId: RoomId; self: PeerId },
 ): { slurm: Slurm; timeLimitMs: number } {
   const walltimeMs = Math.ceil(given.walltimeMs / MINUTE_MS) * MINUTE_MS;
   const timeLimitMs = walltimeMs - Math.min(WALLTIME_MARGIN_MS, walltimeMs / 5);
@@ -144,7 +155,7 @@ function slurmFor(
     walltimeMs,
     sbatchOptions: given.sbatchOptions,
     folder,
-    environment: Deno.env.toObject(),
+    environment,
     log,
   });
   return { slurm, timeLimitMs };

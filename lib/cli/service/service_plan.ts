@@ -1,7 +1,7 @@
 /** Works out a service's account, command and environment, and checks that it could start. */
 
 import { existsSync, lstatSync, readlinkSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
@@ -11,6 +11,7 @@ import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import { ConfigError, loadConfig } from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
 import { isSavedUser, roomAccessOf, roomSetting } from "../../settings/room_access.ts";
+import { expandPathArguments } from "../option/path_arguments.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import { lacksTrainer, offerTrainer, type TrainerFlags } from "../option/trainer_offer.ts";
 import { workerLayer } from "../option/worker_layer.ts";
@@ -122,10 +123,7 @@ export async function planService(
       problems.push(user === host.user ? error.message : `For user ${user}: ${error.message}`);
     }
   }
-  // Relative paths in a project's settings file depend on the working directory. So do the folders
-  // of a watch.
-  const needsCwd = kind === "track" || "SLEAP_RTC_CONFIG" in environment ||
-    existsSync(join(host.cwd, LOCAL_CONFIG));
+  const needsCwd = kind !== "signal" && await settingsNeedCwd(env, host);
   const service = {
     ...baseService(request, args, { ...host, user, home }),
     environment,
@@ -133,6 +131,20 @@ export async function planService(
     drainSeconds: worker?.drainTimeout,
   };
   return { service, problems };
+}
+
+/** Whether the settings are in the current folder, or have a path that is relative to it. */
+async function settingsNeedCwd(env: Io["env"], host: Host): Promise<boolean> {
+  if (!env("SLEAP_RTC_CONFIG")) return existsSync(join(host.cwd, LOCAL_CONFIG));
+  try {
+    const config = await loadConfig({}, env);
+    return [config.get("ca"), config.get("worker.folder")]
+      .some((path) => path !== undefined && !isAbsolute(path.value));
+  } catch (error) {
+    // The plan already lists it as a problem.
+    if (error instanceof ConfigError) return true;
+    throw error;
+  }
 }
 
 /**
@@ -271,34 +283,17 @@ function pick(names: readonly string[], { env }: Host): Record<string, string> {
   }));
 }
 
-/** Makes the value of each path option absolute and passes it through `place`. */
+/** Makes each path absolute and passes it through `place`. A watch pins its models separately. */
 function mapPaths(
   { args, usage }: ServiceRequest,
   { cwd }: Host,
   place: (option: string, path: string) => string,
 ): string[] {
-  const options = pathOptions(usage);
-  const convert = (option: string, path: string): string => {
+  return expandPathArguments(args, usage, (path, { option, metavar }) => {
+    if (metavar.endsWith("|NAME")) return [path];
     if (path !== "-" && !/^\/(dev|proc\/self)\/(fd\/|stdin)/.test(path)) {
-      return place(option, resolve(cwd, path));
+      return [place(option, resolve(cwd, path))];
     }
     throw new UsageError(`A service cannot read ${option} from a pipe. Give a file.`);
-  };
-  return args.map((word, index) => {
-    const before = args[index - 1] ?? "";
-    if (options.includes(before)) return convert(before, word);
-    const option = options.find((name) => word.startsWith(`${name}=`));
-    return option === undefined
-      ? word
-      : `${option}=${convert(option, word.slice(option.length + 1))}`;
-  });
-}
-
-function pathOptions(usage: Usage): string[] {
-  return usage.flatMap((term): readonly string[] => {
-    if (term.type === "optional" || term.type === "multiple") return pathOptions(term.terms);
-    return term.type === "option" && /^(FILE|FOLDER|PATH)$/.test(term.metavar ?? "")
-      ? term.names
-      : [];
   });
 }

@@ -6,6 +6,7 @@ import type { JobId } from "../../base/id.ts";
 import { readTextStream } from "../../os/disk/text_file.ts";
 import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
+import { leaveStartFolder } from "../../os/start_folder.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
 /** A command's output streams. */
@@ -85,6 +86,8 @@ export interface Io extends Writers {
   insistence(): AbortSignal;
   /** Switches to full-screen mode. Requires {@linkcode Io.isTerminal}. */
   holdTerminal(listener: TerminalListener): TerminalHold;
+  /** Changes the current folder to one that cannot be removed. */
+  leaveStartFolder(): void;
   /** Records the job's progress for `--notify`. */
   reached?(milestone: JobMilestone): void;
   /** Present with `--detach`: the command hands its job over instead of following it. */
@@ -135,6 +138,7 @@ export function systemIo(): Io {
       }
       return (insistence ??= new AbortController()).signal;
     },
+    leaveStartFolder,
     holdTerminal: (listener) =>
       holdTerminal({
         keyboard: Deno.stdin,

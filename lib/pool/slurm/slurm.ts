@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import type { Log } from "../../base/log.ts";
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
+import { folderForPrograms } from "../../os/start_folder.ts";
 import { SEATS } from "../../protocol/worker/pool.ts";
 import type { Allocation } from "../core/allocation.ts";
 import type { PoolFolder } from "./pool_folder.ts";
@@ -136,6 +137,8 @@ export class Slurm implements Scheduler {
       // A requeued job keeps the log of its earlier run.
       "--open-mode=append",
       "--export=ALL",
+      // The pool's start folder may be gone, or missing on the nodes.
+      "--chdir=/",
       ...sbatchOptions,
     ], { input: batchScript(command(seat), environment) });
   }
@@ -167,6 +170,8 @@ export class Slurm implements Scheduler {
     try {
       return new Deno.Command(program, {
         args,
+        // The user's options may have relative paths.
+        cwd: folderForPrograms(),
         clearEnv: true,
         env: { ...Object.fromEntries(inherited), ...env },
         stdin: "piped",

@@ -52,12 +52,18 @@ const predictionsSchema = z.object({
 /** A video with its index in the labels' list. */
 export type IndexedVideo = ListedVideo & { readonly index: number };
 
+/** The thread has ended by itself, which says nothing about the labels. */
+export class ReaderCrashed extends Error {
+  override readonly name = "ReaderCrashed";
+}
+
 /**
  * Reads untrusted labels, one query at a time. The thread starts with the first query, and ends
  * after a damaged file or on disposal.
  *
  * Every query throws {@linkcode LabelsRefused} if the labels are unreadable or keep data in other
- * files, because HDF5 would then read any file on this machine that they name.
+ * files, because HDF5 would then read any file on this machine that they name. It throws
+ * {@linkcode ReaderCrashed} if the fault is this machine's.
  */
 export class ForeignLabels implements AsyncDisposable {
   readonly #readMs: number;
@@ -146,19 +152,19 @@ export class ForeignLabels implements AsyncDisposable {
 
   async #askNow<T>(query: LabelQuery, schema: z.ZodType<T>): Promise<T> {
     const thread = this.#thread ??= startThread();
-    const { worker, endReason } = thread;
-    const answer = Promise.withResolvers<LabelAnswer>();
-    const giveUp = (got: string) => {
-      const reason = `Cannot read the labels (${got}); save them again in SLEAP`;
-      answer.resolve({ ok: false, reason, isSpent: true });
-    };
+    const { worker } = thread;
+    const answer = Promise.withResolvers<LabelAnswer | Error>();
     worker.once("message", answer.resolve);
-    thread.onEnd = giveUp;
-    if (endReason !== undefined) giveUp(endReason);
-    const timer = setTimeout(() => giveUp("reading timed out"), this.#readMs);
+    thread.onEnd = answer.resolve;
+    if (thread.end !== undefined) answer.resolve(thread.end);
+    const timer = setTimeout(() => answer.resolve(overLimit("reading timed out")), this.#readMs);
     worker.postMessage(query);
     const got = await answer.promise;
     clearTimeout(timer);
+    if (got instanceof Error) {
+      await this[Symbol.asyncDispose]();
+      throw got;
+    }
     if (got.ok) return schema.parse(got.value);
     if (got.isSpent) await this[Symbol.asyncDispose]();
     throw new (got.isUnreadable ? LabelsUnreadable : LabelsRefused)(got.reason);
@@ -167,9 +173,10 @@ export class ForeignLabels implements AsyncDisposable {
 
 interface LabelThread {
   readonly worker: Worker;
-  endReason?: string;
+  /** Why it has ended. */
+  end?: Error;
   /** Tells the latest query. A promise would keep every query's answer until the thread ends. */
-  onEnd?: (reason: string) => void;
+  onEnd?: (end: Error) => void;
 }
 
 function startThread(): LabelThread {
@@ -178,11 +185,20 @@ function startThread(): LabelThread {
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
   });
   const thread: LabelThread = { worker };
-  const end = (reason: string) => {
-    thread.endReason ??= reason;
-    thread.onEnd?.(thread.endReason);
+  const end = (error: Error) => {
+    thread.end ??= error;
+    thread.onEnd?.(thread.end);
   };
-  worker.once("error", ({ message }) => end(`the reader crashed: ${message}`));
-  worker.once("exit", () => end("the reader crashed"));
+  worker.once("error", (error: NodeJS.ErrnoException) =>
+    end(
+      error.code === "ERR_WORKER_OUT_OF_MEMORY"
+        ? overLimit(`they need more than ${HEAP_MB_MAX} MB of memory`)
+        : new ReaderCrashed(`sleap-rtc's reader of SLEAP files crashed: ${error.message}`),
+    ));
+  worker.once("exit", () => end(new ReaderCrashed("sleap-rtc's reader of SLEAP files crashed")));
   return thread;
+}
+
+function overLimit(problem: string): LabelsRefused {
+  return new LabelsRefused(`Cannot read the labels (${problem}); save them again in SLEAP`);
 }

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import { Failure } from "../../base/failure.ts";
+import { ReaderCrashed } from "./foreign_labels.ts";
 import { borrowResultReader } from "./result_reader.ts";
 import { isLabels } from "./training_package/signature.ts";
 
@@ -36,6 +37,7 @@ export class ForeignResults implements AsyncDisposable {
    *
    * @throws {Failure} If a file has data in other files or cannot be checked, or if they contain a
    *   Git repository.
+   * @throws {Error} If this computer cannot check any file.
    */
   async requireSafe(folder: string): Promise<void> {
     const repository = this.#results.files.find(({ path }) => IS_REPOSITORY.test(path));
@@ -48,6 +50,10 @@ export class ForeignResults implements AsyncDisposable {
     try {
       await this.#reader.labels.requireSelfContained(found);
     } catch (cause) {
+      if (cause instanceof ReaderCrashed) {
+        const text = "Cannot check the results. Download them again with `sleap-rtc results`.";
+        throw new Error(text, { cause });
+      }
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw unsafe(folder, reason, cause);
     }

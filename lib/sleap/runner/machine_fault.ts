@@ -26,6 +26,9 @@ export const UNUSED_GPU_ADVICE = `check \`nvidia-smi\`, or ${REPAIR_ADVICE}`;
 export const START_ADVICE = "sleap-nn does not start; if it does in a shell, add the variables " +
   "that it needs to the setting worker.pass_variables";
 
+/** The advice if the worker's own reader of labels crashes. */
+export const READER_ADVICE = "restart the worker, or reinstall sleap-rtc if that does not help";
+
 /** The first match counts. */
 const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: string][] = [
   [

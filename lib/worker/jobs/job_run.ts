@@ -12,7 +12,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import type { JobEnding } from "../../protocol/job/run.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
-import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import { type ForeignLabels, ReaderCrashed } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsUnreadable } from "../../sleap/labels/training_package/refusal.ts";
 import { CPU_FALLBACK } from "../../sleap/runner/job_device.ts";
 import {
@@ -32,7 +32,7 @@ import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { WarmSlot } from "../trainer/warm_slot.ts";
 import { stoppedModels } from "./model_stop.ts";
-import { rewriteResultPaths } from "./result_paths.ts";
+import { addWarning, rewriteResultPaths } from "./result_paths.ts";
 
 /** Limits on the notice about files omitted from the results: their count and name length. */
 const LEFT_OUT_MAX = 10;
@@ -147,8 +147,7 @@ export class JobRun {
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
     } catch (error) {
-      const code = error instanceof LabelsUnreadable && { isUnreadable: true } as const;
-      return { ...failed(null, messageOf(error)), ...code };
+      return failedToRead(error);
     }
     // The run was ended before its trainer started.
     if (this.#process === undefined) return this.#unstartedVerdict();
@@ -294,7 +293,7 @@ export class JobRun {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
     // A cancelled job has no results.
-    if (request !== "cancel") await this.#rewritePaths();
+    const crash = request === "cancel" ? undefined : await this.#rewritePaths();
     const hasNotStarted = end.type === "lost" && request === undefined &&
       this.#options.from.type === "new" && this.trainer === undefined;
     if (hasNotStarted) {
@@ -305,6 +304,10 @@ export class JobRun {
     }
     const judged = verdictByEnd(end, request);
     if (judged.type !== "finished") return judged;
+    // A model is useful with any paths, but SLEAP cannot open predictions without their video.
+    if (crash !== undefined && spec.kind === "track" && request === undefined) {
+      return failedToRead(crash);
+    }
     try {
       const job = runnerJobOf(spec);
       if (judged.exitCode !== 0) await this.#discardUnfinished(job);
@@ -353,17 +356,22 @@ export class JobRun {
     if (this.#stopRequest === "cancel") throw new Error("The results are no longer needed");
   }
 
-  /** Rewrites the paths in the results. A failure is only noted: the model is still useful. */
-  async #rewritePaths(): Promise<void> {
-    const { remarked } = this.#options.handlers;
+  /** Rewrites the paths in the results, or adds a warning to them. Returns a crash of the reader. */
+  async #rewritePaths(): Promise<ReaderCrashed | undefined> {
+    const { remarked, warned } = this.#options.handlers;
     try {
       for (const remark of await rewriteResultPaths(this.#folder, this.#options.labels)) {
         remarked(remark);
       }
+      return undefined;
     } catch (error) {
-      remarked(
-        `The results still contain the worker's paths to the input files: ${messageOf(error)}`,
+      const warning = "The results still contain the worker's paths, so SLEAP will ask for the " +
+        `videos: ${messageOf(error)}`;
+      remarked(warning);
+      await addWarning(this.#folder, warning).catch((cause: unknown) =>
+        warned(`Cannot add a warning to the results: ${messageOf(cause)}`)
       );
+      return error instanceof ReaderCrashed ? error : undefined;
     }
   }
 
@@ -377,6 +385,15 @@ export class JobRun {
       `${names}`;
     this.#options.handlers.remarked(text);
   }
+}
+
+/** Returns the verdict for an error, with its code if it is from reading labels. */
+function failedToRead(error: unknown): Verdict {
+  return {
+    ...failed(null, messageOf(error)),
+    ...error instanceof LabelsUnreadable && { isUnreadable: true },
+    ...error instanceof ReaderCrashed && { isReaderCrash: true },
+  };
 }
 
 function messageOf(error: unknown): string {

@@ -3,7 +3,8 @@
  * are removed when the job ends.
  */
 
-import { readdir } from "node:fs/promises";
+import { constants } from "node:fs";
+import { open, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
 import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
@@ -15,6 +16,7 @@ import { withOwnersRunFolder } from "../../sleap/config/run_folder.ts";
 import { changeTexts } from "../../sleap/config/yaml_text.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
+import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
 import { labelsOf, type PreparedLabels } from "./job_preparation.ts";
 
 /** Maximum size of a YAML file to rewrite. Higher: a huge file with that extension fills memory. */
@@ -96,6 +98,17 @@ export async function rewriteResultPaths(
       `${name} lists ${videos} of its videos by file name only, because the paths are too long`;
     return videos === 0 ? [] : [remark];
   });
+}
+
+/** Adds a warning to the job's results, which the client prints when it saves them. */
+export async function addWarning(folder: JobFolder, warning: string): Promise<void> {
+  // The job may have left a link of this name, to any file of the worker.
+  await using file = await open(
+    join(folder.output, WARNINGS_NAME),
+    constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW |
+      constants.O_NONBLOCK,
+  );
+  await file.write(`${warning}\n`);
 }
 
 async function editConfig(path: string, edit: (text: string) => string): Promise<void> {

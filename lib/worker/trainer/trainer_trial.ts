@@ -15,6 +15,7 @@ import { systemClock } from "../../os/clock.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
+import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import { deviceIn } from "../../sleap/runner/job_device.ts";
@@ -22,6 +23,7 @@ import {
   errorQuote,
   type MachineFault,
   machineFaultOf,
+  READER_ADVICE,
   START_ADVICE,
   UNUSED_GPU_ADVICE,
 } from "../../sleap/runner/machine_fault.ts";
@@ -183,8 +185,23 @@ async function train(options: TrialOptions): Promise<Attempt> {
   for (const { name, text } of job.texts) await Deno.writeTextFile(join(folder, name), text);
   const stages = stagesOf(job, pathsIn(folder, folder), executables);
   const plan = runPlanOf(stagesCommand(stages, "", executables), folder, 0);
-  // A failure after training, such as in the evaluation on four images, is tolerated.
-  return await tryPlan(plan, { inputs: [], outputs: [folder] }, () => hasModel(options), options);
+  const [crash, trained] = await Promise.all([
+    tryReader(labels),
+    // A failure after training, such as in the evaluation on four images, is tolerated.
+    tryPlan(plan, { inputs: [], outputs: [folder] }, () => hasModel(options), options),
+  ]);
+  return crash ?? trained;
+}
+
+/** The worker reads every job's labels and predictions itself. */
+async function tryReader(labels: string): Promise<Failed | undefined> {
+  await using reader = new ForeignLabels();
+  try {
+    await reader.requireSelfContained([labels]);
+    return undefined;
+  } catch (error) {
+    return fails(errorQuote(errorMessage(error)), READER_ADVICE);
+  }
 }
 
 /** Predicts with the trained model as a job does: in a fork of the standby, if it can have one. */

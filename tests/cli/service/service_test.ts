@@ -275,7 +275,7 @@ test("a watch is checked first, and keeps its folder, room and model", async ({ 
   const named = `install track ${videos} --watch --model=latest --invite-file ${invite} --print`;
   ok((await run(named)).out.includes(` --model ${model} ${pin} --watch\n`));
   await Deno.writeTextFile(join(model, "best.ckpt"), "retrain");
-  ok(out.includes(`\nWorkingDirectory=${Deno.cwd()}\n`));
+  ok(out.includes(`\nWorkingDirectory=${host.home}\n`));
   doesNotMatch(out, /KillMode|OOMPolicy|LimitNOFILE/);
   for (
     const [line, problem] of [

@@ -3,8 +3,8 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
 import { win32 } from "node:path";
 import { failureReportOf } from "../../../lib/cli/command/failure_report.ts";
-import { expandPathArguments } from "../../../lib/cli/command/path_arguments.ts";
 import { COMMANDS } from "../../../lib/cli/command_list.ts";
+import { expandPathArguments } from "../../../lib/cli/option/path_arguments.ts";
 import { isSystemError, PLATFORM, PLATFORMS } from "../../../lib/os/platform/platform.ts";
 import { expandPath, type WildcardDisk } from "../../../lib/os/platform/wildcards.ts";
 

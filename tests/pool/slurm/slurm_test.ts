@@ -93,7 +93,7 @@ Deno.test(
         SLEAP_RTC_HOME: "/home/o'neill/rtc",
       });
       equal(read("sbatch.env"), "SBATCH_ACCOUNT=lab\nSBATCH_WAIT_ALL_NODES=1");
-      match(read("sbatch.args"), / --export=ALL$/);
+      match(read("sbatch.args"), / --export=ALL --chdir=\/$/);
       // As after `--export=NONE`.
       const job = new Deno.Command("/bin/sh", {
         args: ["-c", read("sbatch.input")],

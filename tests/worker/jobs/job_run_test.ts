@@ -1,6 +1,6 @@
 /** Tests ending a run whose preparation hangs, whose trainer is writing its result, or ignores its GPU. */
 
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
@@ -8,7 +8,8 @@ import { systemClock } from "../../../lib/os/clock.ts";
 import { within } from "../../../lib/os/deadline.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
-import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { ForeignLabels, ReaderCrashed } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
@@ -110,6 +111,7 @@ Deno.test({
       await Deno.writeTextFile(trainer, script, { mode: 0o755 });
       await using labels = new ForeignLabels();
       const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      await Deno.writeTextFile(job.pathsWith(new Map()).names, "[]");
       const run = startRun(job, { ...SPEC, predict: true }, { labels, trainer, prepare });
       await until("the half-written file", () => existsSync(join(job.output, "predictions.slp")));
       const isInUse = await isTrainerInUse(installation);
@@ -142,4 +144,43 @@ for (const [device, gpuUuids, wanted] of devices) {
       const verdict = await startRun(job, TRACKING, { labels, trainer, prepare, gpuUuids }).verdict;
       equal(verdict?.type === "done" ? verdict.device : verdict?.reason, wanted);
     }));
+}
+
+const readerErrors: [string, JobSpec, Error, "failed" | "done"][] = [
+  ["a prediction whose reader crashes fails", TRACKING, new ReaderCrashed("crashed"), "failed"],
+  ["a prediction that cannot be edited has a warning", TRACKING, new Error("read-only"), "done"],
+  ["a training whose reader crashes has a warning", SPEC, new ReaderCrashed("crashed"), "done"],
+];
+for (const [what, spec, error, wanted] of readerErrors) {
+  Deno.test(
+    `job run: ${what}`,
+    { ignore: Deno.build.os === "windows" },
+    () =>
+      withFolder(async (folder) => {
+        const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+        await Deno.mkdir(job.output, { recursive: true });
+        const paths = job.pathsWith(new Map());
+        await Deno.writeTextFile(paths.names, "[]");
+        const trainer = join(folder, "sleap-nn");
+        const script = `#!/bin/sh\ncd '${job.output}'\ntouch predictions.slp best.ckpt\n`;
+        await Deno.writeTextFile(trainer, script, { mode: 0o755 });
+        await using labels = new ForeignLabels();
+        labels.translatePaths = () => Promise.reject(error);
+        const prepare = () => Promise.resolve(paths);
+        const real = { ...spec, runner: "sleap-nn", config_content: "model_config: {}" };
+        const verdict = await startRun(job, spec === SPEC ? real : spec, {
+          labels,
+          trainer,
+          prepare,
+        })
+          .verdict;
+        if (wanted === "failed") {
+          const crash = { type: "failed", exitCode: null, reason: "crashed", isReaderCrash: true };
+          return deepEqual(verdict, crash);
+        }
+        ok(verdict?.type === "done", JSON.stringify(verdict));
+        const [warning = ""] = await readWarnings({ ...verdict.results, folder: job.output });
+        match(warning, /still contain the worker's paths/);
+      }),
+  );
 }

@@ -3,6 +3,7 @@
 import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { isWithin } from "../../../os/platform/paths.ts";
+import { startFolder } from "../../../os/start_folder.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
 import { foreignPathOf } from "../../runner/foreign_path.ts";
 import { fingerprintFile } from "../fingerprint.ts";
@@ -64,7 +65,7 @@ function localRoutes(
   const { folder, files: [first = ""] } = video;
   const isUnpacked = archive !== undefined && isWithin(archive.folder, folder);
   // sleap-nn starts relative paths in the current folder, but they were often saved from the labels'.
-  const exact = (isUnpacked ? [folder] : [folder, Deno.cwd()]).map((base): VideoRoute => ({
+  const exact = (isUnpacked ? [folder] : [folder, startFolder()]).map((base): VideoRoute => ({
     kind: "own",
     relocate: (file) => {
       if (isAbsolute(file)) return file;

@@ -31,6 +31,8 @@ export type Verdict =
     readonly reason: string;
     /** Set if the system has failed to read an input, which may be intact. */
     readonly isUnreadable?: true;
+    /** Set if the worker's own reader of labels has crashed. */
+    readonly isReaderCrash?: true;
   }
   /** The exit was not observed, or its error points to the GPU or worker `suspect`. */
   | { readonly type: "lost"; readonly reason: string; readonly suspect?: string };

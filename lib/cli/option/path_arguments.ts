@@ -1,13 +1,18 @@
-/** Finds the paths in a command line, and expands their wildcards if the shell has not. */
+/** Finds the paths in a command line, to expand their wildcards or to make them absolute. */
 
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
+import { fromStartFolder } from "../../os/start_folder.ts";
 
 const PATH_METAVAR = /^(FILE|FOLDER|PATH)(\|NAME)?$/;
 
 /** An option that takes a value, or the positional arguments. */
 interface ValueSlot {
-  readonly isPath: boolean;
+  /** Empty for the positional arguments. */
+  readonly option: string;
+  readonly metavar: string;
   readonly takesMany: boolean;
 }
 
@@ -19,12 +24,12 @@ interface ValueSlot {
 export function expandPathArguments(
   args: readonly string[],
   usage: Usage,
-  expand: (typed: string) => readonly string[],
+  expand: (typed: string, slot: ValueSlot) => readonly string[],
 ): string[] {
-  const slots = new Map(valueSlots(usage, false));
+  const slots = new Map(valueSlots(usage, false).map((slot) => [slot.option, slot]));
   const matches = (typed: string, slot: ValueSlot | undefined) => {
-    if (!slot?.isPath) return [typed];
-    const paths = expand(typed);
+    if (slot === undefined || !PATH_METAVAR.test(slot.metavar)) return [typed];
+    const paths = expand(typed, slot);
     if (paths.length === 1 || paths.length > 1 && slot.takesMany) {
       // A matched file whose name starts with a dash must not be parsed as an option.
       return paths.map((path) => path !== typed && path.startsWith("-") ? `./${path}` : path);
@@ -52,13 +57,22 @@ export function expandPathArguments(
   return words.flat();
 }
 
-/** Options by name, and the last positional argument under the empty name. */
-function valueSlots(usage: Usage, takesMany: boolean): [string, ValueSlot][] {
-  return usage.flatMap((term): [string, ValueSlot][] => {
+/** Returns `args` with absolute paths. Standard input, programs and the names of models stay. */
+export function withAbsolutePaths(args: readonly string[], usage: Usage): string[] {
+  return expandPathArguments(args, usage, (typed, { metavar }) => {
+    if (typed.trim() === "" || typed === "-" || metavar === "PATH") return [typed];
+    const path = fromStartFolder(typed);
+    const isName = metavar.endsWith("|NAME") && basename(typed) === typed && !existsSync(path);
+    return [isName ? typed : path];
+  });
+}
+
+function valueSlots(usage: Usage, takesMany: boolean): ValueSlot[] {
+  return usage.flatMap((term): ValueSlot[] => {
     if (term.type === "exclusive") return term.terms.flatMap((one) => valueSlots(one, takesMany));
     if ("terms" in term) return valueSlots(term.terms, takesMany || term.type === "multiple");
     if (!("metavar" in term) || term.metavar === undefined) return [];
-    const slot = { isPath: PATH_METAVAR.test(term.metavar), takesMany };
-    return (term.type === "option" ? term.names : [""]).map((name) => [name, slot]);
+    const slot = { metavar: term.metavar, takesMany };
+    return (term.type === "option" ? term.names : [""]).map((option) => ({ ...slot, option }));
   });
 }

@@ -1,0 +1,54 @@
+/**
+ * Lets a long-running process leave the folder in which it was started. That folder may be removed or
+ * unreadable, and Deno then cannot start threads or programs.
+ */
+
+import { existsSync } from "node:fs";
+import { isAbsolute, parse, resolve } from "node:path";
+import { UsageError } from "../base/usage_error.ts";
+
+/** The variables with a path that this program, or one that it starts, may read at any time. */
+const PATH_VARIABLES = [
+  ...["SLEAP_RTC_HOME", "SLEAP_RTC_CONFIG", "SLEAP_RTC_CA", "HOME", "TMPDIR", "DENO_DIR"],
+  ...["DENO_CERT", "SSL_CERT_FILE", "VIRTUAL_ENV", "CONDA_PREFIX", "UV_TOOL_DIR", "PIPX_HOME"],
+  ...["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE"],
+];
+
+const ROOT = parse(Deno.execPath()).root;
+
+let leftFolder: string | undefined;
+
+/**
+ * Returns the folder that the user's relative paths refer to, also after the process has left it.
+ *
+ * @throws {UsageError} If it was removed while it was the current folder.
+ */
+export function startFolder(): string {
+  try {
+    return leftFolder ?? Deno.cwd();
+  } catch (cause) {
+    if (!(cause instanceof Deno.errors.NotFound)) throw cause;
+    throw new UsageError("The current folder no longer exists. Change to another folder.");
+  }
+}
+
+/** Returns the absolute form of a path that the user has given. */
+export function fromStartFolder(path: string): string {
+  return isAbsolute(path) ? path : resolve(startFolder(), path);
+}
+
+/** Returns the start folder while a program can start in it, and otherwise the root folder. */
+export function folderForPrograms(): string {
+  // The dot needs the permission to enter the folder.
+  return existsSync(`${startFolder()}/.`) ? startFolder() : ROOT;
+}
+
+/** Makes the paths in the environment absolute, and changes to the root folder. */
+export function leaveStartFolder(): void {
+  leftFolder = startFolder();
+  for (const name of PATH_VARIABLES) {
+    const path = Deno.env.get(name);
+    if (path) Deno.env.set(name, fromStartFolder(path));
+  }
+  Deno.chdir(ROOT);
+}
