@@ -22,8 +22,11 @@ const MISSED_MS = 70_000;
 const SERVED_MS = 15_000;
 /** The time for a stopping worker to exit. */
 const ENDING_MS = 200;
-/** How long convergence must last to count. */
-const LASTING_MS = 4_000;
+/**
+ * How long convergence must last to count. A worker that was announced, but died before it was heard,
+ * raises the quorum only after 5.5 s.
+ */
+const LASTING_MS = 7_000;
 
 /**
  * Repairs the room, advances time until it has stably converged, and returns how long that took.
