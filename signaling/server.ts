@@ -121,6 +121,7 @@ export async function startSignaling(
     { store, clock: CLOCK, log, meter: metrics },
     limits,
   );
+  await housekeeping.start();
   const { hostname, stunPort, iceServers } = options;
   const stun = stunPort === undefined
     ? undefined
@@ -144,7 +145,7 @@ export async function startSignaling(
     limits,
     relay,
     keepsRegistry: (roomId) => keepsRegistry(roomId, rollout),
-    keepRoom: (roomId) => housekeeping.extend(roomId, hub),
+    keepRoom: (roomId) => housekeeping.renew(roomId, hub),
   };
   const sockets = new Map<SocketId, Socket>();
   const member = cluster && await (await import("./cluster_member.ts")).openClusterMember(
@@ -194,21 +195,15 @@ export async function startSignaling(
     onRefused: (code) => metrics.count({ kind: "refused", by: "connection", code }),
   }, log);
   const held = opened.move();
-  const extendAll = () => {
-    for (const roomId of hub.occupiedRoomIds) housekeeping.extend(roomId, hub);
-  };
   housekeeping.sweep();
   const timers = [
     setInterval(() => {
+      housekeeping.tick(hub.occupiedRoomIds, hub);
       hub.tick();
       relay.tick();
     }, limits.tickMs),
-    setInterval(extendAll, limits.keepMs),
     setInterval(() => userPresence.keepAll(), TOUCH_MS),
-    setInterval(() => {
-      extendAll();
-      housekeeping.sweep();
-    }, limits.sweepMs),
+    setInterval(() => housekeeping.sweep(), limits.sweepMs),
   ];
   const { url } = listener;
   log.write("info", "The signaling server is listening", {

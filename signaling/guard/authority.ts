@@ -13,7 +13,13 @@ import { isSignedBy } from "../../lib/protocol/name/identity.ts";
 import { isRevoked } from "../../lib/protocol/member/removal.ts";
 import { isSameSecret } from "../identity/credential.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
-import { type Store, type StoredRoom, StoreUnavailable } from "../store/store.ts";
+import {
+  DISK_FULL_REASON,
+  DiskFull,
+  type Store,
+  type StoredRoom,
+  StoreUnavailable,
+} from "../store/store.ts";
 import type { AuthThrottle } from "./auth_throttle.ts";
 import { HttpRefusal, retryAfter, tooMany } from "./http_refusal.ts";
 import { readMembers } from "./member_list.ts";
@@ -203,6 +209,8 @@ export async function orServerBusy<T>(call: Promise<T>): Promise<T> {
     const waitMs = hasRetryAfter ? cause.retryAfterMs : BUSY_MS;
     const text = cause instanceof IdentityUnavailable
       ? "The server's sign-in provider is unavailable; try again, or see the server's log"
+      : cause instanceof DiskFull
+      ? DISK_FULL_REASON
       : "The server cannot reach its storage at the moment; try again";
     throw new HttpRefusal(503, "SERVER_BUSY", text, { cause, headers: retryAfter(waitMs) });
   }

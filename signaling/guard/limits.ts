@@ -80,7 +80,7 @@ export interface SignalingLimits extends AuthThrottleLimits, OverloadLimits, Rel
   /** Longest lifetime that a room can be given, apart from "never". */
   readonly roomTtlSecondsMax: number;
   /**
-   * Interval between extensions of rooms with workers. Must be below {@linkcode roomTtlSeconds}.
+   * Longest interval between renewals of a room with workers. Must be below {@linkcode roomTtlSeconds}.
    */
   readonly keepMs: number;
   /** Interval between deletions of expired rooms. */

@@ -147,8 +147,10 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     if (await orServerBusy(store.countRooms(now, owner)) >= limits.roomsPerOwnerMax) {
       throw tooMany("rooms for one owner (delete unused rooms)", limits.sweepMs);
     }
-    const expires_at = ttlSeconds === null ? null : now + ttlSeconds;
-    return { owner, created_at: now, expires_at, members: "", max_workers: wanted.max_workers };
+    const room = { owner, created_at: now, members: "", max_workers: wanted.max_workers };
+    return ttlSeconds === null
+      ? { ...room, expires_at: null }
+      : { ...room, expires_at: now + ttlSeconds, ttl_seconds: ttlSeconds, is_unused: true };
   }
 
   /** Returns the peer's room. An unknown peer gets a random ID, so it fails like a wrong token. */

@@ -30,7 +30,7 @@ export interface DynamoOptions {
 
 /** The table's only key. */
 export const KEY = "room_id";
-/** The expiry attribute, in Unix seconds. Absent if the room never expires. */
+/** The expiry attribute, in Unix seconds. Absent if the room never expires or has had workers. */
 export const EXPIRY = "expires_at";
 
 /** Connection timeout. Higher: distant regions work. Lower: a dead network is reported sooner. */

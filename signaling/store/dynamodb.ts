@@ -10,10 +10,12 @@ import {
   PutCommand,
   ScanCommand,
   UpdateCommand,
+  type UpdateCommandInput,
 } from "@aws-sdk/lib-dynamodb";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import type { Log } from "../../lib/base/log.ts";
+import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import {
   type DynamoOptions,
   EXPIRY,
@@ -25,19 +27,35 @@ import {
 } from "./dynamo_table.ts";
 import { type CountedRoom, RoomCensus } from "./room_census.ts";
 import { SetupError } from "./setup_error.ts";
-import { type Store, type StoredRoom, storedRoomSchema } from "./store.ts";
+import {
+  type Heartbeat,
+  heartbeatSchema,
+  IGNORE_EXPIRY,
+  type Renewal,
+  type Store,
+  type StoredRoom,
+  storedRoomSchema,
+} from "./store.ts";
 
 /** Pages of 1 MB per count or sweep, with about 3,000 rooms each. Higher: sweeps cost more. */
 const PAGES_MAX = 100;
 
-/** A permanent room has no expiry attribute, which DynamoDB's TTL also treats as never. */
-const EXPIRED = `${EXPIRY} <= :now`;
+/**
+ * Takes the place of the expiry attribute once a room has had workers. DynamoDB's time to live would
+ * otherwise delete the room while the servers are down.
+ */
+const USED_EXPIRY = "kept_until";
+/** A permanent room has neither attribute. */
+const EXPIRED = `(${EXPIRY} <= :now OR ${USED_EXPIRY} <= :now)`;
+/** The key of the heartbeat's item, which is no valid room ID. */
+const HEARTBEAT_KEY = "server heartbeat";
 
-/** An item of ours. The Python server's rooms have no `owner`. */
+/** A room of ours. The Python server's rooms have no `owner`. */
 const ownItemSchema = z.object({
-  [KEY]: z.string(),
+  [KEY]: roomIdSchema,
   owner: z.string(),
   [EXPIRY]: z.number().nullable().default(null),
+  [USED_EXPIRY]: z.number().optional(),
 });
 
 export class DynamoStore implements Store {
@@ -52,8 +70,8 @@ export class DynamoStore implements Store {
   }
 
   /**
-   * Opens the table, creating it if allowed. The server's sweep and DynamoDB's time to live both
-   * delete expired rooms, but every read checks the expiry itself.
+   * Opens the table, creating it if allowed. The server's sweep deletes expired rooms, and DynamoDB's
+   * time to live the unused ones, but every read checks the expiry itself.
    *
    * @throws {StoreUnavailable} If DynamoDB does not respond, or refuses.
    * @throws {Error} If the table is missing and may not be created, or belongs to another program.
@@ -107,21 +125,49 @@ export class DynamoStore implements Store {
     expiresAt: number,
     nowSeconds: number,
   ): Promise<StoredRoom | undefined> {
-    const updated = await ifConditionHolds(this.#documents.send(
-      new UpdateCommand({
-        TableName: this.#table,
-        Key: { [KEY]: roomId },
-        UpdateExpression: `SET ${EXPIRY} = :until`,
-        ConditionExpression: `${EXPIRY} > :now AND ${EXPIRY} < :until`,
+    for (const expiry of [EXPIRY, USED_EXPIRY]) {
+      const room = await this.#update(roomId, {
+        UpdateExpression: `SET ${expiry} = :until`,
+        ConditionExpression: `${expiry} > :now AND ${expiry} < :until`,
         ExpressionAttributeValues: { ":until": expiresAt, ":now": nowSeconds },
-        ReturnValues: "ALL_NEW",
-      }),
-    ));
+      });
+      if (room !== undefined) return room;
+    }
     // The room is missing, or already expires later or never, so it stays unchanged.
-    if (updated?.Attributes === undefined) return await this.findRoom(roomId, nowSeconds);
-    const room = this.#read(updated.Attributes);
-    this.#census.record(roomId, room);
-    return room;
+    return await this.findRoom(roomId, nowSeconds);
+  }
+
+  async renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    const rest = `ttl_seconds = :ttl REMOVE ${EXPIRY}, is_unused`;
+    const ExpressionAttributeValues = { ":until": renewal.expires_at, ":ttl": renewal.ttl_seconds };
+    return await this.#update(roomId, {
+      UpdateExpression: `SET ${USED_EXPIRY} = :until, ${rest}`,
+      ConditionExpression: `${EXPIRY} <= :until OR ${USED_EXPIRY} <= :until`,
+      ExpressionAttributeValues,
+    }) ?? await this.#update(roomId, {
+      UpdateExpression: `SET ${USED_EXPIRY} = ${EXPIRY}, ${rest}`,
+      ConditionExpression: `${EXPIRY} > :until`,
+      ExpressionAttributeValues,
+    }) ?? await this.findRoom(roomId, IGNORE_EXPIRY);
+  }
+
+  async expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
+    return [...await this.#listRooms()]
+      .flatMap(([roomId, { expires_at }]) => (expires_at ?? 0) > nowSeconds ? roomId : []);
+  }
+
+  async readHeartbeat(): Promise<Heartbeat | undefined> {
+    const Key = { [KEY]: HEARTBEAT_KEY };
+    const { Item } = await orUnavailable(this.#documents.send(
+      new GetCommand({ TableName: this.#table, Key, ConsistentRead: true }),
+    ));
+    return heartbeatSchema.optional().parse(Item);
+  }
+
+  async writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+    // Earlier releases take an item without an owner for another program's.
+    const Item = { [KEY]: HEARTBEAT_KEY, owner: HEARTBEAT_KEY, ...heartbeat };
+    await orUnavailable(this.#documents.send(new PutCommand({ TableName: this.#table, Item })));
   }
 
   async replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
@@ -198,12 +244,27 @@ export class DynamoStore implements Store {
     return Promise.resolve();
   }
 
+  /** Returns the updated room, or `undefined` if the condition does not hold. */
+  async #update(
+    roomId: RoomId,
+    update: Omit<UpdateCommandInput, "TableName" | "Key">,
+  ): Promise<StoredRoom | undefined> {
+    const place = { TableName: this.#table, Key: { [KEY]: roomId } };
+    const updated = await ifConditionHolds(this.#documents.send(
+      new UpdateCommand({ ...place, ...update, ReturnValues: "ALL_NEW" }),
+    ));
+    if (updated?.Attributes === undefined) return undefined;
+    const room = this.#read(updated.Attributes);
+    this.#census.record(roomId, room);
+    return room;
+  }
+
   /** A table that also has rooms of ours is accepted, so that those stay usable. */
   async #refuseForeignTable(): Promise<void> {
     let isEmpty = true;
     for await (const item of this.#scan()) {
       if (ownItemSchema.safeParse(item).success) return;
-      isEmpty = false;
+      isEmpty &&= item[KEY] === HEARTBEAT_KEY;
     }
     if (isEmpty) return;
     throw new SetupError(
@@ -212,24 +273,25 @@ export class DynamoStore implements Store {
     );
   }
 
-  async #listRooms(): Promise<Map<string, CountedRoom>> {
-    const rooms = new Map<string, CountedRoom>();
+  async #listRooms(): Promise<Map<RoomId, CountedRoom>> {
+    const rooms = new Map<RoomId, CountedRoom>();
     for await (const item of this.#scan()) {
       const { data: room } = ownItemSchema.safeParse(item);
-      if (room !== undefined) rooms.set(room[KEY], room);
+      if (room === undefined) continue;
+      rooms.set(room[KEY], { owner: room.owner, expires_at: room[USED_EXPIRY] ?? room[EXPIRY] });
     }
     return rooms;
   }
 
   /** The key, owner and expiry of every item. */
-  async *#scan(): AsyncGenerator<unknown> {
+  async *#scan(): AsyncGenerator<Record<string, unknown>> {
     let start: Record<string, unknown> | undefined;
     for (let page = 0; page < PAGES_MAX; page++) {
       const { Items = [], LastEvaluatedKey } = await orUnavailable(this.#documents.send(
         new ScanCommand({
           TableName: this.#table,
           ConsistentRead: true,
-          ProjectionExpression: `${KEY}, #owner, ${EXPIRY}`,
+          ProjectionExpression: `${KEY}, #owner, ${EXPIRY}, ${USED_EXPIRY}`,
           ExpressionAttributeNames: { "#owner": "owner" },
           ...(start === undefined ? {} : { ExclusiveStartKey: start }),
         }),
@@ -242,7 +304,7 @@ export class DynamoStore implements Store {
 
   #read(item: Record<string, unknown>): StoredRoom {
     const room = storedRoomSchema.safeParse({
-      expires_at: null,
+      expires_at: item[USED_EXPIRY] ?? null,
       token_key: item["token_hash"],
       ...item,
     });

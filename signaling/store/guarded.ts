@@ -3,12 +3,18 @@
 import type { RoomId } from "../../lib/base/id.ts";
 import { type Clock, type Instant, MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { withDeadline } from "./deadline.ts";
-import { type Store, type StoredRoom, StoreUnavailable } from "./store.ts";
+import {
+  type Heartbeat,
+  type Renewal,
+  type Store,
+  type StoredRoom,
+  StoreUnavailable,
+} from "./store.ts";
 
 export interface GuardLimits {
   /** Request timeout. Higher: a slow store is tolerated. Lower: callers get an error sooner. */
   readonly answerMs: number;
-  /** Timeout for a sweep, which no request waits for. */
+  /** Timeout for a sweep or a listing, which no request waits for. */
   readonly sweepMs: number;
   /** Concurrent requests. Higher: a slow store costs more memory. Lower: bursts are refused. */
   readonly openMax: number;
@@ -62,6 +68,22 @@ export class GuardedStore implements Store {
     nowSeconds: number,
   ): Promise<StoredRoom | undefined> {
     return this.#call(() => this.#inner.extendRoom(roomId, expiresAt, nowSeconds));
+  }
+
+  renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    return this.#call(() => this.#inner.renewRoom(roomId, renewal));
+  }
+
+  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
+    return this.#call(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
+  }
+
+  readHeartbeat(): Promise<Heartbeat | undefined> {
+    return this.#call(() => this.#inner.readHeartbeat());
+  }
+
+  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+    return this.#call(() => this.#inner.writeHeartbeat(heartbeat));
   }
 
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {

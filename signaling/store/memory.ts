@@ -1,10 +1,11 @@
 /** Stores rooms in memory, for tests and for servers that need no persistence. */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import type { Store, StoredRoom } from "./store.ts";
+import { type Heartbeat, type Renewal, renewed, type Store, type StoredRoom } from "./store.ts";
 
 export class MemoryStore implements Store {
   readonly #rooms = new Map<RoomId, StoredRoom>();
+  #heartbeat: Heartbeat | undefined;
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
     const free = this.#findUnexpired(room.room_id, nowSeconds) === undefined;
@@ -26,6 +27,26 @@ export class MemoryStore implements Store {
     const extended = { ...room, expires_at: Math.max(room.expires_at, expiresAt) };
     this.#rooms.set(roomId, extended);
     return Promise.resolve(extended);
+  }
+
+  renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    const room = this.#rooms.get(roomId);
+    if (room !== undefined) this.#rooms.set(roomId, renewed(room, renewal));
+    return Promise.resolve(this.#rooms.get(roomId));
+  }
+
+  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
+    const rooms = [...this.#rooms.values()].filter((room) => (room.expires_at ?? 0) > nowSeconds);
+    return Promise.resolve(rooms.map(({ room_id }) => room_id));
+  }
+
+  readHeartbeat(): Promise<Heartbeat | undefined> {
+    return Promise.resolve(this.#heartbeat);
+  }
+
+  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+    this.#heartbeat = heartbeat;
+    return Promise.resolve();
   }
 
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {

@@ -28,7 +28,7 @@ export async function openStore(
       return new MemoryStore();
     case "sqlite": {
       const { SqliteStore } = await import("./sqlite.ts");
-      return new SqliteStore(choice.folder);
+      return new SqliteStore(choice.folder, log);
     }
     case "redis": {
       const { RedisStore } = await import("./redis.ts");

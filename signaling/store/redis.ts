@@ -3,14 +3,24 @@
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import type { Log } from "../../lib/base/log.ts";
+import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { REDIS_PREFIX, RedisClient } from "./redis_connection.ts";
-import { type Store, type StoredRoom, storedRoomSchema } from "./store.ts";
+import {
+  type Heartbeat,
+  heartbeatSchema,
+  IGNORE_EXPIRY,
+  type Renewal,
+  type Store,
+  type StoredRoom,
+  storedRoomSchema,
+} from "./store.ts";
 
 /** Key prefix of each room's hash: `owner`, `expires_at`, `members`, and the `rest` as JSON. */
 const ROOM = `${REDIS_PREFIX}room:`;
 /** Room IDs sorted by expiry: one set for all rooms, and one per owner. */
 const ALL = `${REDIS_PREFIX}rooms`;
 const OWNED = `${REDIS_PREFIX}rooms-of:`;
+const HEARTBEAT = `${REDIS_PREFIX}heartbeat`;
 const NEVER = "+inf";
 /** Rooms deleted per script run. Higher: Redis blocks other clients for longer. */
 const SWEEP_MAX = 500;
@@ -42,6 +52,14 @@ return 1`;
 const EXTEND = `
 local id, ends, now = unpack(ARGV)
 if not lives(id, now) then return 0 end
+if not lives(id, ends) then date(id, ends) end
+return 1`;
+const RENEW = `
+local id, ends, lifetime = unpack(ARGV)
+if (field(id, 'expires_at') or '${NEVER}') == '${NEVER}' then return 0 end
+local rest = cjson.decode(field(id, 'rest'))
+rest.ttl_seconds, rest.is_unused = tonumber(lifetime), nil
+call('HSET', '${ROOM}' .. id, 'rest', cjson.encode(rest))
 if not lives(id, ends) then date(id, ends) end
 return 1`;
 const KEEP_MEMBERS = `
@@ -112,6 +130,25 @@ export class RedisStore implements Store {
   ): Promise<StoredRoom | undefined> {
     await this.#run(EXTEND, roomId, expiresAt, nowSeconds);
     return await this.findRoom(roomId, nowSeconds);
+  }
+
+  async renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    await this.#run(RENEW, roomId, renewal.expires_at, renewal.ttl_seconds);
+    return await this.findRoom(roomId, IGNORE_EXPIRY);
+  }
+
+  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
+    const command = ["ZRANGEBYSCORE", ALL, `(${nowSeconds}`, `(${NEVER}`];
+    return this.#redis.ask(command, z.array(roomIdSchema));
+  }
+
+  async readHeartbeat(): Promise<Heartbeat | undefined> {
+    const text = await this.#redis.ask(["GET", HEARTBEAT], z.string().nullable());
+    return text === null ? undefined : heartbeatSchema.parse(JSON.parse(text));
+  }
+
+  async writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+    await this.#redis.ask(["SET", HEARTBEAT, JSON.stringify(heartbeat)], z.string());
   }
 
   async replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {

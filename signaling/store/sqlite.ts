@@ -1,19 +1,31 @@
-/** Stores rooms in a SQLite file. */
+/**
+ * Stores rooms in a SQLite file. While its disk is full, renewals and the heartbeat are kept in memory,
+ * so that existing rooms go on working.
+ */
 
 import { join } from "node:path";
-import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
+import { type Log, SILENT_LOG } from "../../lib/base/log.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
-import { SetupError } from "./setup_error.ts";
-import { type Store, type StoredRoom, storedRoomSchema, StoreUnavailable } from "./store.ts";
+import { roomIdSchema } from "../../lib/protocol/name/name.ts";
+import { type FullDiskCheck, isDiskFull, openDatabase, resultCode, SQLITE } from "./sqlite_file.ts";
+import {
+  DiskFull,
+  type Heartbeat,
+  heartbeatSchema,
+  IGNORE_EXPIRY,
+  type Renewal,
+  renewed,
+  type Store,
+  type StoredRoom,
+  storedRoomSchema,
+  StoreUnavailable,
+} from "./store.ts";
 
-/** The schema version, stored in the file's `user_version`. */
-const SCHEMA_VERSION = 4;
 const FILE_NAME = "signaling.sqlite";
-/** How long opening blocks on another process's write. No requests are being served yet. */
-const OPEN_MS_MAX = 1_000;
 /**
  * How long a write waits for another process's. Higher: it outlasts a backup. Lower: it fails
  * sooner.
@@ -21,27 +33,7 @@ const OPEN_MS_MAX = 1_000;
 const LOCKED_MS_MAX = SECOND_MS;
 /** Delay between attempts on a locked database. Other requests are served in between. */
 const LOCKED_POLL_MS = 20;
-/** The low byte of SQLite's result code when another connection holds the lock. */
-const SQLITE_BUSY = 5;
 
-/** The tables of version 1. */
-const SCHEMA = `
-  CREATE TABLE rooms (
-    room_id    TEXT PRIMARY KEY,
-    name       TEXT NOT NULL,
-    owner      TEXT NOT NULL,
-    token_hash TEXT NOT NULL,
-    created_at INTEGER NOT NULL,
-    expires_at INTEGER
-  ) STRICT, WITHOUT ROWID;
-  CREATE INDEX rooms_by_expiry ON rooms (expires_at);
-`;
-/** From version 1 to 2, from 2 to 3, and so on. */
-const MIGRATIONS = [
-  "ALTER TABLE rooms RENAME COLUMN token_hash TO token_key;",
-  "ALTER TABLE rooms ADD COLUMN members TEXT NOT NULL DEFAULT '';",
-  `ALTER TABLE rooms ADD COLUMN max_workers INTEGER NOT NULL DEFAULT ${WORKERS_DEFAULT};`,
-];
 const UNEXPIRED = "(expires_at IS NULL OR expires_at > :now)";
 const EXPIRED = "expires_at <= :now";
 
@@ -49,51 +41,53 @@ const EXPIRED = "expires_at <= :now";
 const FIND = `
   SELECT *, 1 AS is_there FROM rooms WHERE room_id = :room_id AND ${UNEXPIRED}
   UNION ALL
-  SELECT :room_id, 'a room', '', '${"A".repeat(43)}', 0, :now, '', ${WORKERS_DEFAULT}, 0
+  SELECT :room_id, 'a room', '', '${"A".repeat(43)}', 0, :now, '', ${WORKERS_DEFAULT}, 1, 0, 0
   LIMIT 1
 `;
-const foundRoomSchema = storedRoomSchema.extend({ is_there: z.int() });
+const rowSchema = storedRoomSchema.extend({
+  ttl_seconds: z.int().nullable(),
+  is_unused: z.int(),
+  is_there: z.int(),
+});
 
 export class SqliteStore implements Store {
+  readonly #folder: string;
+  readonly #log: Log;
+  readonly #isDiskFull: FullDiskCheck;
   readonly #database: DatabaseSync;
   readonly #findStatement: StatementSync;
   /** The delay until the next attempt on a locked database, shared by all waiting requests. */
   #pause: Promise<void> | undefined;
+  /** The changes that are not on disk yet. Every write saves them first. */
+  readonly #renewals = new Map<RoomId, Renewal>();
+  #heartbeat: Heartbeat | undefined;
+  #wasFull = false;
 
   /**
    * Opens or creates the database in `folder`, which must exist.
    *
    * @throws {SetupError} If the file cannot be opened, is not SQLite, or has a newer schema.
    */
-  constructor(folder: string) {
-    const path = join(folder, FILE_NAME);
-    this.#database = openDatabase(path);
-    try {
-      this.#database.exec(`PRAGMA busy_timeout = ${OPEN_MS_MAX}`);
-      // A commit then survives a process crash. Only a power cut can lose the latest ones.
-      this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
-      this.#migrate(path);
-      // SQLite's own wait would block every live room, so `#retryWhileLocked` retries asynchronously instead.
-      this.#database.exec("PRAGMA busy_timeout = 0");
-      this.#findStatement = this.#database.prepare(FIND);
-    } catch (error) {
-      this.#database.close();
-      throw error instanceof SetupError ? error : unusable(path, error);
-    }
+  constructor(folder: string, log = SILENT_LOG, fullDiskCheck = isDiskFull) {
+    this.#folder = folder;
+    this.#log = log;
+    this.#isDiskFull = fullDiskCheck;
+    this.#database = openDatabase(join(folder, FILE_NAME), fullDiskCheck);
+    this.#findStatement = this.#database.prepare(FIND);
   }
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
-    return this.#retryWhileLocked(() => {
-      const { room_id } = room;
+    return this.#write(() => {
+      const { room_id, ttl_seconds = null, is_unused = false } = room;
       this.#run(`DELETE FROM rooms WHERE room_id = :room_id AND ${EXPIRED}`, {
         room_id,
         now: nowSeconds,
       });
       const written = this.#run(
-        `INSERT INTO rooms (room_id, name, owner, token_key, created_at, expires_at, members, max_workers)
-         VALUES (:room_id, :name, :owner, :token_key, :created_at, :expires_at, :members, :max_workers)
+        `INSERT INTO rooms VALUES (:room_id, :name, :owner, :token_key, :created_at, :expires_at,
+           :members, :max_workers, :ttl_seconds, :is_unused)
          ON CONFLICT DO NOTHING`,
-        room,
+        { ...room, ttl_seconds, is_unused: Number(is_unused) },
       );
       return written === 1;
     });
@@ -108,7 +102,7 @@ export class SqliteStore implements Store {
     expiresAt: number,
     nowSeconds: number,
   ): Promise<StoredRoom | undefined> {
-    return this.#retryWhileLocked(() => {
+    return this.#write(() => {
       this.#run(
         `UPDATE rooms SET expires_at = max(expires_at, :expires_at)
          WHERE room_id = :room_id AND expires_at > :now`,
@@ -118,8 +112,34 @@ export class SqliteStore implements Store {
     });
   }
 
-  replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
+  async renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    const expires_at = Math.max(renewal.expires_at, this.#renewals.get(roomId)?.expires_at ?? 0);
+    this.#renewals.set(roomId, { ...renewal, expires_at });
+    await this.#saveIfThereIsSpace();
+    return await this.findRoom(roomId, IGNORE_EXPIRY);
+  }
+
+  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
     return this.#retryWhileLocked(() =>
+      this.#database.prepare("SELECT room_id FROM rooms WHERE expires_at > ?").all(nowSeconds)
+        .map((row) => roomIdSchema.parse(row["room_id"]))
+    );
+  }
+
+  readHeartbeat(): Promise<Heartbeat | undefined> {
+    return this.#retryWhileLocked(() =>
+      this.#heartbeat ??
+        heartbeatSchema.optional().parse(this.#database.prepare("SELECT * FROM heartbeat").get())
+    );
+  }
+
+  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+    this.#heartbeat = heartbeat;
+    return this.#saveIfThereIsSpace();
+  }
+
+  replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
+    return this.#write(() =>
       this.#run(
         "UPDATE rooms SET members = :members WHERE room_id = :room_id AND members = :before",
         { room_id: roomId, members, before },
@@ -128,7 +148,7 @@ export class SqliteStore implements Store {
   }
 
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
-    return this.#retryWhileLocked(() => {
+    return this.#write(() => {
       this.#run(
         "UPDATE rooms SET token_key = :key WHERE room_id = :room_id AND token_key = :hash",
         { room_id: roomId, hash, key },
@@ -137,7 +157,7 @@ export class SqliteStore implements Store {
   }
 
   deleteRoom(roomId: RoomId): Promise<boolean> {
-    return this.#retryWhileLocked(() =>
+    return this.#write(() =>
       this.#run("DELETE FROM rooms WHERE room_id = :room_id", { room_id: roomId }) === 1
     );
   }
@@ -152,9 +172,7 @@ export class SqliteStore implements Store {
   }
 
   sweepExpired(nowSeconds: number): Promise<number> {
-    return this.#retryWhileLocked(() =>
-      this.#run(`DELETE FROM rooms WHERE ${EXPIRED}`, { now: nowSeconds })
-    );
+    return this.#write(() => this.#run(`DELETE FROM rooms WHERE ${EXPIRED}`, { now: nowSeconds }));
   }
 
   ping(): Promise<void> {
@@ -169,13 +187,60 @@ export class SqliteStore implements Store {
 
   /** Always reads and decodes a row, so that timing does not reveal which rooms exist. */
   #find(roomId: RoomId, nowSeconds: number): StoredRoom | undefined {
-    const row = this.#findStatement.get({ room_id: roomId, now: nowSeconds });
-    const { is_there, ...room } = foundRoomSchema.parse(row);
-    return is_there === 1 ? room : undefined;
+    const renewal = this.#renewals.get(roomId);
+    const now = (renewal?.expires_at ?? 0) > nowSeconds ? IGNORE_EXPIRY : nowSeconds;
+    const row = this.#findStatement.get({ room_id: roomId, now });
+    const { is_there, ttl_seconds, is_unused, ...rest } = rowSchema.parse(row);
+    const room: StoredRoom = {
+      ...rest,
+      ...ttl_seconds !== null && { ttl_seconds },
+      ...is_unused === 1 && { is_unused: true },
+    };
+    return is_there === 0 ? undefined : renewal ? renewed(room, renewal) : room;
   }
 
   #run(statement: string, values: Record<string, SQLInputValue>): number {
     return Number(this.#database.prepare(statement).run(values).changes);
+  }
+
+  async #saveIfThereIsSpace(): Promise<void> {
+    try {
+      await this.#write(() => {});
+      if (this.#wasFull) this.#log.write("info", "The server's disk has space again");
+      this.#wasFull = false;
+    } catch (error) {
+      if (!(error instanceof DiskFull)) throw error;
+      if (!this.#wasFull) this.#log.write("warning", `${error.message} Existing rooms still work.`);
+      this.#wasFull = true;
+    }
+  }
+
+  /** @throws {DiskFull} If there is no space for the change. */
+  async #write<T>(change: () => T): Promise<T> {
+    try {
+      return await this.#retryWhileLocked(() => {
+        this.#saveUnsaved();
+        return change();
+      });
+    } catch (cause) {
+      if (resultCode(cause) === undefined || !this.#isDiskFull(cause, this.#folder)) throw cause;
+      throw new DiskFull(`The disk of ${this.#folder} is full. Free some space.`, cause);
+    }
+  }
+
+  #saveUnsaved(): void {
+    for (const [room_id, renewal] of this.#renewals) {
+      this.#run(
+        `UPDATE rooms
+         SET expires_at = max(expires_at, :expires_at), ttl_seconds = :ttl_seconds, is_unused = 0
+         WHERE room_id = :room_id AND expires_at IS NOT NULL`,
+        { room_id, ...renewal },
+      );
+      this.#renewals.delete(room_id);
+    }
+    if (this.#heartbeat === undefined) return;
+    this.#run("INSERT OR REPLACE INTO heartbeat VALUES (1, :seen_at, :jumped_at)", this.#heartbeat);
+    this.#heartbeat = undefined;
   }
 
   /** Runs a synchronous query, and retries while another process holds the lock. */
@@ -186,7 +251,7 @@ export class SqliteStore implements Store {
       try {
         return query();
       } catch (cause) {
-        if (!isLocked(cause)) throw cause;
+        if (resultCode(cause) !== SQLITE.busy) throw cause;
         if (performance.now() >= deadline) {
           const text = `The room database was locked for more than ${LOCKED_MS_MAX} ms`;
           throw new StoreUnavailable(text, { cause, retryAfterMs: LOCKED_MS_MAX });
@@ -196,39 +261,4 @@ export class SqliteStore implements Store {
       }
     }
   }
-
-  #migrate(path: string): void {
-    const version = Number(this.#database.prepare("PRAGMA user_version").get()?.["user_version"]);
-    if (version === SCHEMA_VERSION) return;
-    if (version > SCHEMA_VERSION) {
-      throw new SetupError(
-        `The room database ${path} has version ${version}, but this program supports version ` +
-          `${SCHEMA_VERSION}. Update sleap-rtc, or use another --data folder.`,
-      );
-    }
-    const steps = version === 0 ? [SCHEMA, ...MIGRATIONS] : MIGRATIONS.slice(version - 1);
-    this.#database.exec(`BEGIN; ${steps.join("")} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
-  }
-}
-
-function openDatabase(path: string): DatabaseSync {
-  try {
-    return new DatabaseSync(path);
-  } catch (error) {
-    throw unusable(path, error);
-  }
-}
-
-function unusable(path: string, cause: unknown): SetupError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new SetupError(
-    `Cannot use the room database ${path}: ${why}. Check the file, its folder and the disk, ` +
-      "or move the file away to start again without its rooms.",
-    { cause },
-  );
-}
-
-function isLocked(error: unknown): boolean {
-  return error instanceof Error && "errcode" in error && typeof error.errcode === "number" &&
-    (error.errcode & 0xff) === SQLITE_BUSY;
 }

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
+import { MINUTE_MS } from "../../lib/base/time.ts";
 import { publicKeySchema } from "../../lib/protocol/member/pass.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { tokenHashSchema } from "../../lib/protocol/member/token_proof.ts";
@@ -22,12 +23,36 @@ export const storedRoomSchema = z.object({
   members: z.string().default(""),
   /** The maximum number of connected workers. */
   max_workers: z.int().min(1).default(WORKERS_DEFAULT),
+  /** How long it is kept without workers. Absent if it never expires, or is an earlier release's. */
+  ttl_seconds: z.int().optional(),
+  /** Set until it is first renewed, which a worker causes. */
+  is_unused: z.literal(true).optional(),
 });
 export type StoredRoom = z.infer<typeof storedRoomSchema>;
 
+/** A room's new expiry, and its lifetime. */
+export interface Renewal {
+  readonly expires_at: number;
+  readonly ttl_seconds: number;
+}
+
+/** Returns `room` after {@linkcode Store.renewRoom}. */
+export function renewed(room: StoredRoom, renewal: Renewal): StoredRoom {
+  const { is_unused: _, ...used } = room;
+  if (room.expires_at === null) return room;
+  return { ...used, ...renewal, expires_at: Math.max(room.expires_at, renewal.expires_at) };
+}
+
+/** In Unix seconds: when a server last ran, and when its clock jumped if that was recent. */
+export const heartbeatSchema = z.object({ seen_at: z.int(), jumped_at: z.int().nullable() });
+export type Heartbeat = z.infer<typeof heartbeatSchema>;
+
+/** Passed to a store as the current time, so that no room counts as expired. */
+export const IGNORE_EXPIRY = 0;
+
 /** The store is temporarily unavailable, and the caller should retry later. */
 export class StoreUnavailable extends Error {
-  override readonly name = "StoreUnavailable";
+  override readonly name: string = "StoreUnavailable";
   readonly retryAfterMs: number;
 
   constructor(message: string, options: ErrorOptions & { readonly retryAfterMs: number }) {
@@ -35,6 +60,19 @@ export class StoreUnavailable extends Error {
     this.retryAfterMs = options.retryAfterMs;
   }
 }
+
+/** The store cannot make a change until its disk has space again. */
+export class DiskFull extends StoreUnavailable {
+  override readonly name = "DiskFull";
+
+  constructor(message: string, cause: unknown) {
+    super(message, { cause, retryAfterMs: MINUTE_MS });
+  }
+}
+
+/** What a peer is told about {@linkcode DiskFull}. */
+export const DISK_FULL_REASON =
+  "The server's disk is full; ask its administrator to free some space";
 
 /**
  * Persists rooms. A room that expires at or before `nowSeconds` counts as missing, even if it has
@@ -53,6 +91,16 @@ export interface Store {
     expiresAt: number,
     nowSeconds: number,
   ): Promise<StoredRoom | undefined>;
+  /**
+   * Like {@linkcode Store.extendRoom}, but also for an expired room. It stores the room's lifetime,
+   * and marks it as used. A room that never expires is unchanged.
+   */
+  renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined>;
+  /** Lists the unexpired rooms that have an expiry. */
+  expiringRoomIds(nowSeconds: number): Promise<RoomId[]>;
+  /** Returns the latest heartbeat of any server, or `undefined` if there has been none. */
+  readHeartbeat(): Promise<Heartbeat | undefined>;
+  writeHeartbeat(heartbeat: Heartbeat): Promise<void>;
   /** Compare-and-set: stores `members` and returns true, if the room still has `before`. */
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean>;
   /** Sets the room's `token_key` to `key` if it is still `hash`. */

@@ -131,5 +131,39 @@ export function testStore(
     assert.equal((await store.findRoom(A, 100))?.expires_at, 900);
   });
 
+  test("a renewal stores the lifetime, marks the room as used and revives it", async (store) => {
+    const fresh = room({ ttl_seconds: 100, is_unused: true });
+    await store.createRoom(fresh, 100);
+    assert.deepEqual(await store.findRoom(A, 100), fresh);
+    const renew = (expires_at: number) => store.renewRoom(A, { expires_at, ttl_seconds: 100 });
+    assert.deepEqual(await renew(150), room({ ttl_seconds: 100 }));
+    assert.deepEqual(await renew(900), room({ ttl_seconds: 100, expires_at: 900 }));
+    assert.equal((await renew(800))?.expires_at, 900);
+    assert.equal((await store.extendRoom(A, 1_000, 899))?.expires_at, 1_000);
+    assert.equal(await store.createRoom(room({ owner: "thief" }), 999), false);
+    assert.deepEqual([await store.countRooms(999), await store.countRooms(1_000)], [1, 0]);
+    assert.deepEqual([await store.sweepExpired(999), await store.sweepExpired(1_000)], [0, 1]);
+    assert.equal(await renew(2_000), undefined);
+  });
+
+  test("only rooms with an expiry are listed and renewed", async (store) => {
+    const permanent = room({ room_id: B, expires_at: null });
+    for (const one of [room(), permanent]) await store.createRoom(one, 100);
+    assert.deepEqual(await store.renewRoom(B, { expires_at: 900, ttl_seconds: 60 }), permanent);
+    assert.deepEqual([await store.expiringRoomIds(199), await store.expiringRoomIds(200)], [
+      [A],
+      [],
+    ]);
+  });
+
+  test("the latest heartbeat is kept, and is no room", async (store) => {
+    assert.equal(await store.readHeartbeat(), undefined);
+    for (const beat of [{ seen_at: 900, jumped_at: 800 }, { seen_at: 100, jumped_at: null }]) {
+      await store.writeHeartbeat(beat);
+      assert.deepEqual(await store.readHeartbeat(), beat);
+    }
+    assert.equal(await store.countRooms(0), 0);
+  });
+
   test("the health check succeeds", (store) => store.ping());
 }

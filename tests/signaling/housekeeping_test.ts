@@ -1,12 +1,13 @@
 /** Tests how the server extends rooms in use and sweeps expired ones. */
 
 import assert from "node:assert/strict";
+import { type RoomId } from "../../lib/base/id.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { Housekeeping } from "../../signaling/housekeeping.ts";
 import { SILENT_METER } from "../../signaling/metrics/metric_event.ts";
 import { GuardedStore } from "../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
-import type { Store } from "../../signaling/store/store.ts";
+import { type Store, type StoredRoom } from "../../signaling/store/store.ts";
 
 const ROOM = {
   room_id: roomIdSchema.parse("aaaaaaaaaaaa"),
@@ -19,14 +20,21 @@ const ROOM = {
   expires_at: 200,
 };
 
-const LIMITS = { roomTtlSeconds: 7_200, sweepGraceSeconds: 1_000 };
+const [HOUR, DAY] = [3_600, 86_400];
+const LIMITS = {
+  roomTtlSeconds: 2 * HOUR,
+  roomTtlSecondsMax: 366 * DAY,
+  keepMs: HOUR * 1_000,
+  sweepGraceSeconds: 1_000,
+};
 /** Longer than any of these operations takes. */
 const FINISHED_MS = 5_000;
 
 function housekeepingAt(nowSeconds: number, store: Store) {
   const log: string[] = [];
   const removed: string[] = [];
-  const clock = { now: () => 0, wallMs: () => nowSeconds * 1_000 };
+  let uptime = 0;
+  const clock = { now: () => uptime * 1_000, wallMs: () => (nowSeconds + uptime) * 1_000 };
   const ports = {
     store,
     clock,
@@ -38,7 +46,21 @@ function housekeepingAt(nowSeconds: number, store: Store) {
     removeRoom: (room: string) => void removed.push(room),
     setExpiry: (_room: string, expiresAt: number | null) => void dated.push(expiresAt),
   };
-  return { housekeeping: new Housekeeping(ports, LIMITS), rooms, log, removed, dated };
+  const housekeeping = new Housekeeping(ports, LIMITS);
+  /** Lets time pass with a tick every `step` seconds. */
+  const run = async (seconds: number, occupied: RoomId[] = [], step = 20) => {
+    for (const end = uptime + seconds; uptime < end;) {
+      uptime += step;
+      housekeeping.tick(occupied, rooms);
+      await housekeeping.finished(FINISHED_MS);
+    }
+  };
+  const sweep = () => {
+    housekeeping.sweep();
+    return housekeeping.finished(FINISHED_MS);
+  };
+  const jump = (seconds: number) => nowSeconds += seconds;
+  return { housekeeping, rooms, log, removed, dated, run, sweep, jump };
 }
 
 Deno.test("housekeeping: a room in use is kept although the machine slept beyond its expiry", async () => {
@@ -46,7 +68,7 @@ Deno.test("housekeeping: a room in use is kept although the machine slept beyond
   await store.createRoom(ROOM, 100);
   await store.createRoom({ ...ROOM, room_id: roomIdSchema.parse("bbbbbbbbbbbb") }, 100);
   const { housekeeping, rooms, log, removed, dated } = housekeepingAt(5_000, store);
-  housekeeping.extend(ROOM.room_id, rooms);
+  housekeeping.renew(ROOM.room_id, rooms);
   housekeeping.sweep();
   await housekeeping.finished(FINISHED_MS);
   assert.equal((await store.findRoom(ROOM.room_id, 5_000))?.expires_at, 12_200);
@@ -69,17 +91,18 @@ Deno.test("housekeeping: the grace period protects rooms from a clock that jumps
 
 Deno.test("housekeeping: a live room that is missing from the store is closed", async () => {
   const { housekeeping, rooms, removed } = housekeepingAt(150, new MemoryStore());
-  housekeeping.extend(ROOM.room_id, rooms);
+  housekeeping.renew(ROOM.room_id, rooms);
   await housekeeping.finished(FINISHED_MS);
   assert.deepEqual(removed, [ROOM.room_id]);
 });
 
 Deno.test("housekeeping: a store that does not answer is logged and ends no room", async () => {
   const store = new MemoryStore();
-  store.extendRoom = () => Promise.reject(new Error("disk on fire"));
+  await store.createRoom(ROOM, 100);
+  store.renewRoom = () => Promise.reject(new Error("disk on fire"));
   store.sweepExpired = () => Promise.reject(new Error("disk on fire"));
   const { housekeeping, rooms, log, removed } = housekeepingAt(150, store);
-  housekeeping.extend(ROOM.room_id, rooms);
+  housekeeping.renew(ROOM.room_id, rooms);
   housekeeping.sweep();
   await housekeeping.finished(FINISHED_MS);
   assert.deepEqual([log, removed], [["error", "error"], []]);
@@ -98,7 +121,95 @@ Deno.test("housekeeping: extends more rooms than a guarded store accepts concurr
   const store = new GuardedStore(new MemoryStore(), { now: () => 0 });
   await store.createRoom(ROOM, 100);
   const { housekeeping, rooms, log, dated } = housekeepingAt(150, store);
-  for (let room = 0; room < 1_000; room++) housekeeping.extend(ROOM.room_id, rooms);
+  for (let room = 0; room < 1_000; room++) housekeeping.renew(ROOM.room_id, rooms);
   await housekeeping.finished(FINISHED_MS);
   assert.deepEqual([dated.length, log], [1_000, []]);
+});
+
+async function storeWith(...rooms: Partial<StoredRoom>[]): Promise<Store> {
+  const store = new MemoryStore();
+  for (const room of rooms) await store.createRoom({ ...ROOM, ...room }, 100);
+  return store;
+}
+
+const expiryOf = async (store: Store, roomId = ROOM.room_id) =>
+  (await store.findRoom(roomId, 0))?.expires_at;
+const madeFor = (ttl_seconds: number) =>
+  ({ expires_at: 100 + ttl_seconds, ttl_seconds, is_unused: true }) as const;
+
+const lifetimes: [string, Partial<StoredRoom>, seconds: number][] = [
+  ["30 days", madeFor(30 * DAY), 30 * DAY],
+  ["a minute", madeFor(60), 60],
+  ["30 days, from an earlier release", { expires_at: 100 + 30 * DAY }, 30 * DAY],
+  ["a minute, which an earlier release renewed by the default", { expires_at: 160 }, 2 * HOUR],
+];
+for (const [what, room, seconds] of lifetimes) {
+  Deno.test(`housekeeping: a room in use keeps its lifetime of ${what}`, async () => {
+    const store = await storeWith(room);
+    const { housekeeping, rooms, run } = housekeepingAt(100, store);
+    for (let passed = 20; passed <= 3 * HOUR; passed += 20) {
+      await run(20, [ROOM.room_id]);
+      assert.ok(await store.findRoom(ROOM.room_id, 100 + passed + 20), `after ${passed} s`);
+    }
+    // The last worker leaves.
+    housekeeping.renew(ROOM.room_id, rooms);
+    await housekeeping.finished(FINISHED_MS);
+    assert.equal(await expiryOf(store), 100 + 3 * HOUR + seconds);
+  });
+}
+
+Deno.test("housekeeping: downtime does not count for a room that has had workers", async () => {
+  const [unused, expired] = ["bbbbbbbbbbbb", "cccccccccccc"].map((id) => roomIdSchema.parse(id));
+  assert.ok(unused && expired);
+  const store = await storeWith(madeFor(2 * HOUR), { room_id: unused, ...madeFor(2 * HOUR) }, {
+    room_id: expired,
+    expires_at: 110,
+  });
+  await housekeepingAt(100, store).run(20, [ROOM.room_id]);
+  await housekeepingAt(120 + 3 * HOUR, store).housekeeping.start();
+  assert.deepEqual(
+    [await expiryOf(store), await expiryOf(store, unused), await expiryOf(store, expired)],
+    [120 + 5 * HOUR, 100 + 2 * HOUR, 110],
+  );
+});
+
+Deno.test("housekeeping: an outage of the store is downtime, but a jump of the clock is not", async () => {
+  const store = await storeWith({ expires_at: 100 + 2 * HOUR, ttl_seconds: 2 * HOUR });
+  const { housekeeping, run, jump } = housekeepingAt(100, store);
+  await housekeeping.start();
+  jump(HOUR);
+  await run(20);
+  assert.equal(await expiryOf(store), 100 + 2 * HOUR);
+  const { readHeartbeat } = store;
+  store.readHeartbeat = () => Promise.reject(new Error("no answer"));
+  await run(3 * HOUR - 20);
+  store.readHeartbeat = readHeartbeat;
+  await run(20);
+  assert.equal(await expiryOf(store), 100 + 5 * HOUR);
+});
+
+Deno.test("housekeeping: a room in use is renewed at once after the clock jumps", async () => {
+  const store = await storeWith(madeFor(2 * HOUR));
+  const { run, jump } = housekeepingAt(100, store);
+  await run(1, [ROOM.room_id], 1);
+  jump(DAY);
+  await run(1, [ROOM.room_id], 1);
+  assert.equal(await expiryOf(store), 102 + DAY + 2 * HOUR);
+});
+
+Deno.test("housekeeping: starts with a wrong clock delete no room for three days", async () => {
+  const store = await storeWith(madeFor(30 * DAY));
+  await housekeepingAt(100, store).housekeeping.start();
+  const [first, second] = [housekeepingAt(365 * DAY, store), housekeepingAt(365 * DAY + 60, store)];
+  for (const { housekeeping, sweep } of [first, second]) {
+    await housekeeping.start();
+    await sweep();
+  }
+  assert.deepEqual([first.log, second.log], [["warning"], []]);
+  await second.run(3 * DAY - HOUR, [], HOUR);
+  await second.sweep();
+  assert.equal(await expiryOf(store), 100 + 30 * DAY);
+  await second.run(HOUR, [], HOUR);
+  await second.sweep();
+  assert.equal(await expiryOf(store), undefined);
 });

@@ -100,7 +100,7 @@ Deno.test("server: HTTP lists the workers that are there, and a deleted room end
 Deno.test("server: a room that is in use does not expire, and then counts from the last peer's leaving", () =>
   withFolder(async (dataFolder) => {
     const server = await startSignaling({ ...LOOPBACK, dataFolder }, SILENT_LOG);
-    const room = await createRoom(server.url, { ttl_seconds: 60 });
+    const room = await createRoom(server.url, { ttl_seconds: 86_400 });
     const key = new PeerKey("w");
     const { socket, welcome } = await enter(server.url, key, room);
     await socket.close();
@@ -112,7 +112,7 @@ Deno.test("server: a room that is in use does not expire, and then counts from t
         : undefined;
     });
     const ahead = (later ?? 0) - Math.floor(Date.now() / 1_000);
-    assert(ahead > 7_100 && ahead <= 7_200, `two hours ahead, got ${ahead} s`);
+    assert(ahead > 86_300 && ahead <= 86_400, `a day ahead, got ${ahead} s`);
     await server.stop();
   }));
 

@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SqliteStore } from "../../../signaling/store/sqlite.ts";
-import { StoreUnavailable } from "../../../signaling/store/store.ts";
+import { DiskFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../contract/store_contract.ts";
+import { withFolder } from "../../support/condition.ts";
 
 const ROOM = {
   room_id: roomIdSchema.parse("aaaaaaaaaaaa"),
@@ -54,23 +56,67 @@ Deno.test("store sqlite: a file of another version is left alone", async () => {
   }
 });
 
-Deno.test("store sqlite: rooms from a schema without members are migrated", async () => {
-  const folder = await Deno.makeTempDir();
-  try {
-    const first = new SqliteStore(folder);
-    await first.createRoom(ROOM, 100);
-    await first.close();
-    const database = new DatabaseSync(join(folder, "signaling.sqlite"));
-    database.exec("ALTER TABLE rooms DROP COLUMN max_workers");
-    database.exec("ALTER TABLE rooms DROP COLUMN members; PRAGMA user_version = 2");
-    database.close();
-    const store = new SqliteStore(folder);
-    assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+const DOWNGRADES = {
+  4: "DROP TABLE heartbeat; ALTER TABLE rooms DROP COLUMN ttl_seconds; " +
+    "ALTER TABLE rooms DROP COLUMN is_unused;",
+  2: "ALTER TABLE rooms DROP COLUMN max_workers; ALTER TABLE rooms DROP COLUMN members;",
+};
+for (const version of [4, 2]) {
+  Deno.test(`store sqlite: version ${version} is migrated, with the time of its last run`, () =>
+    withFolder(async (folder) => {
+      const path = join(folder, "signaling.sqlite");
+      const first = new SqliteStore(folder);
+      await first.createRoom(ROOM, 100);
+      await first.close();
+      const database = new DatabaseSync(path);
+      database.exec(DOWNGRADES[4] + (version === 2 ? DOWNGRADES[2] : ""));
+      database.exec(`PRAGMA user_version = ${version}`);
+      database.close();
+      await Deno.utime(path, 150, 150);
+      const store = new SqliteStore(folder);
+      assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+      assert.deepEqual(await store.readHeartbeat(), { seen_at: 150, jumped_at: null });
+      await store.close();
+    }));
+}
+
+Deno.test("store sqlite: on a full disk, rooms are renewed in memory and saved later", () =>
+  withFolder(async (folder) => {
+    const levels: string[] = [];
+    const store = new SqliteStore(
+      folder,
+      { write: (level) => void levels.push(level) },
+      () => true,
+    );
+    await store.createRoom(ROOM, 100);
+    const other = new DatabaseSync(join(folder, "signaling.sqlite"));
+    other.exec("CREATE TRIGGER full BEFORE UPDATE ON rooms BEGIN SELECT RAISE(ABORT, 'I/O'); END");
+    const renewal = { expires_at: 900, ttl_seconds: 100 };
+    assert.deepEqual(await store.renewRoom(ROOM.room_id, renewal), { ...ROOM, ...renewal });
+    await store.writeHeartbeat({ seen_at: 800, jumped_at: null });
+    assert.equal((await store.readHeartbeat())?.seen_at, 800);
+    assert.equal((await store.findRoom(ROOM.room_id, 899))?.expires_at, 900);
+    assert.equal(await store.findRoom(ROOM.room_id, 900), undefined);
+    await assert.rejects(store.extendRoom(ROOM.room_id, 2_000, 800), DiskFull);
+    await assert.rejects(store.sweepExpired(800), DiskFull);
+    other.exec("DROP TRIGGER full");
+    await store.writeHeartbeat({ seen_at: 820, jumped_at: null });
+    assert.equal(other.prepare("SELECT expires_at FROM rooms").get()?.["expires_at"], 900);
+    assert.deepEqual(levels, ["warning", "info"]);
+    other.close();
     await store.close();
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-});
+  }));
+
+Deno.test("store sqlite: only a damaged file gets the advice to move it away", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "signaling.sqlite");
+    await Deno.mkdir(path);
+    assert.throws(() => new SqliteStore(folder), /Check the permissions[^.]*\.$/);
+    assert.throws(() => new SqliteStore(folder, SILENT_LOG, () => true), /is full\. Free some/);
+    await Deno.remove(path);
+    await Deno.writeTextFile(path, "not a database".repeat(100));
+    assert.throws(() => new SqliteStore(folder), /It is damaged\..*move it away/);
+  }));
 
 Deno.test("store sqlite: another process's write lock delays writes without blocking reads", async () => {
   const folder = await Deno.makeTempDir();
