@@ -20,7 +20,13 @@ import type { UsageKind } from "../keeper/retention_pass.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
-import { installationFolder, loadConfig } from "../settings/config.ts";
+import {
+  type Config,
+  ConfigError,
+  installationFolder,
+  loadConfig,
+  roomAccessOf,
+} from "../settings/config.ts";
 import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -86,7 +92,8 @@ async function measure(
   discard: readonly string[],
   io: Io,
 ): Promise<Map<string, UsageEntry[]>> {
-  const configured = (await loadConfig({}, io.env, io.err)).get("worker.folder")?.value;
+  const config = await loadConfig({}, io.env, io.err);
+  const configured = config.get("worker.folder")?.value;
   const home = installationFolder(io.env);
   const roots = only === undefined
     ? [join(home, "workers"), join(home, "pools"), configured ?? []].flat()
@@ -98,10 +105,28 @@ async function measure(
     );
   }
   const usage = new Map<string, UsageEntry[]>();
-  for (const folder of folders) usage.set(folder, await workerUsage(folder, discard, Date.now()));
+  const nowMs = Date.now();
+  let confirmation: Promise<boolean> | undefined;
+  const time = { nowMs, isConfirmed: () => confirmation ??= confirmTime(nowMs, config, io) };
+  for (const folder of folders) usage.set(folder, await workerUsage(folder, discard, time));
   const records = join(home, "jobs");
-  if (only === undefined) usage.set(records, await clientUsage(records, Date.now()));
+  if (only === undefined) usage.set(records, await clientUsage(records, time));
   return usage;
+}
+
+/** Returns whether the room's server confirms the time, and says why not otherwise. */
+async function confirmTime(nowMs: number, config: Config, io: Io): Promise<boolean> {
+  const { clockDoubt } = await import("../net/room/server_clock.ts");
+  let doubt: string | undefined;
+  try {
+    doubt = await clockDoubt(roomAccessOf(config), nowMs);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    doubt = "there is no room whose server could confirm the date";
+  }
+  if (doubt === undefined) return true;
+  io.err(`The days since a folder was last used do not count towards expiry, because ${doubt}.`);
+  return false;
 }
 
 function explainDiskError(cause: unknown): never {

@@ -3,8 +3,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
+import { GAP_MS_MIN } from "../files/core/clock_gaps.ts";
+import { readClock } from "../files/jobs/clock_file.ts";
 import { isCacheEntry, isSharedWithJob } from "../files/transfer/file_cache.ts";
-import { bytesIn, infoIfPresent, namesIn, removeTree } from "../os/folder_content.ts";
+import { bytesIn, infoIfPresent, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import {
   reviewClientFolder,
@@ -35,11 +37,18 @@ export async function findWorkerFolders(path: string, depth = 1): Promise<string
   return found;
 }
 
+/** The time for `clean`. */
+export interface CleaningTime {
+  readonly nowMs: number;
+  /** Whether another clock agrees. It is asked only if a folder has not been used for a while. */
+  isConfirmed(): Promise<boolean>;
+}
+
 /** The data in a worker's folder. Unfetched results are removable only if expired or in `discarded`. */
 export async function workerUsage(
   folder: string,
   discarded: readonly string[],
-  nowMs: number,
+  time: CleaningTime,
 ): Promise<UsageEntry[]> {
   const entries: UsageEntry[] = [];
   for (const name of (await namesIn(join(folder, "cache"))).filter(isCacheEntry)) {
@@ -48,12 +57,21 @@ export async function workerUsage(
     if (!info || isSharedWithJob(info)) continue;
     entries.push({ kind: "cache", bytes: await bytesIn(path), remove: () => removeTree(path) });
   }
-  return [...entries, ...await measure(await reviewWorkerFolder(folder, nowMs), discarded)];
+  const { seen_at_ms: lastMs = time.nowMs, gaps = [] } = await readClock(folder) ?? {};
+  const seen_at_ms = await trustedMs(lastMs, time);
+  const items = await reviewWorkerFolder(folder, { seen_at_ms, gaps });
+  return [...entries, ...await measure(items, discarded)];
 }
 
 /** The records, kept inputs and checkpoint backups of jobs submitted from this computer. */
-export async function clientUsage(folder: string, nowMs: number): Promise<UsageEntry[]> {
+export async function clientUsage(folder: string, time: CleaningTime): Promise<UsageEntry[]> {
+  const nowMs = await trustedMs(await modifiedMs(folder) ?? time.nowMs, time);
   return await measure(await reviewClientFolder(folder, nowMs), []);
+}
+
+/** Returns the current time, unless only one clock says that it is long after a folder's last use. */
+async function trustedMs(lastMs: number, { nowMs, isConfirmed }: CleaningTime): Promise<number> {
+  return nowMs - lastMs <= GAP_MS_MIN || await isConfirmed() ? nowMs : lastMs;
 }
 
 async function measure(
@@ -61,13 +79,13 @@ async function measure(
   discarded: readonly string[],
 ): Promise<UsageEntry[]> {
   const entries: UsageEntry[] = [];
-  for (const { kind, path, run, isDue, retention, remove } of items) {
+  for (const { kind, path, run, due, retention, remove } of items) {
     const isDiscarded = run !== undefined && kind === "unfetched" &&
       [run.id, jobOfRunId(run.id)].some((id) => discarded.includes(id));
     const reason = isDiscarded
       ? "the worker's operator removed them with `sleap-rtc clean`"
       : "they expired without being downloaded";
-    const isFreed = isDiscarded || isDue || retention === "spare";
+    const isFreed = isDiscarded || due !== undefined || retention === "spare";
     const bytes = await bytesIn(path);
     entries.push({ kind, bytes, job: run, remove: isFreed ? () => remove(reason) : undefined });
   }

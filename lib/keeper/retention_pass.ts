@@ -9,13 +9,14 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { isUnfetched, JobRecords } from "../client/job/job_records.ts";
-import { dueForRemoval, expiryMs, type Retained } from "../files/core/retention.ts";
+import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
+import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { systemClock } from "../os/clock.ts";
 import { datedEntries, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
-import { taskExpiryMs } from "./core/task_expiry.ts";
+import { lastEventMs, taskExpiryMs } from "./core/task_expiry.ts";
 import {
   isClosedTask,
   isFinished,
@@ -41,8 +42,8 @@ export type UsageKind =
 export interface ReviewedItem extends Retained {
   readonly path: string;
   readonly kind: UsageKind;
-  /** Whether it is to be removed now. */
-  readonly isDue: boolean;
+  /** Why it is to be removed now. A second clock must confirm that it has `expired`. */
+  readonly due?: "expired" | "surplus" | undefined;
   /** Set if it is the folder of a run. */
   readonly run?: { readonly id: JobId; readonly expiresAtMs: number } | undefined;
   /** The owner of unfetched results is told `reason` when they ask for them. */
@@ -69,11 +70,12 @@ const KINDS = {
 /**
  * Reviews the runs, uploads and tasks in a worker's folder.
  *
+ * @param clock The time, and the spans that do not count towards an item's age.
  * @param running The worker's setting and keeper, if it runs in this process.
  */
 export async function reviewWorkerFolder(
   folder: string,
-  nowMs: number,
+  clock: ClockRecord,
   running?: { readonly keepDays: number; readonly keeper: KeptTasks | undefined },
 ): Promise<ReviewedItem[]> {
   const storage = new WorkerStorage(folder);
@@ -86,34 +88,37 @@ export async function reviewWorkerFolder(
   const awaited = isPooled
     ? index.awaitedRuns.union(indexTasks(await readTasks(dirname(dirname(folder)))).awaitedRuns)
     : index.awaitedRuns;
-  const due = new Set(
-    dueForRemoval(stored.filter(({ job }) => !job || !awaited.has(job.jobId)), nowMs, keepDays),
-  );
+  const surplus = new Set(surplusOf(stored.filter(({ job }) => !job || !awaited.has(job.jobId))));
+  const ifExpired = (item: Retained) =>
+    hasExpired(clock, item.sinceMs, expiryMs(item, keepDays)) ? "expired" : undefined;
   const runs = stored.map((item): ReviewedItem => {
     const isAwaited = item.job !== undefined && awaited.has(item.job.jobId);
     const retention = isAwaited && item.retention === "spare" ? "live" : item.retention;
+    const usualMs = expiryMs(item, keepDays);
+    const expiresAtMs = usualMs + reprieveMs(clock, item.sinceMs, usualMs);
     return {
       ...item,
       retention,
       kind: KINDS[retention],
-      isDue: due.has(item),
-      run: item.job && { id: item.job.jobId, expiresAtMs: expiryMs(item, keepDays) },
+      due: isAwaited ? undefined : surplus.has(item) ? "surplus" : ifExpired(item),
+      run: item.job && { id: item.job.jobId, expiresAtMs },
       remove: (reason) => storage.remove(item, reason),
     };
   });
   const isExpired = (task: Task) =>
-    nowMs > taskExpiryMs(task, keepDays) && !index.awaited.has(task.info.id);
+    hasExpired(clock, lastEventMs(task), taskExpiryMs(task, keepDays)) &&
+    !index.awaited.has(task.info.id);
   const tasks = files.map((file): ReviewedItem => {
     const item = keptItem(file, index);
     const { id, path, sinceMs } = file;
     if (keeper.forget === undefined) return item;
     if (path.endsWith(".jsonl") && id !== undefined && index.jobs.get(id)?.every(isExpired)) {
-      return { ...item, isDue: true, remove: async () => await keeper.forget?.(id) };
+      return { ...item, due: "expired", remove: async () => await keeper.forget?.(id) };
     }
     if (!file.isCopy || (id !== undefined && index.tasks.has(id))) return item;
     // A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint.
     const retention = existsSync(join(path, COPY_FACTS_NAME)) ? "unfetched" : "temporary";
-    return { ...item, isDue: nowMs > expiryMs({ retention, sinceMs }, keepDays) };
+    return { ...item, due: ifExpired({ retention, sinceMs }) };
   });
   return [...runs, ...tasks];
 }
@@ -150,7 +155,10 @@ export async function reviewClientFolder(
     const hasJournal = group.some(({ path }) => path === join(folder, "tasks", `${jobId}.jsonl`));
     const isDue = jobId !== undefined && (isOver ?? !hasJournal) &&
       group.every(({ sinceMs }) => isPast("unfetched", sinceMs));
-    return group.map((file) => ({ ...keptItem(file, index), isDue }));
+    return group.map((file): ReviewedItem => ({
+      ...keptItem(file, index),
+      due: isDue ? "expired" : undefined,
+    }));
   });
   const rest = (await datedEntries(folder)).filter(({ name }) => !TASK_FOLDERS.includes(name))
     .map((entry) => ({ ...entry, id: idOf(entry.name), isCopy: false }));
@@ -167,7 +175,7 @@ export async function reviewClientFolder(
   );
   const closed = [];
   // Records go only by count, so they need not be read while there are few.
-  for (const item of dueForRemoval(unused, nowMs).length > 0 ? unused : []) {
+  for (const item of surplusOf(unused).length > 0 ? unused : []) {
     const record = await new JobRecords(folder).find(item.id).catch(() => undefined);
     if (record === undefined) continue;
     // A job that may have succeeded stays until it is fetched: only its worker knows when it expires.
@@ -176,23 +184,41 @@ export async function reviewClientFolder(
       (hasFailed && isPast("unfetched", record.started_at_ms));
     if (isClosed) closed.push({ ...item, sinceMs: record.started_at_ms });
   }
-  const due = new Set(dueForRemoval(closed, nowMs).map(({ path }) => path));
+  const surplus = new Set(surplusOf(closed).map(({ path }) => path));
   return [
-    ...rest.map((file) => ({ ...keptItem(file, index), isDue: due.has(file.path) })),
+    ...rest.map((file): ReviewedItem => ({
+      ...keptItem(file, index),
+      due: surplus.has(file.path) ? "surplus" : undefined,
+    })),
     ...items,
   ];
+}
+
+/** Returns why a time cannot be trusted, or `undefined` if another clock confirms it. */
+export type ClockCheck = (nowMs: number) => Promise<string | undefined>;
+
+/** Returns the items to remove, and why expired ones have to wait if they do. */
+export async function confirmDue(
+  items: readonly ReviewedItem[],
+  nowMs: number,
+  checkClock: ClockCheck,
+): Promise<{ readonly due: ReviewedItem[]; readonly doubt: string | undefined }> {
+  const doubt = items.some(({ due }) => due === "expired") ? await checkClock(nowMs) : undefined;
+  const due = items.filter(({ due }) => due === "surplus" || due === "expired" && !doubt);
+  return { due, doubt: doubt && `Files that seem to have expired are kept, because ${doubt}` };
 }
 
 /** Removes what is due in a client's folder. A failure is logged, and not thrown. */
 export async function pruneClientFolder(
   folder: string,
-  log: Log,
+  { log, checkClock }: { readonly log: Log; readonly checkClock: ClockCheck },
   nowMs = systemClock.wallMs(),
 ): Promise<void> {
   try {
-    for (const { isDue, path } of await reviewClientFolder(folder, nowMs, { needsKinds: false })) {
-      if (isDue) await removeTree(path);
-    }
+    const items = await reviewClientFolder(folder, nowMs, { needsKinds: false });
+    const { due, doubt } = await confirmDue(items, nowMs, checkClock);
+    if (doubt !== undefined) log.write("warning", doubt, { event: "expiry_postponed" });
+    for (const { path } of due) await removeTree(path);
   } catch (error) {
     log.write("warning", `Cannot remove the files of old jobs: ${errorMessage(error)}`);
   }
@@ -257,5 +283,5 @@ function keptItem({ id, path, sinceMs, isCopy }: TaskFile, { tasks }: TaskIndex)
   const openKind = task && isFinished(taskState(task)) ? "unfetched" : "live";
   const copyKind = task === undefined || isClosedTask(task) ? "backups" : openKind;
   const kind = !isCopy ? "records" : task && isPublicationId(task.info.id) ? "models" : copyKind;
-  return { path, sinceMs, kind, retention: "live", isDue: false, remove: () => removeTree(path) };
+  return { path, sinceMs, kind, retention: "live", remove: () => removeTree(path) };
 }

@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import type { PeerId, RoomId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
+import { recordClock } from "../files/jobs/clock_file.ts";
 import { DiskProbe } from "../files/mounts/disk_probe.ts";
 import type { BackendName, IceServer } from "../net/link/lifecycle/link.ts";
 import { selectBackend } from "../net/link/webrtc/backend.ts";
@@ -13,6 +14,7 @@ import { DirectPort } from "../net/paths/direct_port.ts";
 import { loadAutomerge } from "../net/room/automerge_module.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { MeshPeer } from "../net/room/mesh_peer.ts";
+import { clockDoubt } from "../net/room/server_clock.ts";
 import { systemClock } from "../os/clock.ts";
 import { watchInstallation } from "../os/installation.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
@@ -97,7 +99,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const { room, identity, signal } = options;
   const upgradeNotice = await watchInstallation(selfFiles());
   using folder = await holdWorkerFolder(options.folder, systemClock.wallMs());
-  await using books = await WorkerAccounting.open(options);
+  const clockRecord = await recordClock(folder.path, systemClock.wallMs(), options.log);
+  await using books = await WorkerAccounting.open(options, clockRecord);
   const { log } = books;
   if (folder.isLockLocal) {
     log.write(
@@ -176,6 +179,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     maps: options.maps,
     findJob: options.manager?.findJob,
     clock: systemClock,
+    checkClock: (nowMs) => clockDoubt(room, nowMs),
     log,
     gpus: slots.gpus,
     cpuSlotCount: slots.cpuSlotCount,

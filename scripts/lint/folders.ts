@@ -82,7 +82,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     jobs: ["transfer", "core"],
     transfer: ["core"],
     mounts: [],
-    record: [],
+    record: ["core"],
     core: [],
   },
   "lib/mesh": {

@@ -19,7 +19,9 @@ import {
   SignUpCommand,
   UserNotFoundException,
 } from "@aws-sdk/client-cognito-identity-provider";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { z } from "zod";
+import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
+import { awsHandlerOptions, proxyAdvice } from "../store/aws_connection.ts";
 import type { UserProfile } from "./anonymous_user.ts";
 import {
   type ListedUser,
@@ -48,6 +50,10 @@ const PAGE_USERS_MAX = 60;
 const CONNECT_MS_MAX = SECOND_MS;
 /** Response timeout. Higher: slow responses succeed. Lower: a sign-in fails sooner. */
 const RESPONSE_MS_MAX = 3 * SECOND_MS;
+/** The difference between the clocks at which AWS refuses a signature. */
+const SKEW_MS_MAX = 5 * MINUTE_MS;
+
+const datedSchema = z.object({ headers: z.object({ date: z.string() }) });
 
 const THROTTLED: ReadonlySet<string> = new Set([
   "TooManyRequestsException",
@@ -68,19 +74,27 @@ const REFUSED: ReadonlySet<string> = new Set([
 export class CognitoPool implements UserPool {
   readonly #client: CognitoIdentityProviderClient;
   readonly #userPoolId: string;
+  /** How far this computer's clock was ahead of Cognito's at its last response. */
+  #aheadMs = 0;
 
-  constructor({ region, userPoolId, endpoint, attemptsMax }: PoolOptions) {
+  constructor(
+    { region, userPoolId, endpoint, attemptsMax }: PoolOptions,
+    clock: Pick<Clock, "wallMs"> = { wallMs: Date.now },
+  ) {
     this.#userPoolId = userPoolId;
     this.#client = new CognitoIdentityProviderClient({
       region,
       ...(endpoint === undefined ? {} : { endpoint }),
       maxAttempts: attemptsMax,
-      requestHandler: {
-        connectionTimeout: CONNECT_MS_MAX,
-        requestTimeout: RESPONSE_MS_MAX,
-        throwOnRequestTimeout: true,
-      },
+      requestHandler: awsHandlerOptions({ connectMs: CONNECT_MS_MAX, responseMs: RESPONSE_MS_MAX }),
     });
+    // Inside the deserializer, so that it also sees the responses that become errors.
+    this.#client.middlewareStack.add((next) => async (request) => {
+      const result = await next(request);
+      const { data } = datedSchema.safeParse(result.response);
+      if (data !== undefined) this.#aheadMs = clock.wallMs() - Date.parse(data.headers.date);
+      return result;
+    }, { step: "deserialize", priority: "low" });
   }
 
   /** Creates and confirms a user, so that it can sign in at once. */
@@ -152,6 +166,8 @@ export class CognitoPool implements UserPool {
         ...(pageToken === undefined ? {} : { PaginationToken: pageToken }),
       }),
     ));
+    // The caller compares these dates with its own clock.
+    this.#requireSameTime();
     const users = (Users ?? []).flatMap((user): ListedUser[] => {
       const { Username, UserCreateDate, UserLastModifiedDate, Attributes } = user;
       // A user without a name or a creation date cannot be classified, and is kept.
@@ -168,6 +184,15 @@ export class CognitoPool implements UserPool {
     this.#client.destroy();
   }
 
+  #requireSameTime(): void {
+    if (!(Math.abs(this.#aheadMs) > SKEW_MS_MAX)) return;
+    const direction = this.#aheadMs > 0 ? "ahead of" : "behind";
+    throw new PoolRefused(
+      `This computer's clock is ${formatDuration(Math.abs(this.#aheadMs))} ${direction} ` +
+        "Cognito's. Correct it, and try again.",
+    );
+  }
+
   async #unlessAbsent<T>(request: Promise<T>): Promise<T | undefined> {
     return await this.#translateErrors(request.catch((error: unknown) => {
       if (error instanceof UserNotFoundException) return undefined;
@@ -181,6 +206,7 @@ export class CognitoPool implements UserPool {
     } catch (cause) {
       const name = cause instanceof Error ? cause.name : "";
       if (THROTTLED.has(name)) throw new PoolThrottled("Cognito is throttling requests", { cause });
+      if (name === "InvalidSignatureException") this.#requireSameTime();
       if (cause instanceof ResourceNotFoundException || REFUSED.has(name)) {
         throw new PoolRefused(
           `Access to the Cognito user pool ${this.#userPoolId} was denied. ` +
@@ -202,7 +228,7 @@ export class CognitoPool implements UserPool {
           { cause },
         );
       }
-      throw new PoolLost("Cannot reach Cognito. Check the network.", { cause });
+      throw new PoolLost(`Cannot reach Cognito. Check the network.${proxyAdvice()}`, { cause });
     }
   }
 }

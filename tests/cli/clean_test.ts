@@ -3,8 +3,10 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
+import { recordClock } from "../../lib/files/jobs/clock_file.ts";
 import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
@@ -134,4 +136,31 @@ Deno.test("clean keeps a downloaded model until the predictions that wait for it
     deepEqual(await leftByClean(), [model, model]);
     save(task({ request: "cancel" }, { id: prediction, after: [model] }));
     deepEqual(await leftByClean(), []);
+  }));
+
+Deno.test("clean does not count the days since a worker last ran, unless a server confirms them", () =>
+  withFolder(async (home) => {
+    using worker = await holdWorkerFolder(join(home, "workers", "box"), 0);
+    storeJob(worker.path, "job-unfetched", { days: 365 });
+    await recordClock(worker.path, Date.now() - 365 * DAY_MS, SILENT_LOG);
+    let serverMs = Date.now() - 365 * DAY_MS;
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      () => Response.json({ status: "ok", version: "0.2.0", timestamp: new Date(serverMs) }),
+    );
+    const room = {
+      SLEAP_RTC_SERVER: `http://127.0.0.1:${server.addr.port}`,
+      SLEAP_RTC_ROOM_ID: "yhqssgzh3s4f",
+      SLEAP_RTC_ROOM_TOKEN: "a".repeat(26),
+      SLEAP_RTC_ROOM_SECRET: "b".repeat(26),
+    };
+    const clean = async (env = {}) => {
+      const io = fakeIo({ env: { SLEAP_RTC_HOME: home, ...env } });
+      equal(await enter(["clean"], io), 0, io.errLines.join());
+      return `${storedJobs(worker.path)}: ${io.errLines}`;
+    };
+    match(await clean(), /^job-unfetched: .*because there is no room/);
+    match(await clean(room), /^job-unfetched: .*clock is .* ahead of the server's/);
+    serverMs = Date.now();
+    equal(await clean(room), ": ");
   }));

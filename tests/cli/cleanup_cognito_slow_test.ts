@@ -2,12 +2,14 @@
  * Tests `cleanup-cognito` against a fake Cognito (paging, throttling) and against cognito-local.
  */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
 import { cleanupCognitoCommand } from "../../lib/cli/cleanup_cognito.ts";
 import { CognitoIdentity } from "../../signaling/identity/cognito.ts";
+import { CognitoPool } from "../../signaling/identity/user_pool.ts";
+import { startProxy } from "../net/paths/fake_proxy.ts";
 import { startCognito } from "../signaling/identity/cognito_stand_in.ts";
 import { type FakeCognitoOptions, type FakeUser, startFakeCognito } from "./fake_cognito.ts";
 import { type FakeIo, fakeIo, type FakeIoOptions } from "./fake_io.ts";
@@ -214,5 +216,33 @@ Deno.test("cleanup-cognito deletes real anonymous sign-ins, and keeps connected 
   } finally {
     await identity.close();
     await pool.stop();
+  }
+});
+
+Deno.test("cleanup-cognito deletes nobody while its clock disagrees with Cognito's", async () => {
+  const { endpoint, deleted, stop } = startFakeCognito({ pages: [PEOPLE] });
+  const clock = { wallMs: () => Date.now() + 365 * DAY_MS };
+  const settings = { region: "eu-west-1", userPoolId: POOL, endpoint, attemptsMax: 1 };
+  const pool = new CognitoPool(settings, clock);
+  try {
+    await rejects(pool.listUsers(undefined), /clock is .* ahead of Cognito's/);
+    deepEqual(deleted, []);
+  } finally {
+    pool.close();
+    await stop();
+  }
+});
+
+Deno.test("cleanup-cognito uses the proxy, except for the hosts in no_proxy", async () => {
+  await using proxy = await startProxy();
+  Deno.env.set("all_proxy", `127.0.0.1:${proxy.port}`);
+  try {
+    const proxied = await cleanUp({ pages: [OLD.slice(0, 1)] }, []);
+    deepEqual([proxied.code, proxied.deleted.length, proxy.requests.length], [0, 1, 1]);
+    Deno.env.set("no_proxy", "127.0.0.1");
+    const direct = await cleanUp({ pages: [OLD.slice(0, 1)] }, []);
+    deepEqual([direct.code, direct.deleted.length, proxy.requests.length], [0, 1, 1]);
+  } finally {
+    for (const name of ["all_proxy", "no_proxy"]) Deno.env.delete(name);
   }
 });

@@ -85,8 +85,9 @@ Deno.test("publication: a name keeps its content through a withdrawal, expiry an
       for (const offer of [kept, withdrawn]) equal(await scene.ask(ANN, offer), undefined);
       await scene.ask(ANN, withdrawalOf(withdrawn));
       const running = { keepDays: 1, keeper: scene.keeper };
-      const items = await reviewWorkerFolder(folder, Date.now() + 9_000 * DAY_MS, running);
-      deepEqual(items.filter(({ isDue }) => isDue), []);
+      const time = { seen_at_ms: Date.now() + 9_000 * DAY_MS, gaps: [] };
+      const items = await reviewWorkerFolder(folder, time, running);
+      deepEqual(items.filter(({ due }) => due), []);
       equal(items.filter(({ kind }) => kind === "models").length, 2);
     }
     await using scene = await KeeperScene.open(folder);

@@ -28,8 +28,9 @@ Deno.test("retention pass: a keeper forgets expired jobs, but not one that is aw
     await Deno.mkdir(join(folder, "copies", "job-upload000000"));
     const leftAfter = async (days: number) => {
       const running = { keepDays: 90, keeper: scene.keeper };
-      for (const item of await reviewWorkerFolder(folder, Date.now() + days * DAY_MS, running)) {
-        if (item.isDue) await item.remove("expired");
+      const time = { seen_at_ms: Date.now() + days * DAY_MS, gaps: [] };
+      for (const item of await reviewWorkerFolder(folder, time, running)) {
+        if (item.due) await item.remove("expired");
       }
       return ["jobs", "copies"].map((name) => readdirSync(join(folder, name)).toSorted());
     };

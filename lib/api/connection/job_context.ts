@@ -3,6 +3,7 @@
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { pruneClientFolder } from "../../keeper/retention_pass.ts";
+import { clockDoubt } from "../../net/room/server_clock.ts";
 import type { ObservedEvent } from "../view/job_event.ts";
 import { LocalStore } from "./local_store.ts";
 
@@ -61,7 +62,8 @@ export class RoomConnection implements AsyncDisposable {
     const context = await this.#opening?.catch(() => undefined);
     if (context === undefined) return;
     await context.keeper[Symbol.asyncDispose]();
-    await pruneClientFolder(this.options.jobsFolder, this.options.log);
+    const { jobsFolder, log, room } = this.options;
+    await pruneClientFolder(jobsFolder, { log, checkClock: (nowMs) => clockDoubt(room, nowMs) });
   }
 }
 

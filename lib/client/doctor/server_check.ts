@@ -3,11 +3,12 @@
  */
 
 import { lookup } from "node:dns/promises";
-import { z } from "zod";
 import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import { requestServer } from "../../net/paths/server_connection.ts";
 import { type Endpoint, endpointOf, proxyOf, throughProxy } from "../../net/paths/server_proxy.ts";
 import { explainBlockedNetwork, explainConnectionError } from "../../net/paths/connection_error.ts";
+import { connectionCodes, connectTcp } from "../../net/paths/tcp_connection.ts";
+import { healthSchema, skewText } from "../../net/room/server_clock.ts";
 import { systemClock } from "../../os/clock.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -18,12 +19,6 @@ import type { Finding } from "./finding.ts";
 const ANSWER_MS = 5 * SECOND_MS;
 /** Tolerated clock skew. Invites and sign-ins expire by the clock. */
 const CLOCK_SKEW_MAX_MS = 60 * SECOND_MS;
-
-const healthSchema = z.object({
-  status: z.literal("ok"),
-  version: z.string().max(64),
-  timestamp: z.iso.datetime(),
-});
 
 export interface ServerCheckOptions {
   readonly room: Pick<RoomAccess, "server" | "authority">;
@@ -73,13 +68,10 @@ export async function* checkServer(
   yield { part: "server", result: "ok", says };
   const aheadMs = systemClock.wallMs() - Date.parse(timestamp);
   if (Math.abs(aheadMs) <= CLOCK_SKEW_MAX_MS) return;
-  const differsBy = formatDuration(Math.abs(aheadMs));
   yield {
     part: "clock",
     result: "warning",
-    says: `This computer's clock is ${differsBy} ${
-      aheadMs > 0 ? "ahead of" : "behind"
-    } the server's`,
+    says: `This computer's clock is ${skewText(aheadMs)}`,
     next: "correct the clock or turn on automatic time; invites and sign-ins depend on it",
   };
 }
@@ -89,22 +81,21 @@ async function portFault(
   { host: name, port }: Endpoint,
   signal: AbortSignal,
 ): Promise<Finding | undefined> {
-  const hostname = await lookup(name).then(({ address }) => address, () => undefined);
-  if (hostname === undefined) {
+  if (!await lookup(name).then(() => true, () => false)) {
     return broken(
       `Cannot find the host ${name} (DNS lookup failed)`,
       "check the name and your internet connection; you may need a VPN",
     );
   }
   try {
-    (await Deno.connect({ hostname, port, signal })).close();
+    (await connectTcp({ host: name, port }, signal)).destroy();
     return undefined;
   } catch (error) {
     const blocked = explainBlockedNetwork(error);
     if (blocked !== undefined) {
       return broken(`Cannot connect to ${name}: ${blocked.reason}`, blocked.next);
     }
-    return error instanceof Deno.errors.ConnectionRefused
+    return connectionCodes(error).includes("ECONNREFUSED")
       ? broken(
         `${name} is reachable, but nothing is listening on port ${port}`,
         "run `sleap-rtc signal` on that computer",

@@ -49,17 +49,12 @@ export function expiryMs({ retention, sinceMs }: Retained, keepDays = KEEP_DAYS_
   return sinceMs + days[retention] * DAY_MS;
 }
 
-/** The items to remove now, however much space is free. */
-export function dueForRemoval<Item extends Retained>(
-  items: readonly Item[],
-  nowMs: number,
-  keepDays = KEEP_DAYS_DEFAULT,
-): Item[] {
-  const surplus = new Set([
+/** The items to remove because there are too many, however much space is free. */
+export function surplusOf<Item extends Retained>(items: readonly Item[]): Item[] {
+  return [
     ...oldestFirst(items, "spare").slice(0, -COUNT_MAX),
     ...oldestFirst(items, "history").slice(0, -COUNT_MAX),
-  ]);
-  return items.filter((item) => surplus.has(item) || nowMs > expiryMs(item, keepDays));
+  ];
 }
 
 /** The items that may be removed for disk space, in order. */

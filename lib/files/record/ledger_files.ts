@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { Log } from "../../base/log.ts";
-import type { Clock } from "../../base/time.ts";
+import { type Clock, DAY_MS } from "../../base/time.ts";
 import { firstDayKept, type Ledger, RECORDS_MAX } from "../../mesh/ledger/ledger.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
@@ -21,6 +21,8 @@ import { namesMatching, unlessMissing } from "./record_folder.ts";
 
 /** The least time between two writes. Higher: a crash loses more of the last records. */
 const REST_MS = 500;
+/** The days with records that must confirm the date before older files go. One clock may be wrong. */
+const CONFIRMING_DAYS = 7;
 
 const daySchema = z.array(signedRecordSchema);
 
@@ -50,8 +52,10 @@ export class LedgerFiles implements AsyncDisposable {
     const { folder, clock } = this.#options;
     try {
       const days = (await namesMatching(folder, /^\d+\.json$/)).map((name) => parseInt(name));
-      for (const day of days.sort((one, other) => other - one)) {
-        if (day < firstDayKept(clock.wallMs())) await removeIfPresent(this.#pathOf(day));
+      days.sort((one, other) => other - one);
+      const confirmedMs = Math.min(clock.wallMs(), (days[CONFIRMING_DAYS - 1] ?? 0) * DAY_MS);
+      for (const day of days) {
+        if (day < firstDayKept(confirmedMs)) await removeIfPresent(this.#pathOf(day));
         else if (this.#ledger.size < RECORDS_MAX) await this.#read(day);
       }
     } catch (error) {

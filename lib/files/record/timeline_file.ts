@@ -9,6 +9,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
+import { type ClockRecord, hasExpired } from "../core/clock_gaps.ts";
 import { namesMatching, recordedRooms, recordFolder, unlessMissing } from "./record_folder.ts";
 
 /** The size at which a file is rotated. Higher: a longer history, but a slower start. */
@@ -56,12 +57,12 @@ export class TimelineFile implements AsyncDisposable {
   }
 
   /** Removes expired timelines, and returns this worker's entries from before its restart. */
-  async open(wallMs: number): Promise<TimelineEntry[]> {
+  async open(time: ClockRecord): Promise<TimelineEntry[]> {
     try {
       await Deno.mkdir(this.#folder, { recursive: true, mode: 0o700 });
       for (const path of await pathsIn(this.#folder)) {
-        const writtenMs = (await unlessMissing(Deno.stat(path)))?.mtime?.getTime() ?? wallMs;
-        if (wallMs - writtenMs > KEPT_MS) await removeIfPresent(path);
+        const writtenMs = (await unlessMissing(Deno.stat(path)))?.mtime?.getTime() ?? Infinity;
+        if (hasExpired(time, writtenMs, writtenMs + KEPT_MS)) await removeIfPresent(path);
       }
       return await readFiles([this.#olderPath, this.#path]);
     } catch (error) {

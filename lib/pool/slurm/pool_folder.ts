@@ -5,6 +5,8 @@
 import { dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
+import { advanced, hasExpired } from "../../files/core/clock_gaps.ts";
+import { readClock } from "../../files/jobs/clock_file.ts";
 import { JobFolder } from "../../files/jobs/job_folder.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { readAtSync } from "../../os/file_bytes.ts";
@@ -48,11 +50,12 @@ export class PoolFolder {
 
   /** Removes old logs. @throws {Error} If they cannot be listed or removed. */
   async sweepLogs(nowMs: number): Promise<void> {
+    const time = advanced(await readClock(this.#path), nowMs);
     for await (const { name } of Deno.readDir(this.logs)) {
       if (!/^\d+\.log$/.test(name)) continue;
       const path = join(this.logs, name);
-      const { mtime } = await Deno.stat(path);
-      if (mtime !== null && nowMs - mtime.getTime() > LOG_KEPT_MS) await removeIfPresent(path);
+      const writtenMs = (await Deno.stat(path)).mtime?.getTime() ?? nowMs;
+      if (hasExpired(time, writtenMs, writtenMs + LOG_KEPT_MS)) await removeIfPresent(path);
     }
   }
 

@@ -13,7 +13,7 @@ import { JobArchive, type JobFinder } from "../../files/jobs/job_archive.ts";
 import { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import { MountTable } from "../../files/mounts/mount_table.ts";
 import { CACHE_BYTES_MAX, FileCache } from "../../files/transfer/file_cache.ts";
-import type { KeptTasks } from "../../keeper/retention_pass.ts";
+import { type ClockCheck, type KeptTasks } from "../../keeper/retention_pass.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { Claims } from "../../os/claims.ts";
@@ -72,6 +72,8 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly storedInput?: ClientSessionsOptions["storedInput"];
   /** Returns the worker's keeper, whose tasks decide which files are still needed. */
   readonly keeper?: () => KeptTasks;
+  /** Confirms the date before files are removed for their age. */
+  readonly checkClock: ClockCheck;
   /** Called with each effect before it is performed. */
   readonly observe?: (effect: JobEffect) => void;
   /** Publishes the status of each slot to the room. */
@@ -122,6 +124,7 @@ export class JobService {
       busyJobs: () => this.#store.busyJobs,
       keeper: options.keeper,
       clock: options.clock,
+      checkClock: options.checkClock,
       log,
     });
     this.#cleaner = cleaner;

@@ -2,10 +2,14 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, HOUR_MS, SECOND_MS } from "../../base/time.ts";
+import { type Clock, HOUR_MS, type Instant, SECOND_MS } from "../../base/time.ts";
+import { advanced } from "../../files/core/clock_gaps.ts";
 import { COUNT_MAX, evictionOrder } from "../../files/core/retention.ts";
+import { recordClock } from "../../files/jobs/clock_file.ts";
 import type { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import {
+  type ClockCheck,
+  confirmDue,
   type KeptTasks,
   type ReviewedItem,
   reviewWorkerFolder,
@@ -28,6 +32,7 @@ export interface StorageCleanerOptions {
   readonly busyJobs: () => readonly JobId[];
   readonly keeper?: (() => KeptTasks) | undefined;
   readonly clock: Clock;
+  readonly checkClock: ClockCheck;
   readonly log: Log;
 }
 
@@ -38,6 +43,8 @@ export class StorageCleaner {
   #spareBytes = 0;
   #jobsUntilSweep = 0;
   #queue = Promise.resolve();
+  /** The sweep that has last said why nothing expires. */
+  #doubtedAt: Instant = -Infinity;
 
   constructor(options: StorageCleanerOptions, free = freeBytes) {
     this.#options = options;
@@ -69,14 +76,20 @@ export class StorageCleaner {
 
   /** Removes everything that is due. */
   sweep(): Promise<void> {
-    const { keepDays } = this.#options;
+    const { storage, keepDays, clock, checkClock, log } = this.#options;
     const period = keepDays === 1 ? "1 day" : `${keepDays} days`;
     return this.#enqueue(async () => {
-      const items = await this.#review();
+      const nowMs = clock.wallMs();
+      const items = await this.#review(await recordClock(storage.folder, nowMs, log));
       // A job adds up to two items, and only a surplus of them is due before the hourly sweep.
       const { length } = items;
       this.#jobsUntilSweep = Math.floor(Math.max((COUNT_MAX - length) / 2, length / 10));
-      for (const item of items.filter(({ isDue }) => isDue)) {
+      const { due, doubt } = await confirmDue(items, nowMs, checkClock);
+      if (doubt !== undefined && clock.now() - this.#doubtedAt >= SWEEP_MS) {
+        this.#doubtedAt = clock.now();
+        log.write("warning", doubt, { event: "expiry_postponed" });
+      }
+      for (const item of due) {
         const reason = item.retention === "unfetched"
           ? `they expired after ${period} without being downloaded`
           : "they are no longer needed";
@@ -108,9 +121,10 @@ export class StorageCleaner {
     });
   }
 
-  #review(): Promise<ReviewedItem[]> {
-    const { storage, clock, keepDays, keeper } = this.#options;
-    return reviewWorkerFolder(storage.folder, clock.wallMs(), { keepDays, keeper: keeper?.() });
+  /** @param time Matters only for what is due, not for what may be evicted. */
+  #review(time = advanced(undefined, 0)): Promise<ReviewedItem[]> {
+    const { storage, keepDays, keeper } = this.#options;
+    return reviewWorkerFolder(storage.folder, time, { keepDays, keeper: keeper?.() });
   }
 
   async #remove(item: ReviewedItem, reason: string): Promise<void> {

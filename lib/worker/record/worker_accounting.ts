@@ -6,6 +6,7 @@
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { formatDuration } from "../../base/time.ts";
+import { type ClockRecord } from "../../files/core/clock_gaps.ts";
 import { isVerdict, mandatedOwner } from "../../files/core/job_record.ts";
 import { LedgerFiles } from "../../files/record/ledger_files.ts";
 import { recordFolder } from "../../files/record/record_folder.ts";
@@ -97,11 +98,14 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
   }
 
   /** Loads this installation's records of the room. Call it while holding the worker's folder. */
-  static async open(options: WorkerAccountingOptions): Promise<WorkerAccounting> {
+  static async open(
+    options: WorkerAccountingOptions,
+    time: ClockRecord,
+  ): Promise<WorkerAccounting> {
     const { room, identity, name, home, log } = options;
     const folder = recordFolder(home, room.roomId, "timelines");
     const file = new TimelineFile(folder, identity.peerIdOf(name), log);
-    const books = new WorkerAccounting(options, file, await file.open(clock.wallMs()));
+    const books = new WorkerAccounting(options, file, await file.open(time));
     const started = `The worker started, version ${SOFTWARE_VERSION}`;
     books.#recorder.write("info", started, { event: "worker_started" });
     await books.#ledgerFiles.load();

@@ -58,6 +58,7 @@ export class InProcessWorker {
       folder,
       roomId: signaling.room.roomId,
       mounts: parts.mounts,
+      checkClock: () => Promise.resolve(undefined),
       executables: {
         programs: { "sleap-nn": { path: join(folder, "sleap-nn") } },
         self: selfCommand(),

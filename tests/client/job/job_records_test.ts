@@ -131,7 +131,11 @@ Deno.test("job records: only closed jobs are pruned by count, and never by readi
     }
     await Deno.mkdir(join(folder, "copies", "job-00000003"), { recursive: true });
     equal((await records.list(fail)).length, 206);
-    await pruneClientFolder(folder, { write: fail }, 1_000);
+    await pruneClientFolder(
+      folder,
+      { log: { write: fail }, checkClock: () => fail("no age") },
+      1_000,
+    );
     const kept = (await records.list(fail)).map(({ started_at_ms }) => started_at_ms);
     deepEqual(kept.slice(199), [6, 3, 2, 1, 0]);
   }));

@@ -2,7 +2,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import { DAY_MS } from "../../../lib/base/time.ts";
-import { dueForRemoval, evictionOrder, expiryMs } from "../../../lib/files/core/retention.ts";
+import { evictionOrder, expiryMs, surplusOf } from "../../../lib/files/core/retention.ts";
 
 // Each row: class, days kept with a setting of 90 and of 3, and how many of 1,000 items are removed
 // by count and under disk pressure.
@@ -18,7 +18,7 @@ for (
   Deno.test(`retention: ${retention} items by age, count and disk pressure`, () => {
     const items = Array.from({ length: 1_000 }, (_, sinceMs) => ({ retention, sinceMs }));
     const days = [undefined, 3].map((keep) => expiryMs({ retention, sinceMs: 0 }, keep) / DAY_MS);
-    const due = dueForRemoval(items, 1_000);
+    const due = surplusOf(items);
     deepEqual([...days, due.length, evictionOrder(items).length], expected);
     deepEqual(due, items.slice(0, due.length));
   });

@@ -1,6 +1,7 @@
 /** Tests ledger and timeline files on a real disk. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
@@ -29,8 +30,14 @@ Deno.test("workers that share a folder keep each other's records, until they exp
     await one.write(1);
     await other.write(2);
     equal((await opened(folder)).ledger.size, 2);
-    await opened(folder, MONDAY + 372 * DAY_MS);
-    deepEqual([...Deno.readDirSync(folder)], []);
+    // A clock alone expires nothing. A week of later records confirms it.
+    const kept: boolean[] = [];
+    for (let day = MONDAY / DAY_MS + 372; kept.length < 7; day++) {
+      await Deno.writeTextFile(join(folder, `${day}.json`), "[]");
+      await opened(folder, day * DAY_MS);
+      kept.push(existsSync(join(folder, `${MONDAY / DAY_MS}.json`)));
+    }
+    deepEqual(kept, [true, true, true, true, true, true, false]);
   }));
 
 Deno.test("a damaged day or a failing disk is reported without losing other records", () =>
@@ -50,7 +57,7 @@ Deno.test("a timeline survives a torn line, keeps its newest entries, and expire
   inRecordFolder(async (folder) => {
     const life = async (count: number, message: string, wallMs = Date.now()) => {
       await using file = new TimelineFile(folder, peer("w1"), SILENT_LOG);
-      const earlier = await file.open(wallMs);
+      const earlier = await file.open({ seen_at_ms: wallMs, gaps: [] });
       for (let index = 0; index < count; index++) file.append(recordedEntry(message.repeat(500)));
       return [...new Set(earlier.map(({ message }) => message[0]))].join("");
     };

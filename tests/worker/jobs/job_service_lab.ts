@@ -237,6 +237,7 @@ export class JobServiceLab {
       sandbox: this.#options.sandbox,
       runners: ["sleap-nn"],
       clock: systemClock,
+      checkClock: () => Promise.resolve(undefined),
       gpus,
       ...(runnerFault === undefined ? {} : { runnerFault }),
       serveMs,

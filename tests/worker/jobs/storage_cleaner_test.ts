@@ -3,17 +3,25 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
+import { DAY_MS } from "../../../lib/base/time.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { WorkerStorage } from "../../../lib/files/jobs/worker_storage.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
-import { StorageCleaner } from "../../../lib/worker/jobs/storage_cleaner.ts";
+import {
+  StorageCleaner,
+  type StorageCleanerOptions,
+} from "../../../lib/worker/jobs/storage_cleaner.ts";
 import { eventually, withFolder } from "../../support/condition.ts";
 import { jobServiceTests, ONE, TWO, WRITES } from "./job_service_scene.ts";
 import { backdate, storedJobs, storeJob } from "./stored_job.ts";
 
 /** A cleaner on a full disk, where the cache and each job free one byte. */
-function cleanerIn(folder: string, busy: readonly JobId[] = []): StorageCleaner {
+function cleanerIn(
+  folder: string,
+  busy: readonly JobId[] = [],
+  changes: Partial<StorageCleanerOptions> = {},
+): StorageCleaner {
   const capacity = storedJobs(folder).length + 1;
   const cache = {
     reclaimableBytes: 1,
@@ -28,7 +36,9 @@ function cleanerIn(folder: string, busy: readonly JobId[] = []): StorageCleaner 
       keepDays: 90,
       busyJobs: () => busy,
       clock: systemClock,
+      checkClock: () => Promise.resolve(undefined),
       log,
+      ...changes,
     },
     () => Promise.resolve(capacity - storedJobs(folder).length - cache.reclaimableBytes),
   );
@@ -85,6 +95,48 @@ Deno.test("storage cleaner: a full disk costs the cache, then fetched jobs, and 
       await cleaner.makeRoom(bytes);
       deepEqual(storedJobs(folder), [...kept, ...left]);
     }
+  }));
+
+/** Sweeps as a new process whose clock is `days` ahead, and returns its log. */
+async function sweepAt(folder: string, days: number, doubt?: string): Promise<string> {
+  const lines: string[] = [];
+  await cleanerIn(folder, [], {
+    clock: { now: () => 0, wallMs: () => Date.now() + days * DAY_MS },
+    checkClock: () => Promise.resolve(doubt),
+    log: { write: (_level, message) => void lines.push(message) },
+  }).sweep();
+  return lines.join("\n");
+}
+
+Deno.test("storage cleaner: nothing expires while the server disagrees, but a surplus goes", () =>
+  withFolder(async (folder) => {
+    storeJob(folder, "job-amodel00");
+    for (let video = 100; video < 301; video++) {
+      storeJob(folder, `job-video${video}`, { fetched: 0 });
+    }
+    match(await sweepAt(folder, 365, "the clock is wrong"), /are kept, because the clock is wrong/);
+    deepEqual([storedJobs(folder)[0], storedJobs(folder).length], ["job-amodel00", 201]);
+  }));
+
+Deno.test("storage cleaner: a jump of the clock expires nothing, even if the server shares it", () =>
+  withFolder(async (folder) => {
+    storeJob(folder, "job-amodel00", { days: 80 });
+    await sweepAt(folder, 0);
+    match(await sweepAt(folder, 365), /the clock has jumped/);
+    equal(await sweepAt(folder, 365), "");
+    // The clock is corrected, and the job gets its ten remaining days.
+    for (let day = 0.5; day < 10; day += 0.9) await sweepAt(folder, day);
+    deepEqual(storedJobs(folder), ["job-amodel00"]);
+    for (const day of [10.3, 11]) await sweepAt(folder, day);
+    deepEqual(storedJobs(folder), []);
+  }));
+
+Deno.test("storage cleaner: results that a slow clock has dated outlive its correction", () =>
+  withFolder(async (folder) => {
+    storeJob(folder, "job-amodel00", { days: 9_000 });
+    await sweepAt(folder, -9_000);
+    await sweepAt(folder, 0);
+    deepEqual(storedJobs(folder), ["job-amodel00"]);
   }));
 
 jobServiceTests("storage cleaner")(
