@@ -11,6 +11,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "up",
   "service",
   "worker",
+  "drain",
   "pool",
   "trainer",
   "room",

@@ -1,6 +1,5 @@
 /** The `drain` command: has a worker on this computer refuse jobs and hand over, until `--end`. */
 
-import { join } from "node:path";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
@@ -15,7 +14,6 @@ import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { PeerIdentity } from "../settings/credentials.ts";
 import type { HandoverReport } from "../worker/handover_report.ts";
 import { defineCommand } from "./command/command.ts";
-import { slotPlace } from "./option/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 
@@ -71,10 +69,14 @@ export const drainCommand = defineCommand({
       ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
       ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),
     }, io.env);
-    const place = slotPlace(given.gpus, config);
-    const home = installationFolder(io.env);
-    const peerId = workerOf(place.name, await loadIdentity(home));
-    const workerFolder = place.folder ?? join(home, "workers", peerId);
+    const identity = await loadIdentity(installationFolder(io.env));
+    const { findPlace } = await import("./option/worker_place.ts");
+    const { folder: workerFolder } = await findPlace({
+      gpus: given.gpus,
+      config,
+      home: installationFolder(io.env),
+      identity: { peerIdOf: (one) => workerOf(one, identity) },
+    });
     const note = new MaintenanceNote(workerFolder);
     try {
       await Deno.stat(workerFolder);

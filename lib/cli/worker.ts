@@ -1,6 +1,6 @@
 /** The `worker` command: shares this computer's GPUs with a room until it is stopped. */
 
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
@@ -16,7 +16,6 @@ import { UsageError } from "../base/usage_error.ts";
 import { openMounts } from "../files/mounts/configured_mounts.ts";
 import { guardAgainstBrokenConnections } from "../os/broken_connection.ts";
 import { systemClock } from "../os/clock.ts";
-import { startFolder } from "../os/start_folder.ts";
 import { USER_CANNOT_WORK } from "../protocol/member/invite_role.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
@@ -35,7 +34,7 @@ import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option
 import { installTrainerOption, offerTrainer } from "./option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue } from "./option/typed_value.ts";
 import { workerLayer } from "./option/worker_layer.ts";
-import { runnerSetup, slotPlace } from "./option/worker_setup.ts";
+import { runnerSetup } from "./option/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
@@ -154,15 +153,13 @@ export async function serveRoom(
   io: Io,
   openRoom: (
     log: Log,
+    worker: PeerId,
   ) => Promise<{ readonly room: RoomAccess; readonly facts?: object; onReady?(): void }>,
 ): Promise<number> {
   const { installationFolder } = await import("../settings/config.ts");
   const { loadIdentity } = await import("../settings/credentials.ts");
   const home = installationFolder(io.env);
   const identity = await loadIdentity(home);
-  const place = slotPlace(given.gpus, config);
-  const { name } = place;
-  const peerId = identity.peerIdOf(name);
   const leaving = shutdownPolicyOf(given);
   await offerTrainer(given, config, io);
   const setup = await runnerSetup(given.runners, config, io.env);
@@ -171,6 +168,7 @@ export async function serveRoom(
   const mounts = await openMounts(config);
   const { logPermissions } = await import("../os/permissions.ts");
   const { selfPlaces } = await import("../os/self_command.ts");
+  const { claimPlace } = await import("./option/worker_place.ts");
   const { gpuSetup } = await import("./option/gpu_setup.ts");
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");
   const { smallAllocationWarning } = await import("../pool/slurm/resource_request.ts");
@@ -189,7 +187,7 @@ export async function serveRoom(
     if (smallAllocation !== undefined) log.write("warning", smallAllocation);
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
-    const folder = resolve(startFolder(), place.folder ?? join(home, "workers", peerId));
+    const { name, folder } = await claimPlace({ gpus: given.gpus, config, home, identity }, log);
     const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),
@@ -202,7 +200,7 @@ export async function serveRoom(
     const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
     if (limits !== undefined) log.write("warning", limits);
     const hidesGpus = given.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
-    const { room, facts, onReady } = await openRoom(log);
+    const { room, facts, onReady } = await openRoom(log, identity.peerIdOf(name));
     await runWorker({
       room,
       identity,

@@ -40,12 +40,12 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     await Deno.rename(at(), `${at()}-away`);
     await Deno.symlink("unmounted/videos", at());
     const watcher = watch();
-    await notes(watcher, /Waiting for videos: it does not exist/);
+    await notes(watcher, /Waiting for \S+videos: it does not exist/);
     await Deno.rename(at(), `${at()}-link`);
     await Deno.rename(`${at()}-away`, at());
-    await notes(watcher, /Watching videos/);
+    await notes(watcher, /Watching \S+videos/);
     await Deno.rename(at(), `${at()}-away`);
-    await notes(watcher, /Waiting for videos: Cannot read/);
+    await notes(watcher, /Waiting for \S+videos: Cannot read/);
     await Deno.rename(`${at()}-away`, at());
     await record("a.mp4");
     await notes(watcher, /Will keep trying: Cannot (connect|reach)/);

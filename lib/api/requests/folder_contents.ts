@@ -1,10 +1,11 @@
 /** Lists the files in a folder and its subfolders that `track` could read. */
 
 import type { Dirent } from "node:fs";
-import { readdir, realpath, stat } from "node:fs/promises";
+import { lstat, readdir, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
+import { INVALID_BYTE } from "../../os/misnamed_file.ts";
 import { isRenderedVideo, marksModelFolder } from "../../sleap/runner/result_files.ts";
 
 /** Videos that are taken from a folder. A file that is named directly may have any extension. */
@@ -44,6 +45,8 @@ export interface FolderContents {
   readonly below: readonly FolderLevel[];
   /** Folders that cannot be read, and videos that are broken links. */
   readonly unreadable: readonly string[];
+  /** Folders and `.slp` files whose names are not UTF-8. Such videos are listed, and fail later. */
+  readonly misnamed: readonly string[];
   /** Whether every subfolder was visited. */
   readonly isComplete: boolean;
 }
@@ -60,6 +63,7 @@ export async function readFolderContents(
 ): Promise<FolderContents> {
   const levels: FolderLevel[] = [];
   const unreadable: string[] = [];
+  const misnamed: string[] = [];
   const visited = new Set<string>();
   const waiting = [folder];
   let hung = 0;
@@ -84,7 +88,13 @@ export async function readFolderContents(
     for (const entry of listing.entries.filter(({ name }) => !name.startsWith("."))) {
       const inner = join(path, entry.name);
       const isVideo = FOLDER_VIDEO.test(entry.name);
-      const isFollowed = entry.isSymbolicLink() && (isVideo || reach !== "top");
+      const isInvalid = entry.name.includes(INVALID_BYTE) &&
+        await read(inner, () => lstat(inner)) === undefined;
+      if (isInvalid && (!entry.isFile() && !isVideo || /\.slp$/i.test(entry.name))) {
+        misnamed.push(inner);
+        continue;
+      }
+      const isFollowed = entry.isSymbolicLink() && !isInvalid && (isVideo || reach !== "top");
       const target = isFollowed ? await read(inner, () => stat(inner)) : entry;
       if (target?.isDirectory()) folders.push(inner);
       else if (target !== undefined) files.push(entry.name);
@@ -99,7 +109,7 @@ export async function readFolderContents(
   }
   const [top = levelOf(folder, []), ...below] = levels;
   below.sort((one, other) => NATURALLY.compare(one.folder, other.folder));
-  return { top, below, unreadable, isComplete: next === waiting.length };
+  return { top, below, unreadable, misnamed, isComplete: next === waiting.length };
 }
 
 function levelOf(folder: string, names: readonly string[]): FolderLevel {

@@ -3,6 +3,7 @@
 import { basename, win32 } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { pathKey } from "../../os/platform/paths.ts";
 import { LabelsRefused, PackageRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { readTiffLayout } from "../../sleap/labels/videos/frame_index.ts";
@@ -42,6 +43,7 @@ const LEFT_OUT = {
   others: ["possible recording", "To track such a file, name it or put it in a list."],
   sequences: ["image sequence", "To track one, name its folder."],
   unreadable: ["unreadable path", "Check their permissions and links."],
+  misnamed: ["path", MISNAMED_ADVICE],
 } as const;
 
 /** @throws {UsageError} If the folder's recordings would all be left out. */
@@ -99,7 +101,7 @@ export async function readFolderInput(
  */
 export function leftOutOf(
   folder: string,
-  { top, below, unreadable }: FolderContents,
+  { top, below, unreadable, misnamed }: FolderContents,
   { recursive, isImages = false }: { readonly recursive: boolean; readonly isImages?: boolean },
 ): LeftOut[] {
   const levels = [top, ...below];
@@ -119,6 +121,7 @@ export function leftOutOf(
       paths: below.flatMap((level) => level.isSequence ? level.folder : []),
     },
     { folder, kind: "unreadable", paths: unreadable },
+    { folder, kind: "misnamed", paths: misnamed },
   ];
 }
 

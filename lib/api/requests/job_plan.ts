@@ -7,6 +7,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import type { JobRequest } from "../../client/job/job_request.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
+import { isMisnamed, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import { TASKS_MAX } from "../../protocol/job/task.ts";
 import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder.ts";
@@ -204,6 +205,9 @@ export async function prepareInput(
   { tracking, context }: Pick<BatchPlan, "tracking" | "context">,
   file: string,
 ): Promise<PreparedJob> {
+  if (isMisnamed(file)) {
+    throw new UsageError(`Cannot open ${file}. ${MISNAMED_ADVICE}`, { kind: "bad_input" });
+  }
   const { prepareTracking } = await import("./tracking_request.ts");
   return await prepareTracking({ ...tracking, file }, context.maps);
 }

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
+import { isMisnamed } from "../../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
@@ -114,8 +115,8 @@ export async function namedFiles(
       isRenderedVideo(withSlashes(argument)) ||
       (options.recursive && /^quality(\.job-[\w.]+)?\.csv$/.test(basename(argument)));
     if (!isOne && isResult) continue;
-    // A single job reports its missing input itself.
-    if (!isOne && !existsSync(argument)) {
+    // A single job reports its missing input itself, and a batch each misnamed one.
+    if (!isOne && !existsSync(argument) && !isMisnamed(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
     }
     const listed = LIST.test(argument) && !isFolder(argument)

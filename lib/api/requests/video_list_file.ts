@@ -7,6 +7,7 @@ import { CsvError, parse } from "csv-parse/sync";
 import { quote, unquote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
+import { INVALID_BYTE, isMisnamed } from "../../os/misnamed_file.ts";
 
 const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
 const LINE_LENGTH_MAX = 8_192;
@@ -97,7 +98,9 @@ function locate(entry: string, list: string): string | undefined {
       `${quote(path)} in ${list} could be ${resolve(one)} or ${other}. Write the full path.`,
     );
   }
-  return undefined;
+  // The list of a folder with Latin-1 names is in Latin-1 too.
+  const invalid = unquote(entry).replace(/[^\p{ASCII}]/gu, INVALID_BYTE);
+  return [invalid, resolve(dirname(list), invalid)].find(isMisnamed);
 }
 
 function badList(message: string): UsageError {

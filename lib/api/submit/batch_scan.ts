@@ -7,6 +7,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import { isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
+import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
@@ -101,7 +102,8 @@ async function scanFiles(
     const run = submitted.has(place.stem) ? undefined : lastRuns.get(outputFolder);
     const earlier = submitted.get(place.stem) ??
       (run?.room_id === room.roomId ? oldBatchEntry(run) : undefined);
-    const { size: bytes } = await Deno.stat(file);
+    // A misnamed video fails when its turn comes.
+    const bytes = isMisnamed(file) ? 0 : (await Deno.stat(file)).size;
     let found: PredictionCount | undefined;
     if (await place.isFilled()) {
       found = await earlierPredictions.count(predictions);

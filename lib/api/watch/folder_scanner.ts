@@ -5,6 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Instant } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
+import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { pathKey } from "../../os/platform/paths.ts";
 import { type FolderContents, readFolderContents } from "../requests/folder_contents.ts";
 import { leftOutNotes, leftOutOf } from "../requests/folder_input.ts";
@@ -79,8 +80,11 @@ export class FolderScanner {
       return `${size} ${mtime?.getTime()}`;
     } catch (error) {
       if (error instanceof UnresponsiveDisk) throw error;
-      if (error instanceof Deno.errors.NotFound) return undefined;
-      tell(file, `Cannot read ${file} yet: ${errorMessage(error)}`);
+      if (!(error instanceof Deno.errors.NotFound)) {
+        tell(file, `Cannot read ${file} yet: ${errorMessage(error)}`);
+      } else if (file.includes(INVALID_BYTE)) {
+        tell(file, `Not tracking ${file}. ${MISNAMED_ADVICE}`);
+      }
       return undefined;
     }
   }

@@ -5,6 +5,7 @@ import { safeMessage } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { isFullDisk } from "../../os/disk_space.ts";
+import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
@@ -28,7 +29,17 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
   if (!(error instanceof Error)) {
     return { exitCode: EXIT.fault, kind: "fault", message: cleanText(String(error)) };
   }
-  const message = safeMessage(messageWithCauses(error));
+  const report = await classify(error, safeMessage(messageWithCauses(error)));
+  const { kind, message } = report;
+  const isPathProblem = error instanceof UsageError
+    ? error.kind === "bad_input"
+    : kind === "mistake";
+  return isPathProblem && message.includes(INVALID_BYTE) && !message.includes(MISNAMED_ADVICE)
+    ? { ...report, message: `${message.replace(/\.$/, "")}. ${MISNAMED_ADVICE}` }
+    : report;
+}
+
+async function classify(error: Error, message: string): Promise<FailureReport> {
   if (error instanceof Failure) {
     return { exitCode: exitCodeOf(error.kind), kind: error.kind, message };
   }

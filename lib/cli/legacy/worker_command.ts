@@ -1,21 +1,22 @@
 /** Runs `worker --legacy`: an ordinary worker in a legacy room, with a bridge for old clients. */
 
 import { join } from "node:path";
+import { type PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { Bridge } from "../../legacy/bridge.ts";
 import { requireNativeLibrary } from "../../legacy/channel.ts";
 import { legacyRoomAccess } from "../../legacy/room.ts";
 import { type Config, installationFolder, type RoomAccess } from "../../settings/config.ts";
-import { loadIdentity } from "../../settings/credentials.ts";
-import { slotPlace } from "../option/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
 
-type OpenRoom = (log: Log) => Promise<{ readonly room: RoomAccess; readonly onReady: () => void }>;
+type OpenRoom = (
+  log: Log,
+  worker: PeerId,
+) => Promise<{ readonly room: RoomAccess; readonly onReady: () => void }>;
 
 /** Runs the worker through `serve`, and returns its exit code. */
 export async function serveLegacyRoom(
   given: {
-    readonly gpus: readonly number[];
     readonly inputsMax: number | undefined;
     readonly leaveJobs: boolean;
   },
@@ -25,9 +26,8 @@ export async function serveLegacyRoom(
   const room = legacyRoomAccess(config);
   const library = await requireNativeLibrary();
   const home = installationFolder(io.env);
-  const worker = (await loadIdentity(home)).peerIdOf(slotPlace(given.gpus, config).name);
   await using bridges = new AsyncDisposableStack();
-  return await serve((log) => {
+  return await serve((log, worker) => {
     const bridge = bridges.use(
       new Bridge({
         room,

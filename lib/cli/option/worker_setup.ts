@@ -1,10 +1,9 @@
-/** Determines a worker's runners, programs, name and folder from its flags and settings. */
+/** Determines a worker's runners and programs from its flags and settings. */
 
-import { isAbsolute, join } from "node:path";
+import { isAbsolute } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { isExecutable } from "../../os/executable.ts";
 import { isSelf } from "../../os/self_command.ts";
-import { PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
 import type { Config } from "../../settings/config.ts";
 import { command } from "../../sleap/runner/command.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
@@ -116,36 +115,6 @@ async function commandsOf(config: Config): Promise<Executables["commands"]> {
     commands[name] = { program: await requireExecutable(program, given.from), args };
   }
   return commands;
-}
-
-/** A worker's name, and the folder that persists across its restarts. */
-export interface SlotPlace {
-  readonly name: string;
-  /** The configured folder, if any. */
-  readonly folder?: string;
-}
-
-/**
- * Returns the name and folder of the worker for the GPUs in `indexes` (empty for all). Workers on
- * one machine share its settings, so a configured name or folder gets the GPU numbers appended.
- * Values from the command line are used unchanged.
- */
-export function slotPlace(indexes: readonly number[], config: Config): SlotPlace {
-  const name = config.get("worker.name");
-  const folder = config.get("worker.folder");
-  const sorted = [...new Set(indexes)].toSorted((one, other) => one - other);
-  const suffix = sorted.length === 0 ? "" : `gpu${sorted.join("-")}`;
-  const baseName = name?.value ?? Deno.hostname();
-  const isOwnName = suffix === "" || name?.from === "--name";
-  const isOwnFolder = suffix === "" || folder?.from === "--folder";
-  return {
-    name: isOwnName
-      ? baseName
-      : `${baseName.slice(0, Math.max(1, PEER_NAME_LENGTH_MAX - suffix.length - 1))}-${suffix}`,
-    ...(folder === undefined
-      ? {}
-      : { folder: isOwnFolder ? folder.value : join(folder.value, suffix) }),
-  };
 }
 
 /**

@@ -3,6 +3,7 @@
 import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
+import { isMisnamed } from "../../os/misnamed_file.ts";
 import { areSameStage, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import { writerVersion } from "../config/writer_version.ts";
 import type { ModelFiles } from "../runner/runner.ts";
@@ -136,6 +137,7 @@ export async function findModels(
         );
       }
       const entry = join(path, name);
+      if (!isNeeded(name) && isMisnamed(entry)) continue;
       const kind = isSymlink ? await pathKind(entry) : isDirectory ? "folder" : "file";
       if (kind === "folder" && depth < DEPTH_MAX && !name.startsWith(".")) folders.push(entry);
       if (kind === "folder" || !isNeeded(name)) continue;

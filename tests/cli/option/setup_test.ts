@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { failureReportOf } from "../../../lib/cli/command/failure_report.ts";
 import { type RoomFlags, roomLayer } from "../../../lib/cli/option/room_option.ts";
-import { runnerSetup, slotPlace } from "../../../lib/cli/option/worker_setup.ts";
+import { runnerSetup } from "../../../lib/cli/option/worker_setup.ts";
 import { exitCodeOf } from "../../../lib/cli/terminal/exit_code.ts";
 import { findExecutable } from "../../../lib/os/executable.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
-import { PEER_NAME_LENGTH_MAX } from "../../../lib/protocol/name/identity.ts";
 import { Config, loadConfig } from "../../../lib/settings/config.ts";
 import { fakeIo } from "../fake_io.ts";
 
@@ -184,35 +183,3 @@ Deno.test("this program can start itself", async () => {
   equal(success, true);
   match(new TextDecoder().decode(stdout), /^\d+\.\d+\.\d+\n$/);
 });
-
-const host = Deno.hostname();
-const places: [string, number[], Record<string, [string, string]>, object][] = [
-  ["nothing is named", [], {}, { name: host }],
-  ["a GPU is chosen", [1], {}, { name: `${host}-gpu1` }],
-  ["several GPUs are chosen", [2, 0, 2], { "worker.name": ["box", "sleap-rtc.toml"] }, {
-    name: "box-gpu0-2",
-  }],
-  ["the settings name it", [1], {
-    "worker.name": ["box", "sleap-rtc.toml"],
-    "worker.folder": ["/srv/box", "sleap-rtc.toml"],
-  }, { name: "box-gpu1", folder: join("/srv/box", "gpu1") }],
-  ["the settings name it, and no GPU is chosen", [], {
-    "worker.name": ["box", "sleap-rtc.toml"],
-    "worker.folder": ["/srv/box", "sleap-rtc.toml"],
-  }, { name: "box", folder: "/srv/box" }],
-  ["the command line names it", [0], {
-    "worker.name": ["box", "--name"],
-    "worker.folder": ["/srv/box", "--folder"],
-  }, { name: "box", folder: "/srv/box" }],
-  ["its name is very long", [7], { "worker.name": ["x".repeat(40), "sleap-rtc.toml"] }, {
-    name: `${"x".repeat(PEER_NAME_LENGTH_MAX - 5)}-gpu7`,
-  }],
-];
-for (const [what, index, settings, expected] of places) {
-  Deno.test(`workers on one machine get distinct names and folders: ${what}`, () => {
-    const layer = Object.fromEntries(
-      Object.entries(settings).map(([key, [value, from]]) => [key, { value, from }]),
-    );
-    deepEqual(slotPlace(index, new Config([layer])), expected);
-  });
-}

@@ -1,0 +1,127 @@
+/** Determines a worker's name and folder from its flags, its settings and this computer's past. */
+
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { isPeerId } from "../../base/id.ts";
+import { type Log } from "../../base/log.ts";
+import { namesIn } from "../../os/folder_content.ts";
+import { machineId } from "../../os/machine_id.ts";
+import { fromStartFolder } from "../../os/start_folder.ts";
+import { bindingIn, haveOneKey, PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
+import type { Config } from "../../settings/config.ts";
+import type { PeerIdentity } from "../../settings/credentials.ts";
+import { type Host, type HostNames, readHostNames, saveHostName } from "../../worker/host_names.ts";
+import { isWorkerRunning } from "../../worker/worker_folder.ts";
+
+/** Maximum number of earlier workers in a warning. */
+const NAMED_MAX = 3;
+
+/** A worker's name, and the folder that persists across its restarts. */
+export interface WorkerPlace {
+  readonly name: string;
+  readonly folder: string;
+}
+
+/** What a worker's place depends on. */
+export interface PlaceRequest {
+  /** The numbers of its GPUs, or none for all. */
+  readonly gpus: readonly number[];
+  readonly config: Config;
+  /** The data folder. */
+  readonly home: string;
+  readonly identity: Pick<PeerIdentity, "peerIdOf">;
+  /** Default: this computer. */
+  readonly host?: Host;
+}
+
+/** Returns the place of a worker that has been started here before. */
+export async function findPlace(request: PlaceRequest): Promise<WorkerPlace> {
+  const named = request.config.get("worker.name")?.value;
+  if (named !== undefined) return placeOf(named, request);
+  const host = await hostOf(request);
+  const { current, own: [own, other] } = await readHostNames(request.home, host);
+  return placeOf(current ?? (other === undefined ? own : undefined) ?? host.hostname, request);
+}
+
+/**
+ * Returns the place of a worker that is about to start. Without a configured name, it keeps the one
+ * that this computer has had, even if its host name is new.
+ */
+export async function claimPlace(
+  request: PlaceRequest,
+  log: Log,
+): Promise<WorkerPlace> {
+  const named = request.config.get("worker.name")?.value;
+  if (named !== undefined) return placeOf(named, request);
+  const host = await hostOf(request);
+  const names = await readHostNames(request.home, host);
+  const name = names.current ?? await nameForNewHost(host, names, request, log);
+  await saveHostName(request.home, host, name);
+  return placeOf(name, request);
+}
+
+async function nameForNewHost(
+  { hostname }: Host,
+  { own, all }: HostNames,
+  request: PlaceRequest,
+  log: Log,
+): Promise<string> {
+  const [earlier] = own;
+  // A worker that still runs is in another container on this computer.
+  if (earlier !== undefined && own.length === 1 && await isStopped(placeOf(earlier, request))) {
+    log.write("info", `This computer is now ${hostname}. Its worker keeps the name ${earlier}.`);
+    return earlier;
+  }
+  const fresh = placeOf(hostname, request);
+  // Earlier releases kept no record.
+  if (!request.config.get("worker.folder") && existsSync(fresh.folder)) return hostname;
+  const stopped = new Map<string, string>();
+  for (const place of [...all.map((one) => placeOf(one, request)), ...await unrecorded(request)]) {
+    const isOther = place.name !== fresh.name && existsSync(place.folder);
+    if (isOther && await isStopped(place)) stopped.set(place.folder, place.name);
+  }
+  if (stopped.size === 0) return hostname;
+  const listed = [...stopped].slice(0, NAMED_MAX).map(([folder, name]) => `${name} (${folder})`);
+  const more = stopped.size > NAMED_MAX ? ` and ${stopped.size - NAMED_MAX} more` : "";
+  log.write(
+    "warning",
+    `${fresh.name} starts as a new worker. Earlier workers have used this data folder: ` +
+      `${listed.join(", ")}${more}. If one was this computer under another host name, restart ` +
+      "with --name and that name, to get its jobs and results back.",
+  );
+  return hostname;
+}
+
+/** Returns the workers in default folders, whose names are their IDs without the key's part. */
+async function unrecorded({ home, identity }: PlaceRequest): Promise<WorkerPlace[]> {
+  const workers = join(home, "workers");
+  return (await namesIn(workers)).toSorted().flatMap((id) =>
+    isPeerId(id) && bindingIn(id) !== "" && haveOneKey(id, identity.peerIdOf("self"))
+      ? { name: id.slice(0, -bindingIn(id).length), folder: join(workers, id) }
+      : []
+  );
+}
+
+async function isStopped({ folder }: WorkerPlace): Promise<boolean> {
+  return !existsSync(folder) || !await isWorkerRunning(folder);
+}
+
+async function hostOf({ host }: PlaceRequest): Promise<Host> {
+  return host ?? { hostname: Deno.hostname(), machine: await machineId() };
+}
+
+/**
+ * Workers on one machine share its settings, so a configured name or folder gets the GPU numbers
+ * appended. Values from the command line are used unchanged.
+ */
+function placeOf(baseName: string, { gpus, config, home, identity }: PlaceRequest): WorkerPlace {
+  const sorted = [...new Set(gpus)].toSorted((one, other) => one - other);
+  const suffix = sorted.length === 0 ? "" : `gpu${sorted.join("-")}`;
+  const name = suffix === "" || config.get("worker.name")?.from === "--name"
+    ? baseName
+    : `${baseName.slice(0, Math.max(1, PEER_NAME_LENGTH_MAX - suffix.length - 1))}-${suffix}`;
+  const folder = config.get("worker.folder");
+  if (folder === undefined) return { name, folder: join(home, "workers", identity.peerIdOf(name)) };
+  const path = folder.from === "--folder" ? folder.value : join(folder.value, suffix);
+  return { name, folder: resolve(fromStartFolder(path)) };
+}
