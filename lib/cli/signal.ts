@@ -16,6 +16,7 @@ import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { clusterOf, clusterOptions } from "./option/cluster_option.ts";
 import { linkHelpOf, linkHelpOptions } from "./option/link_help_option.ts";
+import { listeningHost } from "./option/listening_host.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import {
   addressOf,
@@ -137,8 +138,11 @@ export async function startServer(options: SignalingOptions, log: Log): Promise<
   const { startSignaling } = await import("../../signaling/server.ts");
   const { SetupError } = await import("../../signaling/store/setup_error.ts");
   const { StoreUnavailable } = await import("../../signaling/store/store.ts");
+  const announced = options.isProxied ? undefined : options.publicUrl;
+  const warn = (sentence: string) => log.write("warning", sentence);
+  const hostname = await listeningHost(options.hostname, announced, warn);
   try {
-    return await startSignaling(options, log);
+    return await startSignaling({ ...options, hostname }, log);
   } catch (error) {
     if (error instanceof SetupError) throw new UsageError(error.message, { cause: error });
     if (error instanceof StoreUnavailable) {

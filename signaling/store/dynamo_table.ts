@@ -16,6 +16,7 @@ import {
 } from "@aws-sdk/client-dynamodb";
 import type { Log } from "../../lib/base/log.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
+import { awsHandlerOptions, proxyAdvice } from "./aws_connection.ts";
 import { SetupError } from "./setup_error.ts";
 import { StoreUnavailable } from "./store.ts";
 
@@ -61,11 +62,7 @@ export async function openTable(options: DynamoOptions): Promise<DynamoDBClient>
     region,
     ...(endpoint === undefined ? {} : { endpoint }),
     maxAttempts: ATTEMPTS_MAX,
-    requestHandler: {
-      connectionTimeout: CONNECT_MS_MAX,
-      requestTimeout: RESPONSE_MS_MAX,
-      throwOnRequestTimeout: true,
-    },
+    requestHandler: awsHandlerOptions({ connectMs: CONNECT_MS_MAX, responseMs: RESPONSE_MS_MAX }),
   });
   try {
     await untilActive(client, options);
@@ -85,7 +82,7 @@ export function isRefusedCondition(error: unknown): boolean {
 export function unavailable(cause: unknown): StoreUnavailable {
   const message =
     "The DynamoDB request failed. Check the network, the region, the credentials and the table.";
-  return new StoreUnavailable(message, { cause, retryAfterMs: RETRY_AFTER_MS });
+  return new StoreUnavailable(message + proxyAdvice(), { cause, retryAfterMs: RETRY_AFTER_MS });
 }
 
 async function untilActive(client: DynamoDBClient, options: DynamoOptions): Promise<void> {

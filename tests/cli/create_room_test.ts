@@ -221,7 +221,7 @@ Deno.test("an unreachable or wrong server gives the right exit code and a next s
       4,
       /Full \(SERVER_FULL/,
     ],
-    [() => Response.redirect("http://127.0.0.1:9/"), 4, /Cannot reach the signaling server/],
+    [() => Response.redirect("http://127.0.0.1:9/"), 4, /it redirects to http:..127.0.0.1:9;/],
   ];
   for (const [answer, code, message] of answers) {
     await withAnswer(answer, async (url) => {

@@ -70,7 +70,9 @@ export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promis
   const home = installationFolder(io.env);
   const dataFolder = upFolder(home);
   const previous = readUpState(home);
-  const host = given.host ?? previous?.host ?? "0.0.0.0";
+  const addresses = lanAddresses();
+  const isIpv6Only = addresses.length > 0 && !addresses.some(isIPv4);
+  const host = given.host ?? previous?.host ?? (isIpv6Only ? "::" : "0.0.0.0");
   const publicUrl = given.publicUrl === undefined
     ? previous?.public_url
     : parseUrl(given.publicUrl);
@@ -80,7 +82,7 @@ export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promis
   bypassProxy(local);
   const port = Number(new URL(local).port || 80);
   const place = { ...previous, version: 1, host, port, public_url: publicUrl } as const;
-  const { url, address } = chooseUrl(place, lanAddresses());
+  const { url, address } = chooseUrl(place, addresses);
   const id = previous?.room_id ?? await createPermanentRoom({ local, url }, given.roomName, io);
   let state: UpState = { ...place, address, room_id: id };
   await writeUpState(home, state);

@@ -13,6 +13,7 @@ import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";
 import { SharedLink } from "../../web/shared_link.ts";
 import { withRoom } from "../job/job_session.ts";
+import { listeningHost } from "../option/listening_host.ts";
 import { roomLayer } from "../option/room_option.ts";
 import { tlsOf } from "../option/signal_option.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -31,10 +32,11 @@ export async function shareDashboard(given: TopWebFlags & ShareFlags, io: Io): P
   const tls = await tlsOf(given);
   const origin = publicOrigin(given) ??
     `${tls ? "https" : "http"}://${reachableName(host)}:${port}`;
+  const listening = await listeningHost(host, origin, (sentence) => io.err(`Warning: ${sentence}`));
   return await withRoom({ ...given, keepsRights: true }, io, async (computer) => {
     const { options } = computer;
     const link = new SharedLink(installationFolder(io.env), options.room.roomId);
-    const sharing = { hostname: host, tls, token: () => link.token() };
+    const sharing = { hostname: listening, tls, token: () => link.token() };
     await using server = new PageServer(await loadPageFiles(), port, sharing);
     await link.publish(origin);
     // A computer's key opens every job that it has submitted, under any invite. With a key and

@@ -5,6 +5,7 @@ import { type PeerCertificate, TLSSocket } from "node:tls";
 import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { ProxyError } from "./proxy_tunnel.ts";
+import { ReverseProxyError } from "./reverse_proxy.ts";
 import { connectionOptions, type ServerAddress } from "./server_connection.ts";
 
 /** For a second connection that reads a rejected certificate. */
@@ -25,6 +26,7 @@ export async function explainConnectionError(
   signal: AbortSignal,
 ): Promise<ConnectionProblem | undefined> {
   if (error instanceof ProxyError) return { reason: error.message, next: proxyAdvice(error) };
+  if (error instanceof ReverseProxyError) return { reason: error.message, next: error.next };
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") {
     return {
@@ -116,7 +118,9 @@ async function readCertificate(
   const giveUp = () => resolve(undefined);
   const timer = setTimeout(giveUp, INSPECT_MS);
   signal.addEventListener("abort", giveUp);
-  const options = connectionOptions({ server: address.server }, { rejectUnauthorized: false });
+  const options = connectionOptions({ server: address.server }, signal, {
+    rejectUnauthorized: false,
+  });
   const sent = request(`${address.server}/health`, {
     ...options,
     headers: { connection: "close" },

@@ -2,10 +2,11 @@
 
 import { Buffer } from "node:buffer";
 import { request } from "node:http";
-import { connect, isIP, type Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import type { Endpoint, Proxy } from "./server_proxy.ts";
+import { connectTcp } from "./tcp_connection.ts";
 
 /** Shorter than the callers' deadlines, so that their errors can name the proxy. */
 const PROXY_MS = 7 * SECOND_MS;
@@ -71,23 +72,25 @@ async function withProxySocket(
   handshake: (socket: Socket) => Promise<Socket>,
 ): Promise<Socket> {
   const { scheme, host, port } = proxy;
-  const isSecure = scheme === "https";
-  const socket = isSecure ? connectTls({ ...tlsName(host), port }) : connect({ host, port });
-  socket.setNoDelay(true);
-  const { promise, resolve, reject } = Promise.withResolvers<Socket>();
-  socket.on("error", reject);
-  socket.once(
-    isSecure ? "secureConnect" : "connect",
-    () => handshake(socket).then(resolve, reject),
-  );
-  const timer = setTimeout(
-    () => reject(new ProxyError(proxy, `did not respond within ${formatDuration(PROXY_MS)}`)),
-    PROXY_MS,
-  );
+  const deadline = new AbortController();
+  const timer = setTimeout(() => {
+    deadline.abort(new ProxyError(proxy, `did not respond within ${formatDuration(PROXY_MS)}`));
+  }, PROXY_MS);
+  let socket: Socket | undefined;
   try {
-    return await promise;
+    const plain = await connectTcp({ host, port }, deadline.signal);
+    const opened = socket = scheme === "https"
+      ? connectTls({ ...tlsName(host), socket: plain })
+      : plain;
+    return await new Promise((resolve, reject) => {
+      deadline.signal.addEventListener("abort", () => reject(deadline.signal.reason));
+      opened.on("error", reject);
+      const begin = () => handshake(opened).then(resolve, reject);
+      if (opened === plain) begin();
+      else opened.once("secureConnect", begin);
+    });
   } catch (error) {
-    socket.destroy();
+    socket?.destroy();
     if (error instanceof ProxyError) throw error;
     // No cause: the SOCKS library's errors carry the password.
     throw new ProxyError(proxy, `failed (${error instanceof Error ? error.message : error})`);

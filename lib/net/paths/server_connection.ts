@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from "node:http";
 import { request as secureRequest, type RequestOptions } from "node:https";
-import { Socket } from "node:net";
+import { isIP, Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions, rootCertificates } from "node:tls";
 import { Failure } from "../../base/failure.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -15,7 +15,9 @@ import {
   proxyHeaders,
   tlsName,
 } from "./proxy_tunnel.ts";
+import { reverseProxyError } from "./reverse_proxy.ts";
 import { endpointOf, proxyOf } from "./server_proxy.ts";
+import { connectTcp } from "./tcp_connection.ts";
 
 /** Maximum response size. Higher: a hostile server costs more memory; lower: long lists fail. */
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -42,25 +44,28 @@ export interface ServerResponse {
   readonly text: string;
 }
 
-/** The options that make `node:http` or `ws` reach the server. */
+/** The options that make `node:http` or `ws` reach the server. `signal` ends the attempt. */
 export function connectionOptions(
   { server, authority }: ServerAddress,
+  signal: AbortSignal,
   tls: Pick<ConnectionOptions, "rejectUnauthorized"> = {},
 ): Pick<RequestOptions, "createConnection" | "rejectUnauthorized"> & { readonly ca?: string[] } {
   const trust = authority === undefined ? tls : { ...tls, ca: [authority, ...rootCertificates] };
   const proxy = proxyOf(server);
-  if (proxy === undefined) return trust;
   const url = new URL(server);
   const target = endpointOf(url);
+  if (proxy === undefined && isIP(target.host) !== 0) return trust;
   return connectWith(async () => {
-    const socket = await openTunnel(proxy, target);
+    const socket = proxy === undefined
+      ? await connectTcp(target, signal)
+      : await openTunnel(proxy, target);
     if (url.protocol !== "https:") return socket;
     return connectTls({ ...tlsName(target.host), ...trust, socket });
   });
 }
 
 /**
- * Sends one request on its own connection. Redirects are not followed.
+ * Sends one request on its own connection. A redirect is an error: following it would pass on secrets.
  *
  * @throws {Failure} If the response is too large, or the proxy setting is invalid.
  * @throws {Error} If the connection fails. `explainConnectionError` describes it.
@@ -86,7 +91,7 @@ export async function requestServer(
       path: url.href,
       headers: { ...headers, ...proxyHeaders(proxy) },
     }
-    : { ...connectionOptions(address), headers };
+    : { ...connectionOptions(address, signal), headers };
   const options = { ...route, method: body === undefined ? "GET" : "POST" };
   signal.throwIfAborted();
   const sent = (isSecure ? secureRequest : plainRequest)(url, options);
@@ -101,6 +106,8 @@ export async function requestServer(
     if (isForwarded && response.status === 407) {
       throw new ProxyError(proxy, "refused the request (HTTP 407)", response.status);
     }
+    const problem = reverseProxyError(response.status, response.headers, url, address.server);
+    if (problem !== undefined) throw problem;
     return response;
   } finally {
     signal.removeEventListener("abort", abort);

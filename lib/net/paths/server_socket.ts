@@ -2,6 +2,7 @@
 
 // @ts-types="@types/ws"
 import { WebSocket } from "ws";
+import { reverseProxyError } from "./reverse_proxy.ts";
 import { connectionOptions } from "./server_connection.ts";
 
 /** A WebSocket to the signaling server. */
@@ -28,16 +29,25 @@ export function openServerSocket(options: SocketOptions): ServerSocket {
   const url = new URL(`${server}${path}`);
   if (roomId !== undefined) url.searchParams.set("room", roomId);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
+  const closed = new AbortController();
   // Deno's own WebSocket leaves Nagle's algorithm on, which made a relayed query take 44 ms instead
   // of 1. Do not set `handshakeTimeout`: callers have their own deadline, and on Deno 2.7 that
   // option ends the process after a refused connection.
-  return new WebSocket(url, {
+  const socket = new WebSocket(url, {
     maxPayload: frameBytesMax,
     perMessageDeflate: false,
     ...(path === "/relay" ? { generateMask: noMask } : {}),
     ...(ticket === undefined ? {} : { headers: { authorization: `Bearer ${ticket}` } }),
-    ...connectionOptions({ server, authority }),
+    ...connectionOptions({ server, authority }, closed.signal),
   });
+  socket.once("close", () => closed.abort());
+  socket.on("unexpected-response", (request, { statusCode = 0, headers }) => {
+    const asked = new URL(`${server}${path}`);
+    const problem = reverseProxyError(statusCode, headers, asked, server);
+    request.emit("error", problem ?? new Error(`Unexpected server response: ${statusCode}`));
+    request.destroy();
+  });
+  return socket;
 }
 
 /**

@@ -95,7 +95,6 @@ async function send(
       body: text,
       signal: limit,
     });
-    if (response.status >= 300 && response.status < 400) throw new Error("It sent a redirect");
     const serverMs = Date.parse(response.headers.date ?? "");
     return {
       status: response.status,

@@ -1,0 +1,48 @@
+/** Recognizes the answers that a reverse proxy gives in place of the signaling server. */
+
+import type { IncomingHttpHeaders } from "node:http";
+
+const GATEWAY_ERRORS = [502, 503, 504];
+/** A longer address is not shown. */
+const TARGET_LENGTH_MAX = 300;
+
+/** A redirect, or a proxy that cannot reach the server. The message is a clause about the address. */
+export class ReverseProxyError extends Error {
+  override readonly name = "ReverseProxyError";
+  readonly next: string;
+
+  constructor(reason: string, next: string) {
+    super(reason);
+    this.next = next;
+  }
+}
+
+/** Returns the problem if the response to `asked` is not the server's own. */
+export function reverseProxyError(
+  status: number,
+  headers: IncomingHttpHeaders,
+  asked: URL,
+  server: string,
+): ReverseProxyError | undefined {
+  // The server's own 503 says when to retry, and has its reason as JSON.
+  const isOwn = status === 503 && headers["content-type"]?.startsWith("application/json");
+  if (GATEWAY_ERRORS.includes(status) && !isOwn) {
+    return new ReverseProxyError(
+      `a proxy in front of it cannot reach it (HTTP ${status})`,
+      "try again later, or ask its administrator whether it is running",
+    );
+  }
+  if (status < 300 || status >= 400) return undefined;
+  const target = headers.location === undefined ? null : URL.parse(headers.location, asked);
+  // The query of a sign-in page may have a token.
+  const page = target === null ? "" : target.origin + target.pathname;
+  if (!/^https?:/.test(page) || page.length > TARGET_LENGTH_MAX) {
+    return new ReverseProxyError(`it sent a redirect (HTTP ${status})`, "check its address");
+  }
+  const route = asked.pathname.slice(new URL(server).pathname.replace(/\/$/, "").length);
+  const address = (page.endsWith(route) ? page.slice(0, -route.length) : page).replace(/\/$/, "");
+  return new ReverseProxyError(
+    `it redirects to ${address}`,
+    "if that is your lab's server, give that address with --server",
+  );
+}
