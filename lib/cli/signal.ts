@@ -12,6 +12,7 @@ import { Failure } from "../base/failure.ts";
 import type { Log } from "../base/log.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { guardAgainstBrokenConnections } from "../os/broken_connection.ts";
+import { isFullDisk } from "../os/disk_space.ts";
 import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { clusterOf, clusterOptions } from "./option/cluster_option.ts";
@@ -31,6 +32,7 @@ import {
   tlsOf,
 } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import { type Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
@@ -116,12 +118,7 @@ export const signalCommand = defineCommand({
         const isOnAws = given.store === "dynamodb" || options.identity !== undefined;
         if (!isOnAws) await dropPermissions();
         await logPermissions(log);
-        const url = publicUrl ?? server.url;
-        if (json) io.out(JSON.stringify({ event: "ready", url }));
-        else {
-          io.out(`Signaling server ready at ${url}`);
-          io.err(`Next: sleap-rtc create-room --server ${url}`);
-        }
+        announce(publicUrl ?? server.url, json, io);
         await aborted(interruption);
       } finally {
         await server.stop();
@@ -132,6 +129,17 @@ export const signalCommand = defineCommand({
     }
   },
 });
+
+function announce(url: string, isJson: boolean, io: Io): void {
+  try {
+    if (isJson) return io.out(JSON.stringify({ event: "ready", url }));
+    io.out(`Signaling server ready at ${url}`);
+    io.err(`Next: sleap-rtc create-room --server ${url}`);
+  } catch (error) {
+    // The output may go to a file on the full disk, where the rooms still work.
+    if (!isFullDisk(error)) throw error;
+  }
+}
 
 /** Starts a server, and turns its startup errors into ones that the user can act on. */
 export async function startServer(options: SignalingOptions, log: Log): Promise<SignalingServer> {

@@ -21,14 +21,13 @@ let leftFolder: string | undefined;
 /**
  * Returns the folder that the user's relative paths refer to, also after the process has left it.
  *
- * @throws {UsageError} If it was removed while it was the current folder.
+ * @throws {UsageError} If the current folder is gone, or its name is not UTF-8.
  */
 export function startFolder(): string {
   try {
     return leftFolder ?? Deno.cwd();
   } catch (cause) {
-    if (!(cause instanceof Deno.errors.NotFound)) throw cause;
-    throw new UsageError("The current folder no longer exists. Change to another folder.");
+    throw new UsageError("Cannot use the current folder. Change to another one.", { cause });
   }
 }
 

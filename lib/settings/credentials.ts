@@ -13,6 +13,7 @@ import { base32nopad, base64urlnopad } from "@scure/base";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
 import { createWhole } from "../os/disk/whole_file.ts";
+import { isFullDisk } from "../os/disk_space.ts";
 import { modeForOthers } from "../os/private_file.ts";
 import { decodeJson } from "../protocol/name/decode.ts";
 import { peerIdOf, type PublicKey } from "../protocol/name/identity.ts";
@@ -115,6 +116,7 @@ async function createIdentity(folder: string, path: string): Promise<void> {
     await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     await createWhole(path, `${JSON.stringify(newIdentityFile())}\n`);
   } catch (error) {
+    if (isFullDisk(error)) throw error;
     throw new IdentityError(
       `Cannot write the identity file ${path}. Set SLEAP_RTC_HOME to a folder that you own.`,
       { cause: error },

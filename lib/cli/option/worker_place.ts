@@ -69,7 +69,7 @@ async function nameForNewHost(
   const [earlier] = own;
   // A worker that still runs is in another container on this computer.
   if (earlier !== undefined && own.length === 1 && await isStopped(placeOf(earlier, request))) {
-    log.write("info", `This computer is now ${hostname}. Its worker keeps the name ${earlier}.`);
+    log.write("info", `The host name is now ${hostname}. The worker keeps the name ${earlier}.`);
     return earlier;
   }
   const fresh = placeOf(hostname, request);

@@ -242,6 +242,10 @@ export class SignalClient {
       case "error":
         if (this.#isSignInRefused(message.code)) return this.#retryAnonymously(socket);
         if (message.code === "ROOM_MISSING") return this.#lose(socket, message.message, "", true);
+        // The close frame would carry only the code.
+        if (message.code === "SERVER_BUSY" && !this.#registered) {
+          return this.#lose(socket, message.message, "");
+        }
         if (isFinal(message.code, this.#registered, this.#wasRegistered)) {
           return this.#refuse(socket, message);
         }
