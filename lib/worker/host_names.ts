@@ -19,7 +19,7 @@ const recordSchema = z.object({
 type HostRecord = z.infer<typeof recordSchema>;
 
 /** This computer. */
-export interface Host {
+export interface HostIdentity {
   readonly hostname: string;
   /** Absent if it cannot be told from other computers. */
   readonly machine: string | undefined;
@@ -35,7 +35,10 @@ export interface HostNames {
 }
 
 /** Reads the records in the data folder `home`. */
-export async function readHostNames(home: string, { hostname, machine }: Host): Promise<HostNames> {
+export async function readHostNames(
+  home: string,
+  { hostname, machine }: HostIdentity,
+): Promise<HostNames> {
   const records: HostRecord[] = [];
   for (const file of (await namesIn(join(home, "hosts"))).toSorted()) {
     // A hidden file is being written.
@@ -53,7 +56,7 @@ export async function readHostNames(home: string, { hostname, machine }: Host): 
 }
 
 /** Records the name that this computer uses under its current host name. */
-export async function saveHostName(home: string, host: Host, name: string): Promise<void> {
+export async function saveHostName(home: string, host: HostIdentity, name: string): Promise<void> {
   const file = `${labelOf(host.hostname)}.${host.machine?.slice(0, 16) ?? "unknown"}.json`;
   const path = join(home, "hosts", file);
   if (existsSync(path)) return;

@@ -28,10 +28,10 @@ import {
 import { type CountedRoom, RoomCensus } from "./room_census.ts";
 import { SetupError } from "./setup_error.ts";
 import {
-  type Heartbeat,
-  heartbeatSchema,
   IGNORE_EXPIRY,
   type Renewal,
+  type ServerHeartbeat,
+  serverHeartbeatSchema,
   type Store,
   type StoredRoom,
   storedRoomSchema,
@@ -156,15 +156,15 @@ export class DynamoStore implements Store {
       .flatMap(([roomId, { expires_at }]) => (expires_at ?? 0) > nowSeconds ? roomId : []);
   }
 
-  async readHeartbeat(): Promise<Heartbeat | undefined> {
+  async readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     const Key = { [KEY]: HEARTBEAT_KEY };
     const { Item } = await orUnavailable(this.#documents.send(
       new GetCommand({ TableName: this.#table, Key, ConsistentRead: true }),
     ));
-    return heartbeatSchema.optional().parse(Item);
+    return serverHeartbeatSchema.optional().parse(Item);
   }
 
-  async writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+  async writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
     // Earlier releases take an item without an owner for another program's.
     const Item = { [KEY]: HEARTBEAT_KEY, owner: HEARTBEAT_KEY, ...heartbeat };
     await orUnavailable(this.#documents.send(new PutCommand({ TableName: this.#table, Item })));

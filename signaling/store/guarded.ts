@@ -4,8 +4,8 @@ import type { RoomId } from "../../lib/base/id.ts";
 import { type Clock, type Instant, MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { withDeadline } from "./deadline.ts";
 import {
-  type Heartbeat,
   type Renewal,
+  type ServerHeartbeat,
   type Store,
   type StoredRoom,
   StoreUnavailable,
@@ -78,11 +78,11 @@ export class GuardedStore implements Store {
     return this.#call(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
   }
 
-  readHeartbeat(): Promise<Heartbeat | undefined> {
+  readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     return this.#call(() => this.#inner.readHeartbeat());
   }
 
-  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+  writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
     return this.#call(() => this.#inner.writeHeartbeat(heartbeat));
   }
 

@@ -1,11 +1,17 @@
 /** Stores rooms in memory, for tests and for servers that need no persistence. */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import { type Heartbeat, type Renewal, renewed, type Store, type StoredRoom } from "./store.ts";
+import {
+  type Renewal,
+  renewed,
+  type ServerHeartbeat,
+  type Store,
+  type StoredRoom,
+} from "./store.ts";
 
 export class MemoryStore implements Store {
   readonly #rooms = new Map<RoomId, StoredRoom>();
-  #heartbeat: Heartbeat | undefined;
+  #heartbeat: ServerHeartbeat | undefined;
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
     const free = this.#findUnexpired(room.room_id, nowSeconds) === undefined;
@@ -40,11 +46,11 @@ export class MemoryStore implements Store {
     return Promise.resolve(rooms.map(({ room_id }) => room_id));
   }
 
-  readHeartbeat(): Promise<Heartbeat | undefined> {
+  readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     return Promise.resolve(this.#heartbeat);
   }
 
-  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+  writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
     this.#heartbeat = heartbeat;
     return Promise.resolve();
   }

@@ -6,10 +6,10 @@ import type { Log } from "../../lib/base/log.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { REDIS_PREFIX, RedisClient } from "./redis_connection.ts";
 import {
-  type Heartbeat,
-  heartbeatSchema,
   IGNORE_EXPIRY,
   type Renewal,
+  type ServerHeartbeat,
+  serverHeartbeatSchema,
   type Store,
   type StoredRoom,
   storedRoomSchema,
@@ -142,12 +142,12 @@ export class RedisStore implements Store {
     return this.#redis.ask(command, z.array(roomIdSchema));
   }
 
-  async readHeartbeat(): Promise<Heartbeat | undefined> {
+  async readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     const text = await this.#redis.ask(["GET", HEARTBEAT], z.string().nullable());
-    return text === null ? undefined : heartbeatSchema.parse(JSON.parse(text));
+    return text === null ? undefined : serverHeartbeatSchema.parse(JSON.parse(text));
   }
 
-  async writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+  async writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
     await this.#redis.ask(["SET", HEARTBEAT, JSON.stringify(heartbeat)], z.string());
   }
 

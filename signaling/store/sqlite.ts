@@ -14,11 +14,11 @@ import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { type FullDiskCheck, isDiskFull, openDatabase, resultCode, SQLITE } from "./sqlite_file.ts";
 import {
   DiskFull,
-  type Heartbeat,
-  heartbeatSchema,
   IGNORE_EXPIRY,
   type Renewal,
   renewed,
+  type ServerHeartbeat,
+  serverHeartbeatSchema,
   type Store,
   type StoredRoom,
   storedRoomSchema,
@@ -60,7 +60,7 @@ export class SqliteStore implements Store {
   #pause: Promise<void> | undefined;
   /** The changes that are not on disk yet. Every write saves them first. */
   readonly #renewals = new Map<RoomId, Renewal>();
-  #heartbeat: Heartbeat | undefined;
+  #heartbeat: ServerHeartbeat | undefined;
   #wasFull = false;
 
   /**
@@ -126,14 +126,16 @@ export class SqliteStore implements Store {
     );
   }
 
-  readHeartbeat(): Promise<Heartbeat | undefined> {
+  readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     return this.#retryWhileLocked(() =>
       this.#heartbeat ??
-        heartbeatSchema.optional().parse(this.#database.prepare("SELECT * FROM heartbeat").get())
+        serverHeartbeatSchema.optional().parse(
+          this.#database.prepare("SELECT * FROM heartbeat").get(),
+        )
     );
   }
 
-  writeHeartbeat(heartbeat: Heartbeat): Promise<void> {
+  writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
     this.#heartbeat = heartbeat;
     return this.#saveIfThereIsSpace();
   }

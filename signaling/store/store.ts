@@ -44,8 +44,8 @@ export function renewed(room: StoredRoom, renewal: Renewal): StoredRoom {
 }
 
 /** In Unix seconds: when a server last ran, and when its clock jumped if that was recent. */
-export const heartbeatSchema = z.object({ seen_at: z.int(), jumped_at: z.int().nullable() });
-export type Heartbeat = z.infer<typeof heartbeatSchema>;
+export const serverHeartbeatSchema = z.object({ seen_at: z.int(), jumped_at: z.int().nullable() });
+export type ServerHeartbeat = z.infer<typeof serverHeartbeatSchema>;
 
 /** Passed to a store as the current time, so that no room counts as expired. */
 export const IGNORE_EXPIRY = 0;
@@ -99,8 +99,8 @@ export interface Store {
   /** Lists the unexpired rooms that have an expiry. */
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]>;
   /** Returns the latest heartbeat of any server, or `undefined` if there has been none. */
-  readHeartbeat(): Promise<Heartbeat | undefined>;
-  writeHeartbeat(heartbeat: Heartbeat): Promise<void>;
+  readHeartbeat(): Promise<ServerHeartbeat | undefined>;
+  writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void>;
   /** Compare-and-set: stores `members` and returns true, if the room still has `before`. */
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean>;
   /** Sets the room's `token_key` to `key` if it is still `hash`. */

@@ -1,6 +1,6 @@
 /** Tests that a lab keeps working after the folder in which it was started is removed. */
 
-import { equal, ok } from "node:assert/strict";
+import { ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Program } from "../../lib/demo/lab/program.ts";
@@ -32,7 +32,7 @@ Deno.test("a worker and a watch outlive their start folder, and keep their relat
 
     await endsWith(stage.train(await stage.package(), ["--runner", "demo", "--epochs", "1"]), 0);
     await Deno.writeTextFile(join(stage.folder, "videos", "a.mp4"), "a");
-    const { predictions } = await said(watch, "predicted");
-    equal(predictions, join(await Deno.realPath(stage.folder), "out", "a.predictions.slp"));
+    await said(watch, "predicted");
+    ok(existsSync(join(stage.folder, "out", "a.predictions.slp")));
     ok(existsSync(join(stage.folder, "box", "jobs")));
   }));

@@ -7,7 +7,7 @@ import { formatUsage, type Usage, type UsageTerm } from "@optique/core/usage";
 import { containsInvite, safeMessage } from "../../base/text.ts";
 import { expandPath } from "../../os/platform/wildcards.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import { expandPathArguments, withAbsolutePaths } from "../option/path_arguments.ts";
+import { expandPathArguments, resolvePathArguments } from "../option/path_arguments.ts";
 import {
   EXIT,
   EXIT_MEANINGS,
@@ -107,7 +107,7 @@ async function execute<T extends object>(
     const { usage } = definition.parser;
     words = expandPathArguments(args, usage, (typed) => expandPath(typed));
     if (definition.isLongRunning?.(args)) {
-      words = withAbsolutePaths(words, usage);
+      words = resolvePathArguments(words, usage);
       io.leaveStartFolder();
     }
     words = packArguments(words);

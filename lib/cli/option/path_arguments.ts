@@ -58,7 +58,7 @@ export function expandPathArguments(
 }
 
 /** Returns `args` with absolute paths. Standard input, programs and the names of models stay. */
-export function withAbsolutePaths(args: readonly string[], usage: Usage): string[] {
+export function resolvePathArguments(args: readonly string[], usage: Usage): string[] {
   return expandPathArguments(args, usage, (typed, { metavar }) => {
     if (typed.trim() === "" || typed === "-" || metavar === "PATH") return [typed];
     const path = fromStartFolder(typed);

@@ -10,7 +10,12 @@ import { fromStartFolder } from "../../os/start_folder.ts";
 import { bindingIn, haveOneKey, PEER_NAME_LENGTH_MAX } from "../../protocol/name/identity.ts";
 import type { Config } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
-import { type Host, type HostNames, readHostNames, saveHostName } from "../../worker/host_names.ts";
+import {
+  type HostIdentity,
+  type HostNames,
+  readHostNames,
+  saveHostName,
+} from "../../worker/host_names.ts";
 import { isWorkerRunning } from "../../worker/worker_folder.ts";
 
 /** Maximum number of earlier workers in a warning. */
@@ -31,7 +36,7 @@ export interface PlaceRequest {
   readonly home: string;
   readonly identity: Pick<PeerIdentity, "peerIdOf">;
   /** Default: this computer. */
-  readonly host?: Host;
+  readonly host?: HostIdentity;
 }
 
 /** Returns the place of a worker that has been started here before. */
@@ -61,7 +66,7 @@ export async function claimPlace(
 }
 
 async function nameForNewHost(
-  { hostname }: Host,
+  { hostname }: HostIdentity,
   { own, all }: HostNames,
   request: PlaceRequest,
   log: Log,
@@ -106,7 +111,7 @@ async function isStopped({ folder }: WorkerPlace): Promise<boolean> {
   return !existsSync(folder) || !await isWorkerRunning(folder);
 }
 
-async function hostOf({ host }: PlaceRequest): Promise<Host> {
+async function hostOf({ host }: PlaceRequest): Promise<HostIdentity> {
   return host ?? { hostname: Deno.hostname(), machine: await machineId() };
 }
 
