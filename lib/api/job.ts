@@ -52,7 +52,7 @@ import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
 import { RunPeek } from "./tasks/run_peek.ts";
 import type { JobEnd, JobResults } from "./view/job_end.ts";
-import { type ObservedEvent } from "./view/job_event.ts";
+import type { ObservedEvent } from "./view/job_event.ts";
 import type { Submission } from "./view/submission_record.ts";
 import type { JobView } from "./view/task_view.ts";
 

@@ -8,7 +8,7 @@ import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { DryRun } from "../client/job/dry_run.ts";
-import { type ProgressWatcher } from "../client/job/event.ts";
+import type { ProgressWatcher } from "../client/job/event.ts";
 import type { JobResult } from "../client/job/following.ts";
 import type { JobRequest } from "../client/job/job_request.ts";
 import type { LiveEvent } from "../client/job/live_event.ts";

@@ -32,7 +32,7 @@ import {
   tlsOf,
 } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { type Io } from "./terminal/io.ts";
+import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(

@@ -1,7 +1,7 @@
 /** The `top` command: shows a room live in the terminal or a browser, or prints it once. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
+import { message, text } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { option } from "@optique/core/primitives";
@@ -15,12 +15,14 @@ import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { checkShareFlags, shareOptions } from "./web/share_option.ts";
+import { checkShareFlags, SHARED_PORT, shareOptions } from "./web/share_option.ts";
 
 const dashboardParser = merge(
   object("Dashboard", {
     port: optional(option("--port", integer({ min: 1, max: 65_535, metavar: "PORT" }), {
-      description: message`Port to listen on (default: any free port, or 8800 with --share)`,
+      description: message`Port to listen on (default: any free port, or ${
+        text(String(SHARED_PORT))
+      } with --share)`,
     })),
     readOnly: toggle("--read-only", message`Offer no way to stop, cancel, rerun or download jobs`),
   }),

@@ -1,6 +1,6 @@
 /** Configures the AWS SDK's HTTP handler, which ignores the proxy variables by itself. */
 
-import { type AgentOptions } from "node:http";
+import type { AgentOptions } from "node:http";
 
 /** The options of the SDK's `requestHandler`. */
 export interface AwsHandlerOptions {

@@ -1,13 +1,13 @@
 /** Tests how the server extends rooms in use and sweeps expired ones. */
 
 import assert from "node:assert/strict";
-import { type RoomId } from "../../lib/base/id.ts";
+import type { RoomId } from "../../lib/base/id.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { Housekeeping } from "../../signaling/housekeeping.ts";
 import { SILENT_METER } from "../../signaling/metrics/metric_event.ts";
 import { GuardedStore } from "../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
-import { type Store, type StoredRoom } from "../../signaling/store/store.ts";
+import type { Store, StoredRoom } from "../../signaling/store/store.ts";
 
 const ROOM = {
   room_id: roomIdSchema.parse("aaaaaaaaaaaa"),

@@ -1,6 +1,6 @@
 /** Links two peers in memory, for tests of the messages between them. */
 
-import { type HelloSelf } from "../../lib/net/link/hello.ts";
+import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { PeerLink } from "../../lib/net/link/peer_link.ts";
 import { systemTimers } from "../../lib/net/link/system_timers.ts";
 import { type LinkMessage, linkMessageSchema } from "../../lib/protocol/link/link_message.ts";

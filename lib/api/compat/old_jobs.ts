@@ -8,7 +8,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RecordedStatus } from "../../client/core/job_state.ts";
-import { type ProgressWatcher } from "../../client/job/event.ts";
+import type { ProgressWatcher } from "../../client/job/event.ts";
 import { isUnfetched, type JobRecord } from "../../client/job/job_records.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
 import { withdrawJob } from "../../client/job/withdrawal.ts";

@@ -5,7 +5,7 @@
 
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { JobEnd } from "../view/job_end.ts";
-import { type Note } from "../view/job_event.ts";
+import type { Note } from "../view/job_event.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskDriver } from "./task_driver.ts";
 

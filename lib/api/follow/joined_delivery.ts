@@ -27,7 +27,7 @@ import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../task
 import { findMissingModels } from "../tasks/missing_models.ts";
 import { notedFacts } from "../tasks/run_record.ts";
 import type { JobEnd } from "../view/job_end.ts";
-import { type Note } from "../view/job_event.ts";
+import type { Note } from "../view/job_event.ts";
 import { type JobModel, jobModels, type MissingModels, missingText } from "../view/job_models.ts";
 import { ModelTracker } from "../view/model_tracker.ts";
 import { PartEvents } from "../view/part_events.ts";

@@ -9,7 +9,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { withEarlyBytes } from "../../client/job/early_upload.ts";
-import { type ProgressWatcher, type SubmissionEvent } from "../../client/job/event.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
 import { InputReading } from "../../client/job/input_reading.ts";
 import {
   type AddressedRequest,

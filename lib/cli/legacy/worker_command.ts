@@ -1,7 +1,7 @@
 /** Runs `worker --legacy`: an ordinary worker in a legacy room, with a bridge for old clients. */
 
 import { join } from "node:path";
-import { type PeerId } from "../../base/id.ts";
+import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { Bridge } from "../../legacy/bridge.ts";
 import { requireNativeLibrary } from "../../legacy/channel.ts";

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isPeerId } from "../../base/id.ts";
-import { type Log } from "../../base/log.ts";
+import type { Log } from "../../base/log.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { machineId } from "../../os/machine_id.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";

@@ -5,7 +5,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
-import { type JobOutcome, type TrainingOutcome } from "../core/job_state.ts";
+import type { JobOutcome, TrainingOutcome } from "../core/job_state.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";

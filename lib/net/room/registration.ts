@@ -5,7 +5,7 @@ import type { PeerId, RoomId } from "../../base/id.ts";
 import { systemClock } from "../../os/clock.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { tokenProof } from "../../protocol/member/token_proof.ts";
-import { type Role } from "../../protocol/name/name.ts";
+import type { Role } from "../../protocol/name/name.ts";
 import { PROTOCOL_VERSION } from "../../protocol/name/version.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import { registrationBytes } from "../../protocol/signal/registration.ts";

@@ -13,7 +13,7 @@ import { JobArchive, type JobFinder } from "../../files/jobs/job_archive.ts";
 import { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import { MountTable } from "../../files/mounts/mount_table.ts";
 import { CACHE_BYTES_MAX, FileCache } from "../../files/transfer/file_cache.ts";
-import { type ClockCheck, type KeptTasks } from "../../keeper/retention_pass.ts";
+import type { ClockCheck, KeptTasks } from "../../keeper/retention_pass.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { Claims } from "../../os/claims.ts";

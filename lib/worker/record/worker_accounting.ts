@@ -6,7 +6,7 @@
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { formatDuration } from "../../base/time.ts";
-import { type ClockRecord } from "../../files/core/clock_gaps.ts";
+import type { ClockRecord } from "../../files/core/clock_gaps.ts";
 import { isVerdict, mandatedOwner } from "../../files/core/job_record.ts";
 import { LedgerFiles } from "../../files/record/ledger_files.ts";
 import { recordFolder } from "../../files/record/record_folder.ts";

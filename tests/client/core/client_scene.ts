@@ -10,7 +10,7 @@ import type { WorkerJobMessage } from "../../../lib/client/core/job_requests.ts"
 import { JobState } from "../../../lib/client/core/job_state.ts";
 import { NOT_STARTED } from "../../../lib/protocol/compat/sentences.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
-import { type JobRefusal } from "../../../lib/protocol/link/job_message.ts";
+import type { JobRefusal } from "../../../lib/protocol/link/job_message.ts";
 import { peer } from "../../mesh/peers.ts";
 import { jobOf } from "../../mesh/queued.ts";
 import { INPUTS, SPEC } from "../../worker/core/slot/slot_scene.ts";

@@ -9,7 +9,7 @@ import { resultOf } from "../../../lib/api/view/job_end.ts";
 import { onlyProgress } from "../../../lib/api/view/job_event.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { type ProgressWatcher, type SubmissionEvent } from "../../../lib/client/job/event.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../../lib/client/job/event.ts";
 import type { JobResult } from "../../../lib/client/job/following.ts";
 import { JobRecords } from "../../../lib/client/job/job_records.ts";
 import type { JobRequest } from "../../../lib/client/job/job_request.ts";
