@@ -62,8 +62,8 @@ export const benchServerCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
-  async run({ isOwn, json, ...given }, io) {
-    const server = addressOf("the server", given.server);
+  async run({ isOwn, json, ...flags }, io) {
+    const server = addressOf("the server", flags.server);
     if (!isOwn && !isLoopback(server)) {
       throw new UsageError(
         `${server} is not on this computer, and a load test would disrupt its users. ` +
@@ -71,14 +71,14 @@ export const benchServerCommand = defineCommand({
       );
     }
     const { runLoad } = await import("../load/server_load.ts");
-    const { log, stop } = await openLog(given, io, "warning");
-    const { rooms, workers, seconds, churnPercent } = given;
+    const { log, stop } = await openLog(flags, io, "warning");
+    const { rooms, workers, seconds, churnPercent } = flags;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);
     const onMemory = (afterSeconds: number, memoryMb: number) =>
       io.err(`After ${afterSeconds} s, the server uses ${Math.round(memoryMb)} MB of memory`);
     try {
       const signal = io.interruption();
-      const { numbers, memory } = await runLoad({ ...given, server, onMemory, signal, log });
+      const { numbers, memory } = await runLoad({ ...flags, server, onMemory, signal, log });
       const report = { rooms, workers, seconds, churn_percent: churnPercent, ...numbers };
       if (json) io.out(JSON.stringify({ ...report, memory }));
       else for (const line of reportLines(report, memory)) io.out(line);

@@ -68,7 +68,7 @@ export const cleanupCognitoCommand = defineCommand({
     const pool = new CognitoPool({ ...settings, attemptsMax: 1 });
     const signal = io.interruption();
     const start = systemClock.now();
-    let facts = EMPTY_CLEANUP_REPORT;
+    let info = EMPTY_CLEANUP_REPORT;
     let isComplete = false;
     const frame = (): CleanupFrame => ({
       userPoolId: settings.userPoolId,
@@ -85,7 +85,7 @@ export const cleanupCognitoCommand = defineCommand({
       const isLive = io.isTerminal && !json;
       const progress = isLive ? new ProgressBar(io, isDryRun) : undefined;
       try {
-        facts = await cleanUsers(pool, {
+        info = await cleanUsers(pool, {
           olderThanMs,
           isDryRun,
           takesUuids,
@@ -100,18 +100,18 @@ export const cleanupCognitoCommand = defineCommand({
             io.out(userLine(username, createdAtMs, isDryRun));
           },
           onProgress: (report) => {
-            facts = report;
+            info = report;
             progress?.show(report);
           },
         });
         isComplete = true;
       } finally {
         progress?.clear();
-        if (json && isComplete) io.out(JSON.stringify(reportJson(facts, frame())));
-        else if (facts.pages > 0) {
+        if (json && isComplete) io.out(JSON.stringify(reportJson(info, frame())));
+        else if (info.pages > 0) {
           // `--json` prints exactly one object, which for a failed run is the error.
           const print = json ? io.err : io.out;
-          for (const line of reportLines(facts, frame())) print(line);
+          for (const line of reportLines(info, frame())) print(line);
         }
       }
     } catch (error) {
@@ -145,12 +145,12 @@ class ProgressBar {
     this.#usersMax = users;
   }
 
-  show(facts: Parameters<typeof progressLine>[0]): void {
+  show(info: Parameters<typeof progressLine>[0]): void {
     const nowMs = performance.now();
     if (nowMs - this.#drawnAtMs < DRAW_INTERVAL_MS) return;
     this.#drawnAtMs = nowMs;
     const { columns } = this.#io;
-    const line = progressLine(facts, this.#usersMax, { columns, isDryRun: this.#isDryRun });
+    const line = progressLine(info, this.#usersMax, { columns, isDryRun: this.#isDryRun });
     this.#io.draw(`\r${line}\u001b[K`);
   }
 

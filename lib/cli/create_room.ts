@@ -108,22 +108,22 @@ export const createRoomCommand = defineCommand({
       secret,
       ...(authority && { authority }),
     };
-    const given = isSaved
+    const shared = isSaved
       ? await new RoomOwner(access, signal, installationFolder(io.env)).invite(FOR_EVERYONE)
       : own;
-    const { token } = given;
-    const invite = encodeInvite(given);
+    const { token } = shared;
+    const invite = encodeInvite(shared);
     file?.write(invite);
-    const facts = {
+    const info = {
       server: address,
       room_id: roomId,
       name: name ?? null,
       expires_at: expiresAt,
       ...(file === undefined ? { token, secret, invite } : { invite_file: file.path }),
     };
-    if (json) io.out(JSON.stringify(facts));
+    if (json) io.out(JSON.stringify(info));
     else {
-      for (const line of roomLines(facts, file)) io.out(line);
+      for (const line of roomLines(info, file)) io.out(line);
       for (const line of nextSteps(file?.path)) io.err(line);
       if (file === undefined) {
         io.err("Instead of joining, a script or container can export these variables:");
@@ -168,7 +168,7 @@ function nextSteps(inviteFile: string | undefined): readonly string[] {
 
 /** Describes a new room. The token and secret are omitted because the invite contains them. */
 function roomLines(
-  facts: {
+  info: {
     readonly room_id: string;
     readonly name: string | null;
     readonly invite?: string;
@@ -176,13 +176,13 @@ function roomLines(
   },
   file: InviteFile | undefined,
 ): string[] {
-  const end = facts.expires_at === null
+  const end = info.expires_at === null
     ? "never"
-    : `${new Date(facts.expires_at * SECOND_MS).toISOString()} if it is empty at that time`;
+    : `${new Date(info.expires_at * SECOND_MS).toISOString()} if it is empty at that time`;
   return [
-    `Room     ${facts.name === null ? "" : `${cleanText(facts.name)}, `}${facts.room_id}`,
+    `Room     ${info.name === null ? "" : `${cleanText(info.name)}, `}${info.room_id}`,
     `Expires  ${end}`,
-    `Invite   ${facts.invite ?? `in ${file?.description}`}`,
+    `Invite   ${info.invite ?? `in ${file?.description}`}`,
   ];
 }
 

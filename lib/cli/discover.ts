@@ -71,44 +71,44 @@ export const discoverCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "workerLost", "protocol", "terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { installationFolder, loadConfig, roomAccessOf } = await import(
       "../settings/config.ts"
     );
     const { loadIdentity } = await import("../settings/credentials.ts");
-    const filters = filtersOf(given);
-    const { from } = given;
+    const filters = filtersOf(flags);
+    const { from } = flags;
     const config = await loadConfig(
-      { ...await roomLayer(given, io), ...rtcLayer(given.rtc) },
+      { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) },
       io.env,
       io.err,
     );
-    if (given.legacy) {
+    if (flags.legacy) {
       const { discover } = await import("./legacy/room_commands.ts");
-      await printAnswer(await discover(given, { filters, config }, io), given, io);
+      await printAnswer(await discover(flags, { filters, config }, io), flags, io);
       return EXIT.ok;
     }
-    const { log, stop } = await openLog(given, io, "warning");
+    const { log, stop } = await openLog(flags, io, "warning");
     try {
       const options = {
         room: roomAccessOf(config),
         identity: await loadIdentity(installationFolder(io.env)),
-        ...await linkSettings(config, log, { willLink: given.watch || from !== undefined }),
+        ...await linkSettings(config, log, { willLink: flags.watch || from !== undefined }),
         log,
         signal: io.interruption(),
       };
-      if (given.watch) {
+      if (flags.watch) {
         const { showRoom } = await import("./watch/discover_watch.ts");
         return await showRoom(
-          { filters, from, json: given.json, showsAdmin: given.verbose },
+          { filters, from, json: flags.json, showsAdmin: flags.verbose },
           options,
           io,
         );
       }
       const answer = await ask(filters, from, options);
-      await printAnswer(answer, given, io);
-      const hint = given.json ? undefined : missingHint(answer.list, answer.via);
-      if (hint !== undefined) io.out(withRoomFlags(hint, given));
+      await printAnswer(answer, flags, io);
+      const hint = flags.json ? undefined : missingHint(answer.list, answer.via);
+      if (hint !== undefined) io.out(withRoomFlags(hint, flags));
       return EXIT.ok;
     } finally {
       stop();
@@ -147,15 +147,15 @@ async function printAnswer(
 }
 
 function filtersOf(
-  given: {
+  flags: {
     readonly status: Filters["status"];
     readonly minGpuMemory: number | undefined;
     readonly tags: readonly string[];
     readonly properties: readonly string[];
   },
 ): Filters {
-  const { status, minGpuMemory, tags } = given;
-  const properties = propertyFilter(given.properties);
+  const { status, minGpuMemory, tags } = flags;
+  const properties = propertyFilter(flags.properties);
   return {
     ...(status === undefined ? {} : { status }),
     ...(minGpuMemory === undefined ? {} : { min_gpu_memory_mb: minGpuMemory }),

@@ -37,18 +37,18 @@ export const doctorCommand = defineCommand({
   examples: ["sleap-rtc doctor", "sleap-rtc doctor gpu-box", "sleap-rtc doctor --json"],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { diagnose } = await import("../client/doctor/diagnosis.ts");
     const { checkVirtualMemory } = await import("../client/doctor/memory_check.ts");
     const { readProcFile } = await import("../os/platform/proc_file.ts");
     const show = (finding: Finding) =>
-      given.json ? io.out(jsonText(findingJson(finding))) : printFinding(finding, io);
+      flags.json ? io.out(jsonText(findingJson(finding))) : printFinding(finding, io);
     // First, because joining the room drops the permission to read /proc.
     const memory = checkVirtualMemory(await readProcFile("/proc/self/limits") ?? "");
     if (memory !== undefined) show(memory);
-    return await withJobs(given, io, async (options) => {
+    return await withJobs(flags, io, async (options) => {
       let exitCode: number = EXIT.ok;
-      for await (const finding of diagnose(options, given.worker)) {
+      for await (const finding of diagnose(options, flags.worker)) {
         show(finding);
         if (finding.result === "error" && exitCode === EXIT.ok) exitCode = exitCodeOf(finding.kind);
       }
@@ -60,7 +60,7 @@ export const doctorCommand = defineCommand({
 function printFinding(finding: Finding, { out, columns, isColored }: Io): void {
   const width = Math.max(20, columns - LABEL_COLUMNS);
   const indent = " ".repeat(LABEL_COLUMNS);
-  const [first = "", ...more] = wrapText(cleanText(finding.says), width);
+  const [first = "", ...more] = wrapText(cleanText(finding.message), width);
   out(`${paint(finding.result.padEnd(LABEL_COLUMNS), STYLES[finding.result], isColored)}${first}`);
   for (const line of more) out(`${indent}${line}`);
   if (finding.result === "ok") return;
@@ -68,11 +68,11 @@ function printFinding(finding: Finding, { out, columns, isColored }: Io): void {
 }
 
 function findingJson(finding: Finding): Record<string, string | number> {
-  const { part, result, says, figures } = finding;
+  const { part, result, message, figures } = finding;
   return {
     part,
     result,
-    says,
+    says: message,
     ...(finding.result === "ok" ? {} : { next: finding.next }),
     ...figures,
   };

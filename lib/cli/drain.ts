@@ -52,13 +52,13 @@ export const drainCommand = defineCommand({
   ],
   exits: [],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { installationFolder, loadConfig } = await import("../settings/config.ts");
     const { loadIdentity } = await import("../settings/credentials.ts");
     const { MAINTENANCE_REASON_MAX, MaintenanceNote } = await import(
       "../worker/maintenance_note.ts"
     );
-    const { name, folder, reason } = given;
+    const { name, folder, reason } = flags;
     if (reason.trim() === "" || reason.length > MAINTENANCE_REASON_MAX) {
       throw new UsageError(
         `--reason must have 1 to ${MAINTENANCE_REASON_MAX} characters, but it has ` +
@@ -72,7 +72,7 @@ export const drainCommand = defineCommand({
     const identity = await loadIdentity(installationFolder(io.env));
     const { findPlace } = await import("./option/worker_place.ts");
     const { folder: workerFolder } = await findPlace({
-      gpus: given.gpus,
+      gpus: flags.gpus,
       config,
       home: installationFolder(io.env),
       identity: { peerIdOf: (one) => workerOf(one, identity) },
@@ -88,26 +88,26 @@ export const drainCommand = defineCommand({
         { cause },
       );
     }
-    if (given.end) await note.remove();
+    if (flags.end) await note.remove();
     else await note.write(reason);
-    const handover = given.end ? undefined : await awaitHandover(workerFolder, io.interruption());
-    if (given.json) {
+    const handover = flags.end ? undefined : await awaitHandover(workerFolder, io.interruption());
+    if (flags.json) {
       io.out(
         jsonText({
           folder: workerFolder,
-          takes_jobs: given.end,
-          reason: given.end ? null : reason,
+          takes_jobs: flags.end,
+          reason: flags.end ? null : reason,
           ...(handover && { handover }),
         }),
       );
     } else {
       io.out(
-        given.end
+        flags.end
           ? `The worker in ${workerFolder} is accepting jobs again`
           : `The worker in ${workerFolder} no longer accepts jobs. Running jobs will finish. ` +
             "To undo this, add --end.",
       );
-      if (!given.end) io.out(cleanText(await handoverText(handover)));
+      if (!flags.end) io.out(cleanText(await handoverText(handover)));
     }
     return EXIT.ok;
   },

@@ -30,15 +30,15 @@ export const extendRoomCommand = defineCommand({
   examples: ["sleap-rtc extend-room --by 30d", "sleap-rtc extend-room --invite-file lab.invite"],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { extendRoom } = await import("../client/room/room_api.ts");
-    const byMs = requireDuration("--by", given.by, MINUTE_MS);
-    const room = await memberAccess(given, io);
+    const byMs = requireDuration("--by", flags.by, MINUTE_MS);
+    const room = await memberAccess(flags, io);
     const expiresAt = await extendRoom(room, {
       bySeconds: Math.round(byMs / SECOND_MS),
       signal: io.interruption(),
     });
-    if (given.json) io.out(JSON.stringify({ room_id: room.roomId, expires_at: expiresAt }));
+    if (flags.json) io.out(JSON.stringify({ room_id: room.roomId, expires_at: expiresAt }));
     else {
       const end = expiresAt === null ? "never" : new Date(expiresAt * SECOND_MS).toISOString();
       io.out(`Room ${room.roomId} expires ${end}`);

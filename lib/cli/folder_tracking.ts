@@ -23,26 +23,26 @@ import type { Io } from "./terminal/io.ts";
  */
 export async function trackArrivals(
   description: JobDescription,
-  given: SubmissionFlags & WatchFlags,
+  flags: SubmissionFlags & WatchFlags,
   io: Io,
 ): Promise<never> {
   await using plan = await awaitWatchPlan(
     description,
-    await planContext(given, io),
-    given.modelDigest,
+    await planContext(flags, io),
+    flags.modelDigest,
   );
-  const settleMs = (given.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
-  return await withRoom(given, io, (room) => {
+  const settleMs = (flags.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
+  return await withRoom(flags, io, (room) => {
     const folders = cleanText(plan.files.join(", "));
     const rule = `A video is tracked once it has not changed for ${formatDuration(settleMs)}.`;
     io.err(`Watching ${folders}. ${rule}`);
-    const report = (event: FolderWatchEvent) => printEvent(event, given.json, io);
+    const report = (event: FolderWatchEvent) => printEvent(event, flags.json, io);
     return room.watchFolders(plan, { settleMs, report });
   });
 }
 
 function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
-  const print = (facts: object, text: string) => io.out(isJson ? jsonText(facts) : cleanText(text));
+  const print = (info: object, text: string) => io.out(isJson ? jsonText(info) : cleanText(text));
   switch (event.type) {
     case "note":
       return io.err(cleanText(event.note));
@@ -66,8 +66,8 @@ function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
       return printBatchQuality(event.quality, isJson, io);
     case "failed": {
       const { video } = event;
-      const facts = batchEventJson({ type: "failed", error: video.error }, video);
-      return print(facts, `Failed: ${video.name}: ${errorMessage(video.error)}`);
+      const info = batchEventJson({ type: "failed", error: video.error }, video);
+      return print(info, `Failed: ${video.name}: ${errorMessage(video.error)}`);
     }
     default:
       return event satisfies never;

@@ -45,26 +45,26 @@ export const followCommand = defineCommand({
   ],
   exits: ["jobFailed", ...WORKER_EXITS],
   parser,
-  run: unattended(async (given, io) => {
-    const jobId = await resolveJobId(given, io);
+  run: unattended(async (flags, io) => {
+    const jobId = await resolveJobId(flags, io);
     const { inForeground, resumeBackground } = await import("../downloader/launch.ts");
     const { detacher } = io;
     using _foreground = detacher ? undefined : await inForeground([jobId], io.env);
     if (!detacher) await resumeBackground(io.env);
-    return await withRoom(given, io, async (room) => {
+    return await withRoom(flags, io, async (room) => {
       const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
-      const { output, fromStart: isFromStart } = given;
+      const { output, fromStart: isFromStart } = flags;
       const job = room.jobWithId(jobId);
       const downloaded = isFromStart ? undefined : await job.downloaded(output, true);
-      if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, given, io);
+      if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, flags, io);
       await requireFreeResultsFolder(job, output);
       if (detacher !== undefined) {
         const { detachJob } = await import("./unattended/detached_job.ts");
         const follow = { output: output && resolve(output), from_start: isFromStart };
-        return await detachJob(job, { room, detacher, follow }, given, io);
+        return await detachJob(job, { room, detacher, follow }, flags, io);
       }
-      const options = { output, isFromStart, reattachMs: reattachMsOf(given) };
-      return await showJob(job, { ...options, detachment: new Detachment(jobId) }, given, io);
+      const options = { output, isFromStart, reattachMs: reattachMsOf(flags) };
+      return await showJob(job, { ...options, detachment: new Detachment(jobId) }, flags, io);
     });
   }),
 });

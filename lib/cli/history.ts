@@ -40,11 +40,11 @@ export const historyCommand = defineCommand({
   examples: ["sleap-rtc history", "sleap-rtc history --person ann --last 100 --json"],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    const { records, staleBecause } = await ledgerFor(given, io);
-    const runs = pastRuns(records, given, Date.now());
-    const jobs = runs.slice(0, given.last);
-    if (given.json) {
+  async run(flags, io) {
+    const { records, staleBecause } = await ledgerFor(flags, io);
+    const runs = pastRuns(records, flags, Date.now());
+    const jobs = runs.slice(0, flags.last);
+    if (flags.json) {
       io.out(jsonText({ jobs, total: runs.length, stale: staleBecause !== undefined }));
     } else for (const line of historyLines(jobs, runs.length, io)) io.out(line);
     return EXIT.ok;

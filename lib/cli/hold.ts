@@ -48,21 +48,21 @@ export const holdCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    const hold = { untilMs: untilMsOf(given, Date.now()), is_forced: given.force };
+  async run(flags, io) {
+    const hold = { untilMs: untilMsOf(flags, Date.now()), is_forced: flags.force };
     const { holdWorker } = await import("../client/record/room_ledger.ts");
-    const room = await (given.force ? ownedRoomAccess : roomAccess)(given, io);
+    const room = await (flags.force ? ownedRoomAccess : roomAccess)(flags, io);
     const { person, worker } = await withRoomLinks(
       room,
-      given,
+      flags,
       io,
-      (options) => holdWorker(given.worker, hold, options),
+      (options) => holdWorker(flags.worker, hold, options),
     );
     const name = workerName(worker);
-    if (given.json) {
-      const [held_for, held_until_ms] = given.end ? [null, null] : [person, hold.untilMs];
+    if (flags.json) {
+      const [held_for, held_until_ms] = flags.end ? [null, null] : [person, hold.untilMs];
       io.out(jsonText({ worker: worker.peer_id, held_for, held_until_ms }));
-    } else if (given.end) io.out(`${name} accepts jobs from everyone`);
+    } else if (flags.end) io.out(`${name} accepts jobs from everyone`);
     else {
       io.out(`${name} is held for ${cleanText(person)} until ${localTime(hold.untilMs, "minute")}`);
       for (const job of jobsOf(worker).filter((job) => personOf(job) !== person && job.isStarted)) {

@@ -63,19 +63,19 @@ export const inviteCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
-  async run(given, io) {
-    const name = requireValue("--for", parseMemberName(given.name));
-    const expires_at = given.expires === undefined ? null : parseExpiry(given.expires);
-    const room = await ownedRoomAccess(given, io);
-    using file = given.output === undefined ? undefined : new InviteFile(given.output);
-    const invitation = { name, uses: given.uses ?? null, expires_at, role: given.role };
+  async run(flags, io) {
+    const name = requireValue("--for", parseMemberName(flags.name));
+    const expires_at = flags.expires === undefined ? null : parseExpiry(flags.expires);
+    const room = await ownedRoomAccess(flags, io);
+    using file = flags.output === undefined ? undefined : new InviteFile(flags.output);
+    const invitation = { name, uses: flags.uses ?? null, expires_at, role: flags.role };
     const owner = await roomOwner(room, io);
     const isAlreadyInvited = name !== EVERYONE && await owner.hasInvited(name);
     const invite = await owner.invite(invitation);
     const text = encodeInvite(invite);
     file?.write(text);
     const inviteFields = file === undefined ? { invite: text } : { invite_file: file.path };
-    if (given.json) io.out(jsonText({ ...invitation, room_id: room.roomId, ...inviteFields }));
+    if (flags.json) io.out(jsonText({ ...invitation, room_id: room.roomId, ...inviteFields }));
     else {
       io.out(file === undefined ? text : `The invite for ${cleanText(name)} is in ${file.path}`);
       io.err(
@@ -83,7 +83,7 @@ export const inviteCommand = defineCommand({
           cleanText(name)
         } runs \`sleap-rtc join\` and pastes it. To revoke it, use \`sleap-rtc room kick\`.`,
       );
-      io.err(ROLE_NOTES[given.role]);
+      io.err(ROLE_NOTES[flags.role]);
       if (isAlreadyInvited) {
         io.err(
           `${

@@ -13,16 +13,16 @@ import type { Io } from "./terminal/io.ts";
  */
 export async function sendJob(
   description: JobDescription,
-  given: SubmissionFlags,
+  flags: SubmissionFlags,
   io: Io,
 ): Promise<number> {
   const { planJob } = await import("../api/requests/job_plan.ts");
-  await using plan = await planJob(description, await planContext(given, io));
+  await using plan = await planJob(description, await planContext(flags, io));
   const shown = {
-    ...given,
-    verbose: given.verbose || (!plan.isBatch && plan.job.isOutputShown === true),
+    ...flags,
+    verbose: flags.verbose || (!plan.isBatch && plan.job.isOutputShown === true),
   };
-  return await sendPlanned(plan, given, io, async (prepared, room) => {
+  return await sendPlanned(plan, flags, io, async (prepared, room) => {
     const job = room.newJob(prepared);
     const { detacher } = io;
     if (detacher !== undefined) {

@@ -25,7 +25,7 @@ import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT, type ExitName, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
-import { missingFacts } from "./view/job_report.ts";
+import { missingJson } from "./view/job_report.ts";
 
 const jobOptions = {
   job: jobArgument,
@@ -51,7 +51,7 @@ export const cancelCommand = defineCommand({
   examples: ["sleap-rtc cancel job-abcdefghijkl", "sleap-rtc cancel job-abcdefghijkl --json"],
   exits: EXITS,
   parser: merge(object("Job", jobOptions), roomOptions, logOptions),
-  run: (given, io) => end("cancel", given, io),
+  run: (flags, io) => end("cancel", flags, io),
 });
 
 export const stopCommand = defineCommand({
@@ -62,27 +62,27 @@ export const stopCommand = defineCommand({
   ],
   exits: EXITS,
   parser: merge(object("Job", { ...jobOptions, model: modelOption }), roomOptions, logOptions),
-  run: (given, io) => end("stop", given, io),
+  run: (flags, io) => end("stop", flags, io),
 });
 
 async function end(
   how: JobEnding,
-  given: JobSessionFlags & { job: string; json: boolean; model?: string | undefined },
+  flags: JobSessionFlags & { job: string; json: boolean; model?: string | undefined },
   io: Io,
 ): Promise<number> {
-  const jobId = await resolveJobId(given, io);
-  return await withRoom(given, io, async (room) => {
-    const options = { model: given.model, waits: () => io.err(BETWEEN_RUNS) };
+  const jobId = await resolveJobId(flags, io);
+  return await withRoom(flags, io, async (room) => {
+    const options = { model: flags.model, waits: () => io.err(BETWEEN_RUNS) };
     const note = setTimeout(() => io.isErrTerminal && io.err(WAITING[how]), WAITING_NOTE_MS);
     const ended = await room.jobWithId(jobId).end(how, options).finally(() => clearTimeout(note));
     const report = ended.type === "job"
-      ? endingReport({ jobId, ...ended }, given.json)
+      ? endingReport({ jobId, ...ended }, flags.json)
       : ended.type === "batch"
-      ? batchEndingReport(jobId, ended.tasks, given.json)
-      : modelEndingReport(jobId, ended, given.json);
-    io.out(given.json ? report : withRoomFlags(report, given));
-    if (ended.type === "job" && ended.missing && !given.json) {
-      io.err(withRoomFlags(cleanText(missingText(ended.missing)), given));
+      ? batchEndingReport(jobId, ended.tasks, flags.json)
+      : modelEndingReport(jobId, ended, flags.json);
+    io.out(flags.json ? report : withRoomFlags(report, flags));
+    if (ended.type === "job" && ended.missing && !flags.json) {
+      io.err(withRoomFlags(cleanText(missingText(ended.missing)), flags));
     }
     return EXIT.ok;
   });
@@ -113,7 +113,7 @@ export function endingReport(
   return isJson
     ? jsonText({
       ok: true,
-      job: { id: jobId, worker, ...endingFacts(ending), ...missingFacts(missing) },
+      job: { id: jobId, worker, ...endingJson(ending), ...missingJson(missing) },
     })
     : `${endingText(ending)}: ${jobId} ${placeOf(ending)} ${cleanText(workerName(worker))}${
       nextStep(ending, jobId)
@@ -131,7 +131,7 @@ function batchEndingReport(jobId: JobId, tasks: EndedBatch, isJson: boolean): st
     `${finished} already finished${next}`;
 }
 
-function endingFacts(ending: Ending): Readonly<Record<string, unknown>> {
+function endingJson(ending: Ending): Readonly<Record<string, unknown>> {
   if (ending.type !== "done") return { standing: "cancelled" };
   return { standing: "done", stopped_early: ending.isStoppedEarly };
 }

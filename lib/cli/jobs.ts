@@ -19,7 +19,7 @@ import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
-import { jobFacts, jobLines } from "./view/job_table.ts";
+import { jobJson, jobLines } from "./view/job_table.ts";
 
 const AGE_MAX_MS = 3_650 * DAY_MS;
 
@@ -65,21 +65,21 @@ export const jobsCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "noWorker", "protocol", "terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     await (await import("../downloader/launch.ts")).resumeBackground(io.env);
-    const { mine, states, name, ageMs, limit, json } = given;
-    const job = given.job === undefined ? undefined : await resolveJobId(given, io);
+    const { mine, states, name, ageMs, limit, json } = flags;
+    const job = flags.job === undefined ? undefined : await resolveJobId(flags, io);
     const sinceMs = ageMs === undefined ? undefined : Date.now() - ageMs;
     const query = { job, mine, states, name, sinceMs, limit };
     const lines = (jobs: readonly JobView[], now = Date.now()) =>
       json
-        ? [jsonText({ jobs: jobs.map((job) => jobFacts(job, now)) })]
+        ? [jsonText({ jobs: jobs.map((job) => jobJson(job, now)) })]
         : jobLines(jobs, now, io, job === undefined ? "job" : "task");
     const { ProgressPoll } = await import("./watch/progress_poll.ts");
-    return await withRoom(given, io, async (room) => {
+    return await withRoom(flags, io, async (room) => {
       await using poll = new ProgressPoll(room.options);
       const complete = async (jobs: JobView[]) => json ? jobs : await poll.addTo(jobs);
-      if (given.watch) {
+      if (flags.watch) {
         const { watchJobs } = await import("./watch/jobs_watch.ts");
         return await watchJobs({ json, query, complete, lines }, room, io);
       }

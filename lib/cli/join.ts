@@ -35,22 +35,22 @@ export const joinCommand = defineCommand({
   examples: ["sleap-rtc join", "sleap-rtc join lab.invite", "pbpaste | sleap-rtc join"],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser,
-  async run(given, io) {
-    if (given.file !== undefined && given.inviteFile !== undefined) {
+  async run(flags, io) {
+    if (flags.file !== undefined && flags.inviteFile !== undefined) {
       throw new UsageError("Give the invite as FILE or with --invite-file, not both.");
     }
-    const text = await readInvite(given.file ?? given.inviteFile, io);
+    const text = await readInvite(flags.file ?? flags.inviteFile, io);
     const { installationFolder, loadConfig, roomAccessOf } = await import(
       "../settings/config.ts"
     );
     const { loadIdentity } = await import("../settings/credentials.ts");
     const { Session } = await import("../client/room/session.ts");
     const { personOf } = await import("../protocol/member/person.ts");
-    const { roomFacts, roomLabel, savedRooms, selectRoom } = await import("./room/saved_room.ts");
-    const config = await loadConfig({ ...serverLayer(given), invite: text }, io.env, io.err);
+    const { roomJson, roomLabel, savedRooms, selectRoom } = await import("./room/saved_room.ts");
+    const config = await loadConfig({ ...serverLayer(flags), invite: text }, io.env, io.err);
     const room = roomAccessOf(config);
     const identity = await loadIdentity(installationFolder(io.env));
-    const { log, stop } = await openLog(given, io, "warning");
+    const { log, stop } = await openLog(flags, io, "warning");
     using _log = { [Symbol.dispose]: stop };
     const signal = io.interruption();
     const session = await Session.open({ room, identity, log, signal, needsServer: true });
@@ -66,7 +66,7 @@ export const joinCommand = defineCommand({
     await rooms.save(saved);
     await selectRoom(roomId, io);
     const person = personOf({ client_id: session.peerId, pass });
-    if (given.json) io.out(jsonText({ ...roomFacts(saved, rooms), person, role }));
+    if (flags.json) io.out(jsonText({ ...roomJson(saved, rooms), person, role }));
     else {
       const name = person.startsWith("@") ? `the computer ${person.slice(1)}` : person;
       const label = roomLabel(roomId, saved.name);

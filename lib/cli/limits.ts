@@ -71,10 +71,10 @@ export const limitsCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    const { high, hold, reset } = given;
-    const member = parseMemberName(given.person);
-    const person = member.ok ? member.value : given.person;
+  async run(flags, io) {
+    const { high, hold, reset } = flags;
+    const member = parseMemberName(flags.person);
+    const person = member.ok ? member.value : flags.person;
     if (!personSchema.safeParse(person).success) {
       throw new UsageError(
         `Invalid person name \`${person}\`. Run \`sleap-rtc usage\` to see the names.`,
@@ -82,7 +82,7 @@ export const limitsCommand = defineCommand({
     }
     const isChange = high !== undefined || hold !== undefined || reset;
     const { records, staleBecause } = await (isChange ? change : ledgerFor)(
-      { ...given, person },
+      { ...flags, person },
       io,
     );
     const limits = limitsIn(records);
@@ -97,7 +97,7 @@ export const limitsCommand = defineCommand({
       used: spentBy(records, person, Date.now()),
     }));
     const { everyone } = limits;
-    if (given.json) io.out(jsonText({ everyone, people, stale: staleBecause !== undefined }));
+    if (flags.json) io.out(jsonText({ everyone, people, stale: staleBecause !== undefined }));
     else {for (const line of limitLines([{ person: EVERYONE, ...everyone }, ...people], io)) {
         io.out(line);
       }}
@@ -134,13 +134,13 @@ export function changedLimits(
   return { ...limits, exceptions: [...others, { ...before, person, ...set }] };
 }
 
-async function change(given: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
+async function change(flags: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
   const { changeLimits } = await import("../client/record/room_ledger.ts");
   const { installationFolder } = await import("../settings/config.ts");
   const home = installationFolder(io.env);
-  const changed = (limits: LimitsRecord) => changedLimits(limits, given);
-  const room = await ownedRoomAccess(given, io);
-  return await withRoomLinks(room, given, io, (options) => changeLimits(home, changed, options));
+  const changed = (limits: LimitsRecord) => changedLimits(limits, flags);
+  const room = await ownedRoomAccess(flags, io);
+  return await withRoomLinks(room, flags, io, (options) => changeLimits(home, changed, options));
 }
 
 function limitLines(rows: readonly Row[], screen: Io): string[] {

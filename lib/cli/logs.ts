@@ -38,10 +38,10 @@ export const logsCommand = defineCommand({
   ],
   exits: ["jobFailed", ...WORKER_EXITS],
   parser,
-  async run(given, io) {
-    const { follow, json } = given;
-    const jobId = await resolveJobId(given, io);
-    return await withRoom(given, io, async (room) => {
+  async run(flags, io) {
+    const { follow, json } = flags;
+    const jobId = await resolveJobId(flags, io);
+    return await withRoom(flags, io, async (room) => {
       const tell = (note: string) => io.err(cleanText(note));
       const bars = new ProgressBars();
       try {

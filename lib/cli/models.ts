@@ -58,7 +58,7 @@ const parser = merge(
   logOptions,
 );
 
-type Given = InferValue<typeof parser>;
+type Flags = InferValue<typeof parser>;
 
 export const modelsCommand = defineCommand({
   examples: [
@@ -70,8 +70,8 @@ export const modelsCommand = defineCommand({
   ],
   exits: ["badInput", ...WORKER_EXITS],
   parser,
-  async run(given, io) {
-    const { action = "list", models, name, local, project, output } = given;
+  async run(flags, io) {
+    const { action = "list", models, name, local, project, output } = flags;
     const misplaced = name !== undefined && action !== "publish" && "--as" ||
       output !== undefined && action !== "get" && "--output" ||
       local && action !== "list" && "--local" ||
@@ -80,19 +80,19 @@ export const modelsCommand = defineCommand({
     if (misplaced) {
       throw new UsageError(`\`models ${action}\` does not take ${misplaced}. Remove it.`);
     }
-    await { list, publish, get, withdraw }[action](given, io);
+    await { list, publish, get, withdraw }[action](flags, io);
     return EXIT.ok;
   },
 });
 
-async function list(given: Given, io: Io): Promise<void> {
-  const { project = ".", json } = given;
+async function list(flags: Flags, io: Io): Promise<void> {
+  const { project = ".", json } = flags;
   const { localRow } = await import("../api/public/model_rows.ts");
-  const models = given.local
+  const models = flags.local
     ? await openLocalModels(io).then(async (local) =>
       (await local.list(await local.projectOf(project))).map(localRow)
     )
-    : await withRoom(given, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
+    : await withRoom(flags, io, (room) => askRoom(room, project, io)).catch((error: unknown) => {
       if (!json && (error instanceof Failure || error instanceof ConfigError)) {
         io.err("The room cannot be asked. Add --local to list only this project's models.");
       }
@@ -112,16 +112,16 @@ async function askRoom(room: Room, project: string, io: Io): Promise<PublicModel
   return models;
 }
 
-async function publish(given: Given, io: Io): Promise<void> {
-  const { models, name, project = "." } = given;
+async function publish(flags: Flags, io: Io): Promise<void> {
+  const { models, name, project = "." } = flags;
   if (models.length === 0 || name === undefined) {
     throw new UsageError(
       "Give a model and its new name, as in `models publish latest --as flies-v1`.",
     );
   }
-  const settings = await planContext({ ...given, dryRun: false }, io);
+  const settings = await planContext({ ...flags, dryRun: false }, io);
   const model = await withRoom(
-    given,
+    flags,
     io,
     (room) => room.publishModel(models, { as: name, project }),
     settings,
@@ -129,30 +129,30 @@ async function publish(given: Given, io: Io): Promise<void> {
   const workers = count(model.published?.copies ?? 0, "worker");
   report(
     model,
-    given,
+    flags,
     io,
     `Published ${name} on ${workers}. Everyone in the room can use --model ${name}.`,
   );
 }
 
-async function get(given: Given, io: Io): Promise<void> {
-  const name = publishedName(given);
-  const { output, project } = given;
-  const model = await withRoom(given, io, (room) => room.getModel(name, { output, project }));
-  report(model, given, io, `${model.name} is saved in ${dirname(model.folders[0] ?? "")}`);
+async function get(flags: Flags, io: Io): Promise<void> {
+  const name = publishedName(flags);
+  const { output, project } = flags;
+  const model = await withRoom(flags, io, (room) => room.getModel(name, { output, project }));
+  report(model, flags, io, `${model.name} is saved in ${dirname(model.folders[0] ?? "")}`);
 }
 
-function publishedName({ action, models: [name, ...others] }: Given): string {
+function publishedName({ action, models: [name, ...others] }: Flags): string {
   if (name !== undefined && others.length === 0) return name;
   throw new UsageError(`Name one published model, as in \`models ${action} flies-v1\`.`);
 }
 
-async function withdraw(given: Given, io: Io): Promise<void> {
-  const name = publishedName(given);
-  const model = await withRoom(given, io, (room) => room.withdrawModel(name));
-  report(model, given, io, `Withdrew ${model.name}. Only the same files can get that name again.`);
+async function withdraw(flags: Flags, io: Io): Promise<void> {
+  const name = publishedName(flags);
+  const model = await withRoom(flags, io, (room) => room.withdrawModel(name));
+  report(model, flags, io, `Withdrew ${model.name}. Only the same files can get that name again.`);
 }
 
-function report(model: PublicModel, { json }: Given, io: Io, text: string): void {
+function report(model: PublicModel, { json }: Flags, io: Io, text: string): void {
   io.out(json ? jsonText({ model: modelJson(model) }) : cleanText(text));
 }

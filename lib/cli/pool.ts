@@ -11,8 +11,8 @@ export const poolCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: poolOptions,
   isLongRunning: () => true,
-  async run(given, io) {
+  async run(flags, io) {
     const { runSlurmPool } = await import("./pool/slurm_pool.ts");
-    return await runSlurmPool(given, io);
+    return await runSlurmPool(flags, io);
   },
 });

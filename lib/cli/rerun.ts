@@ -52,14 +52,14 @@ export const rerunCommand = defineCommand({
   ],
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
-  run: unattended(async (given, io) => {
-    const jobId = await resolveJobId(given, io);
+  run: unattended(async (flags, io) => {
+    const jobId = await resolveJobId(flags, io);
     const description = await withRoom(
-      { ...given, keepsRights: true },
+      { ...flags, keepsRights: true },
       io,
-      (room) => room.jobWithId(jobId).rerunDescription(given),
+      (room) => room.jobWithId(jobId).rerunDescription(flags),
     );
-    const reattach = Math.max(description.reattach, given.reattach);
-    return await sendJob({ ...description, reattach }, given, io);
+    const reattach = Math.max(description.reattach, flags.reattach);
+    return await sendJob({ ...description, reattach }, flags, io);
   }),
 });

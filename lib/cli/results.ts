@@ -6,8 +6,8 @@ import { count } from "../base/text/amount.ts";
 import type { JobResult } from "../client/job/following.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
-import { foundFacts, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
-import { qualityFacts } from "../sleap/quality/quality_table.ts";
+import { foundJson, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
+import { qualityJson } from "../sleap/quality/quality_table.ts";
 import { listedFiles } from "../sleap/runner/result_files.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, outputOption, resolveJobId } from "./job/job_option.ts";
@@ -18,7 +18,7 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { type Measured, missingFacts } from "./view/job_report.ts";
+import { type Measured, missingJson } from "./view/job_report.ts";
 
 const parser = merge(
   object("Job", {
@@ -41,16 +41,16 @@ export const resultsCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    if (given.open) return await (await import("./job/opened_results.ts")).fetchAndOpen(given, io);
-    const jobId = await resolveJobId(given, io);
+  async run(flags, io) {
+    if (flags.open) return await (await import("./job/opened_results.ts")).fetchAndOpen(flags, io);
+    const jobId = await resolveJobId(flags, io);
     using _foreground = await (await import("../downloader/launch.ts")).inForeground(
       [jobId],
       io.env,
     );
-    return await withRoom(given, io, async (room) => {
+    return await withRoom(flags, io, async (room) => {
       const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
-      const { output, json } = given;
+      const { output, json } = flags;
       const job = room.jobWithId(jobId);
       const downloaded = await job.downloaded(output, false);
       const report: ResultsReport = (result, found) =>
@@ -59,7 +59,7 @@ export const resultsCommand = defineCommand({
         return await printJobEnd(jobId, downloaded, { json, report }, io);
       }
       await requireFreeResultsFolder(job, output);
-      return await showJob(job, { output, isFetchOnly: true, report }, given, io);
+      return await showJob(job, { output, isFetchOnly: true, report }, flags, io);
     });
   },
 });
@@ -80,12 +80,12 @@ export function fetchedReport(
       id: jobId,
       worker,
       folder,
-      ...found && foundFacts(found),
+      ...found && foundJson(found),
       metrics,
       warnings,
-      quality: quality?.map(qualityFacts),
+      quality: quality?.map(qualityJson),
       files: listedFiles(files),
-      ...missingFacts(missing),
+      ...missingJson(missing),
     };
     return jsonText({ event: "done", ok: true, job });
   }

@@ -48,14 +48,14 @@ export const reviewCommand = defineCommand({
   ],
   exits: ["jobFailed", "badInput", "serverUnreachable", "refused", "noWorker", "terminated"],
   parser,
-  async run(given, io) {
-    const { output, frames, json } = given;
-    const jobId = await resolveJobId(given, io);
+  async run(flags, io) {
+    const { output, frames, json } = flags;
+    const jobId = await resolveJobId(flags, io);
     using _foreground = await (await import("../downloader/launch.ts")).inForeground(
       [jobId],
       io.env,
     );
-    return await withRoom(given, io, async (room) => {
+    return await withRoom(flags, io, async (room) => {
       const review = await room.jobWithId(jobId).review({ output, frames });
       for (const warning of review.warnings) io.err(`Warning: ${cleanText(warning)}`);
       if (json) io.out(jsonText({ job_id: jobId, ...review }));

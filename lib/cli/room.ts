@@ -72,23 +72,23 @@ export const roomCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    rejectUnusedArguments(given);
-    if (given.action === "forget") {
+  async run(flags, io) {
+    rejectUnusedArguments(flags);
+    if (flags.action === "forget") {
       const { forget } = await import("./room/forget.ts");
-      return await forget(given, io);
+      return await forget(flags, io);
     }
-    if (given.action === "members") {
+    if (flags.action === "members") {
       const { members } = await import("./room/members.ts");
-      return await members(given, io);
+      return await members(flags, io);
     }
-    if (given.action === "kick" || given.action === "rotate") {
+    if (flags.action === "kick" || flags.action === "rotate") {
       const actions = await import("./room/member_removal.ts");
-      return await actions[given.action](given, io);
+      return await actions[flags.action](flags, io);
     }
     await (await import("../os/permissions.ts")).dropPermissions();
     const actions = await import("./room/saved_room.ts");
-    return await actions[given.action === "delete" ? "remove" : given.action](given, io);
+    return await actions[flags.action === "delete" ? "remove" : flags.action](flags, io);
   },
 });
 

@@ -39,5 +39,5 @@ export const runCommand = defineCommand({
   ],
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
-  run: unattended((given, io) => sendJob(describedJob("run", given), given, io)),
+  run: unattended((flags, io) => sendJob(describedJob("run", flags), flags, io)),
 });

@@ -77,27 +77,27 @@ const command = defineCommand({
   ],
   exits: [],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const host = thisHost(io);
-    const id = identify(given, host);
+    const id = identify(flags, host);
     const [name, path] = [serviceName(id), servicePath(id, host)];
-    const report = (facts: object, ...lines: string[]): number => {
-      io.out(given.json ? jsonText({ name, ...id, path, ...facts }) : lines.join("\n"));
+    const report = (info: object, ...lines: string[]): number => {
+      io.out(flags.json ? jsonText({ name, ...id, path, ...info }) : lines.join("\n"));
       return EXIT.ok;
     };
-    if (given.action === "uninstall") {
-      if (given.args.length > 0) {
+    if (flags.action === "uninstall") {
+      if (flags.args.length > 0) {
         throw new UsageError("Uninstall one service at a time, without its command's options.");
       }
-      if (given.print) return report({ removed: false }, cleanText(path));
+      if (flags.print) return report({ removed: false }, cleanText(path));
       if (!await uninstallService(id, host)) {
         return report({ removed: false }, `${name} is not installed as a ${id.scope} service.`);
       }
       return report({ removed: true }, `Removed ${name}. Its rooms, keys and jobs were kept.`);
     }
-    const request = { ...id, runAs: given.runAs, ...parseOptions(id.kind, given.args) };
+    const request = { ...id, runAs: flags.runAs, ...parseOptions(id.kind, flags.args) };
     const { service, problems } = await planService(request, host, io);
-    if (given.print) {
+    if (flags.print) {
       const text = renderService(service);
       for (const problem of problems) host.warn(problem);
       return report({ installed: false, text }, text);
@@ -146,21 +146,21 @@ function thisHost({ env, err }: Io): Host {
   };
 }
 
-function identify(given: InferValue<typeof parser>, { uid }: Host): ServiceId {
+function identify(flags: InferValue<typeof parser>, { uid }: Host): ServiceId {
   const { os } = Deno.build;
   const native = os === "darwin" ? "launchd" : os === "windows" ? "windows" : "systemd";
-  const { kind, manager = native, runAs } = given;
-  if (manager !== native && !given.print) {
+  const { kind, manager = native, runAs } = flags;
+  if (manager !== native && !flags.print) {
     throw new UsageError(`This system uses ${native}. Add --print to see the file for ${manager}.`);
   }
   if (manager === "windows" && runAs !== undefined) {
     throw new UsageError("--run-as is not available on Windows. Sign in as that user instead.");
   }
-  const wantsSystem = given.system || runAs !== undefined;
-  if (given.user && wantsSystem) {
+  const wantsSystem = flags.system || runAs !== undefined;
+  if (flags.user && wantsSystem) {
     throw new UsageError("--user cannot be combined with --system or --run-as. Choose one.");
   }
-  return { kind, manager, scope: wantsSystem || (uid === 0 && !given.user) ? "system" : "user" };
+  return { kind, manager, scope: wantsSystem || (uid === 0 && !flags.user) ? "system" : "user" };
 }
 
 /** Parses with the command's own parser, so a typo fails now and not in a restart loop. */
@@ -211,10 +211,10 @@ function parseOptions(
  * Returns the options of a watch with the model that they mean now, because a name could mean another
  * after a restart. A wrong folder or model fails now, and not in the log.
  */
-async function pinWatch(given: TrackFlags, args: readonly string[], io: Io): Promise<string[]> {
-  checkWatchFlags({ ...given, watch: true });
-  const description = await describeTracking(given, io);
-  await using plan = await planWatch(description, await planContext(given, io), given.modelDigest);
+async function pinWatch(flags: TrackFlags, args: readonly string[], io: Io): Promise<string[]> {
+  checkWatchFlags({ ...flags, watch: true });
+  const description = await describeTracking(flags, io);
+  await using plan = await planWatch(description, await planContext(flags, io), flags.modelDigest);
   const { modelFolders, modelDigest, description: { after } } = plan;
   const replaced = ["--model", "--after", "--model-digest"];
   const isReplaced = (word: string, index: number) =>

@@ -77,45 +77,45 @@ export const signalCommand = defineCommand({
   exits: ["serverUnreachable"],
   parser,
   isLongRunning: () => true,
-  async run(given, io) {
-    const { host, port, data, json, isProxied, roomsMax, pendingPerAddressMax, relayRate } = given;
-    const publicUrl = given.publicUrl === undefined
+  async run(flags, io) {
+    const { host, port, data, json, isProxied, roomsMax, pendingPerAddressMax, relayRate } = flags;
+    const publicUrl = flags.publicUrl === undefined
       ? undefined
-      : addressOf("--public-url", given.publicUrl);
-    const cluster = clusterOf(given, io.env);
-    if (given.legacy && cluster !== undefined) {
+      : addressOf("--public-url", flags.publicUrl);
+    const cluster = clusterOf(flags, io.env);
+    if (flags.legacy && cluster !== undefined) {
       throw new UsageError("--legacy works on a single server. Remove --legacy or --cluster.");
     }
     const options = {
       cluster,
-      hasLegacyRooms: given.legacy,
-      store: storeOf(given, io.env, cluster?.url),
-      identity: identityProviderOf(given, io.env),
-      rollout: rolloutOf(given.registryPercent, io.env),
-      tls: await tlsOf(given),
+      hasLegacyRooms: flags.legacy,
+      store: storeOf(flags, io.env, cluster?.url),
+      identity: identityProviderOf(flags, io.env),
+      rollout: rolloutOf(flags.registryPercent, io.env),
+      tls: await tlsOf(flags),
       publicUrl,
-      metricsToken: await metricsTokenOf(given.metricsTokenFile),
+      metricsToken: await metricsTokenOf(flags.metricsTokenFile),
       isProxied,
-      ...await linkHelpOf(given),
+      ...await linkHelpOf(flags),
       limits: { roomsMax, pendingPerAddressMax, relayBytesPerSecond: relayRate * 1e6 },
     };
     const { installationFolder } = await import("../settings/config.ts");
     const { warnIfShared } = await import("../os/private_file.ts");
-    if (given.tlsKey !== undefined) await warnIfShared(given.tlsKey, "the server's key", io.err);
-    if (given.metricsTokenFile !== undefined) {
-      await warnIfShared(given.metricsTokenFile, "the metrics token", io.err);
+    if (flags.tlsKey !== undefined) await warnIfShared(flags.tlsKey, "the server's key", io.err);
+    if (flags.metricsTokenFile !== undefined) {
+      await warnIfShared(flags.metricsTokenFile, "the metrics token", io.err);
     }
     const { dropPermissions, logPermissions } = await import("../os/permissions.ts");
     const dataFolder = data ?? join(installationFolder(io.env), "signal");
     const interruption = io.interruption();
-    const { log, stop } = await openLog(given, io, "info");
+    const { log, stop } = await openLog(flags, io, "info");
     using _guard = guardAgainstBrokenConnections(log);
     try {
       const place = { hostname: host, port, dataFolder };
       const server = await startServer({ ...place, ...options, signal: interruption }, log);
       try {
         // Keep the permission on AWS, whose SDK may run a program to refresh expired credentials.
-        const isOnAws = given.store === "dynamodb" || options.identity !== undefined;
+        const isOnAws = flags.store === "dynamodb" || options.identity !== undefined;
         if (!isOnAws) await dropPermissions();
         await logPermissions(log);
         announce(publicUrl ?? server.url, json, io);

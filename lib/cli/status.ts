@@ -22,9 +22,9 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption } from "./terminal/toggle.ts";
-import { jobFacts, jobLines } from "./view/job_table.ts";
+import { jobJson, jobLines } from "./view/job_table.ts";
 import { trainerLines } from "./view/room_trainers.ts";
-import { singleCopies, singleCopyFacts, singleCopyLines } from "./view/single_copies.ts";
+import { singleCopies, singleCopyJson, singleCopyLines } from "./view/single_copies.ts";
 import { faultLines, statusText } from "./view/worker_table.ts";
 
 /** Finished jobs to show; `jobs` lists all. */
@@ -43,8 +43,8 @@ export const statusCommand = defineCommand({
   examples: ["sleap-rtc status", "sleap-rtc status --json"],
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser,
-  run: (given, io) =>
-    withRoom(given, io, async (client, config) => {
+  run: (flags, io) =>
+    withRoom(flags, io, async (client, config) => {
       const { roomSetting } = await import("../settings/room_access.ts");
       const { ProgressPoll } = await import("./watch/progress_poll.ts");
       const { roomLabel, savedRooms } = await import("./room/saved_room.ts");
@@ -56,7 +56,7 @@ export const statusCommand = defineCommand({
         io.out(row("Server", server));
       };
       const session = await client.enter().catch((error: unknown) => {
-        if (!given.json) printRoom(rooms.get(roomId)?.name);
+        if (!flags.json) printRoom(rooms.get(roomId)?.name);
         throw error;
       });
       const { list, roomName } = await session.discover({});
@@ -79,7 +79,7 @@ export const statusCommand = defineCommand({
       const jobs = ownJobs(all);
       const single = singleCopies(models, all, onlineWorkers(list));
       const now = Date.now();
-      if (given.json) {
+      if (flags.json) {
         io.out(jsonText({
           room_id: roomId,
           name: roomName ?? null,
@@ -88,11 +88,11 @@ export const statusCommand = defineCommand({
           owner,
           person,
           role,
-          ...capacityFacts(list),
+          ...capacityJson(list),
           queued,
           stale: list.stale,
-          jobs: jobs.map((job) => jobFacts(job, now)),
-          single_copies: singleCopyFacts(single),
+          jobs: jobs.map((job) => jobJson(job, now)),
+          single_copies: singleCopyJson(single),
         }));
         return EXIT.ok;
       }
@@ -122,7 +122,7 @@ function gpuModel({ properties }: WorkerView["metadata"]): string | null {
   return typeof model === "string" && model !== "none" ? model : null;
 }
 
-function capacityFacts(list: WorkerList): { workers: number; gpus: number; free_gpus: object[] } {
+function capacityJson(list: WorkerList): { workers: number; gpus: number; free_gpus: object[] } {
   const gpus = onlineGpus(list);
   const free_gpus = gpus.filter(isAvailable).map(({ peer_id, metadata }) => ({
     worker: peer_id,
@@ -137,7 +137,7 @@ function capacityLines(list: WorkerList): string[] {
   if (workers.length === 0) {
     return [row("GPUs", "none. Run `sleap-rtc worker` on a computer that has one.")];
   }
-  const { gpus, free_gpus } = capacityFacts(list);
+  const { gpus, free_gpus } = capacityJson(list);
   const total = gpus === 0 ? "none" : `${free_gpus.length} of ${gpus} free`;
   const nameOf = namesAmong(workers.map(({ peer_id }) => peer_id));
   return [

@@ -28,19 +28,19 @@ export const supportBundleCommand = defineCommand({
   examples: ["sleap-rtc support-bundle", "sleap-rtc support-bundle --offline --output gpu-1.json"],
   exits: ["terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { collectBundle } = await import("./record/bundle_collection.ts");
-    const { versionFacts } = await import("./version.ts");
+    const { versionJson } = await import("./version.ts");
     const time = localTime(Date.now(), "millisecond").replace(/[-:]|\.\d+/g, "").replace(" ", "-");
-    const file = given.output ?? `sleap-rtc-support-${time}.json`;
-    const bundle = await collectBundle(given, io, versionFacts);
+    const file = flags.output ?? `sleap-rtc-support-${time}.json`;
+    const bundle = await collectBundle(flags, io, versionJson);
     await Deno.writeTextFile(file, bundle.text, { createNew: true, mode: 0o600 }).catch((cause) => {
       const why = cause instanceof Deno.errors.AlreadyExists
         ? "the file already exists"
         : String(cause);
       throw new UsageError(`Cannot write ${file}: ${why}. Choose another --output.`, { cause });
     });
-    if (given.json) io.out(jsonText({ file, missing: bundle.missing }));
+    if (flags.json) io.out(jsonText({ file, missing: bundle.missing }));
     else {
       for (const sentence of bundle.missing) io.err(cleanText(sentence));
       io.out(`Wrote ${file}; nothing was uploaded`);

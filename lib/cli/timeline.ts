@@ -41,15 +41,15 @@ export const timelineCommand = defineCommand({
   ],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    const sinceMs = given.since === undefined
+  async run(flags, io) {
+    const sinceMs = flags.since === undefined
       ? -Infinity
-      : requireValue("--since", parseTimeOrDuration(given.since, Date.now(), "past"));
+      : requireValue("--since", parseTimeOrDuration(flags.since, Date.now(), "past"));
     const { gatherTimelines } = await import("./record/timeline_source.ts");
-    const all = mergeTimelines(await gatherTimelines(given, io));
+    const all = mergeTimelines(await gatherTimelines(flags, io));
     const entries = all.filter(({ at_ms }) => at_ms >= sinceMs);
-    if (given.json) io.out(jsonText({ entries }));
-    else if (all.length === 0 && !given.merge) {
+    if (flags.json) io.out(jsonText({ entries }));
+    else if (all.length === 0 && !flags.merge) {
       io.out(
         "No worker events are recorded on this computer. " +
           "Add --merge to get them from the room's workers.",

@@ -50,7 +50,7 @@ export const dashboardCommand = defineCommand({
   // It takes all options of `top`, but does not list the two that are of no use here.
   parser: merge(modeOptions({ hidden: true }), dashboardParser),
   isLongRunning: () => true,
-  run: (given, io) => runTop({ ...given, web: true }, io),
+  run: (flags, io) => runTop({ ...flags, web: true }, io),
 });
 
 export const topCommand = defineCommand({
@@ -66,27 +66,27 @@ export const topCommand = defineCommand({
   run: runTop,
 });
 
-async function runTop(given: InferValue<typeof topParser>, io: Io): Promise<number> {
-  const { once, json, logLevel, web, port } = given;
+async function runTop(flags: InferValue<typeof topParser>, io: Io): Promise<number> {
+  const { once, json, logLevel, web, port } = flags;
   if (web && once) {
     throw new UsageError("--web and --once cannot be used together. Remove one of them.");
   }
-  checkShareFlags(given);
-  if (given.link || given.revokeLink) {
-    return await (await import("./web/shared_dashboard.ts")).printLink(given, io);
+  checkShareFlags(flags);
+  if (flags.link || flags.revokeLink) {
+    return await (await import("./web/shared_dashboard.ts")).printLink(flags, io);
   }
-  if (web && given.share) {
-    return await (await import("./web/shared_dashboard.ts")).shareDashboard(given, io);
+  if (web && flags.share) {
+    return await (await import("./web/shared_dashboard.ts")).shareDashboard(flags, io);
   }
-  if (web) return await (await import("./web/top_web.ts")).serveTop(given, io);
-  if (port !== undefined || given.readOnly || given.share) {
-    const name = given.share ? "--share" : port === undefined ? "--read-only" : "--port";
+  if (web) return await (await import("./web/top_web.ts")).serveTop(flags, io);
+  if (port !== undefined || flags.readOnly || flags.share) {
+    const name = flags.share ? "--share" : port === undefined ? "--read-only" : "--port";
     throw new UsageError(`${name} only applies to the dashboard. Add --web, or remove ${name}.`);
   }
   const mode = json ? once ? "json_once" : "json" : once || !io.isTerminal ? "page_once" : "screen";
   // Log lines on the same terminal would garble the full-screen view.
-  const quiet = mode === "screen" && io.isErrTerminal && logLevel === undefined && !given.verbose;
-  const flags = quiet ? { ...given, logLevel: "error" as const } : given;
+  const quiet = mode === "screen" && io.isErrTerminal && logLevel === undefined && !flags.verbose;
+  const sessionFlags = quiet ? { ...flags, logLevel: "error" as const } : flags;
   const { showTop } = await import("./watch/top_watch.ts");
-  return await withJobs(flags, io, (options) => showTop(mode, options, io));
+  return await withJobs(sessionFlags, io, (options) => showTop(mode, options, io));
 }

@@ -129,10 +129,10 @@ export const trackCommand = defineCommand({
   },
 });
 
-async function track(given: TrackFlags, io: Io): Promise<number> {
-  const description = await describeTracking(given, io);
-  if (!given.watch) return await sendJob(description, given, io);
-  return await (await import("./folder_tracking.ts")).trackArrivals(description, given, io);
+async function track(flags: TrackFlags, io: Io): Promise<number> {
+  const description = await describeTracking(flags, io);
+  if (!flags.watch) return await sendJob(description, flags, io);
+  return await (await import("./folder_tracking.ts")).trackArrivals(description, flags, io);
 }
 
 /** @throws {UsageError} If the options contradict each other, or `--after` names no job. */
@@ -141,8 +141,8 @@ export async function describeTracking(typed: TrackFlags, io: Io): Promise<JobDe
     ? undefined
     : await resolveJobId({ ...typed, job: typed.after }, io);
   const ignoreFlags = typed.ignoreFlags.length > 0 ? typed.ignoreFlags : undefined;
-  const given = { ...typed, after, ignoreFlags, frames: selectedFrames(typed.frames, io.err) };
-  return describedJob("track", given);
+  const flags = { ...typed, after, ignoreFlags, frames: selectedFrames(typed.frames, io.err) };
+  return describedJob("track", flags);
 }
 
 function parseShards(typed: string): Parsed<number | "off"> {

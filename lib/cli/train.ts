@@ -115,27 +115,27 @@ export const trainCommand = defineCommand({
   ],
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser,
-  run: (given, io) =>
-    given.writeConfig === undefined ? train(given, io) : saveConfigs(given.writeConfig, given, io),
+  run: (flags, io) =>
+    flags.writeConfig === undefined ? train(flags, io) : saveConfigs(flags.writeConfig, flags, io),
 });
 
-type Given = InferValue<typeof parser>;
+type Flags = InferValue<typeof parser>;
 
-const train = withLegacy<Given>(
-  unattended((given, io) => sendJob(describedJob("train", given), given, io)),
+const train = withLegacy<Flags>(
+  unattended((flags, io) => sendJob(describedJob("train", flags), flags, io)),
 );
 
-async function saveConfigs(folder: string, given: Given, io: Io): Promise<number> {
-  if (given.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
+async function saveConfigs(folder: string, flags: Flags, io: Io): Promise<number> {
+  if (flags.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
   const { writeDefaultConfigs } = await import("../api/requests/config_export.ts");
-  const configs = await writeDefaultConfigs(given, folder);
+  const configs = await writeDefaultConfigs(flags, folder);
   const words = [
-    ...[given.file, ...given.moreFiles],
-    ...given.valLabels.flatMap((file) => ["--val-labels", file]),
+    ...[flags.file, ...flags.moreFiles],
+    ...flags.valLabels.flatMap((file) => ["--val-labels", file]),
     ...configs.flatMap((file) => ["--config", file]),
   ];
   const command = words.map(shellWord).join(" ");
-  if (given.json) io.out(jsonText({ configs: configs.map((file) => resolve(file)) }));
+  if (flags.json) io.out(jsonText({ configs: configs.map((file) => resolve(file)) }));
   else {
     io.out(cleanText(`Saved ${configs.join(" and ")}. After editing, run:`));
     io.out(cleanText(`  sleap-rtc train ${command}`));

@@ -37,7 +37,7 @@ const parser = object("Trainer", {
   json: jsonOption,
 });
 
-type Given = InferValue<typeof parser>;
+type Flags = InferValue<typeof parser>;
 
 export const trainerCommand = defineCommand({
   examples: [
@@ -48,18 +48,18 @@ export const trainerCommand = defineCommand({
   ],
   exits: ["terminated"],
   parser,
-  async run(given, io) {
-    const { action, version, build, force } = given;
+  async run(flags, io) {
+    const { action, version, build, force } = flags;
     const misplaced = build !== undefined && action !== "install" && "--build" ||
       force && action !== "remove" && "--force" ||
       version !== undefined && action === "list" && "a version";
     if (misplaced) throw new UsageError(`\`trainer ${action}\` does not take ${misplaced}.`);
-    await { list, install, remove }[action](given, io);
+    await { list, install, remove }[action](flags, io);
     return EXIT.ok;
   },
 });
 
-async function list({ json }: Given, io: Io): Promise<void> {
+async function list({ json }: Flags, io: Io): Promise<void> {
   const { sleapNn } = await import("../sleap/runner/sleap_nn.ts");
   const { findProgram } = await import("../worker/trainer/trainer_search.ts");
   const { installedPackage } = await import("../worker/trainer/trainer_version.ts");
@@ -86,7 +86,7 @@ async function list({ json }: Given, io: Io): Promise<void> {
   );
 }
 
-async function install({ version, build, json }: Given, io: Io): Promise<void> {
+async function install({ version, build, json }: Flags, io: Io): Promise<void> {
   const { planTrainer } = await import("../worker/install/trainer_plan.ts");
   const config = await loadConfig({}, io.env, io.err);
   const hasNoGpu = config.get("worker.gpu_memory_mb")?.value === 0;
@@ -99,7 +99,7 @@ async function install({ version, build, json }: Given, io: Io): Promise<void> {
   io.out("Restart running workers to use it. Those with --sleap-nn or worker.sleap_nn ignore it.");
 }
 
-async function remove({ version, force, json }: Given, io: Io): Promise<void> {
+async function remove({ version, force, json }: Flags, io: Io): Promise<void> {
   using store = await TrainerStore.open({ env: io.env, report: io.err, signal: io.interruption() });
   const trainers = await managedTrainers(io.env);
   const [trainer, ...others] = trainers.filter((each) =>
@@ -112,10 +112,10 @@ async function remove({ version, force, json }: Given, io: Io): Promise<void> {
     const versions = trainers.map(({ version }) => version).join(", ") || "none";
     throw new UsageError(`${problem}. Installed versions: ${versions}.`);
   }
-  const facts = await trainerJson(trainer);
+  const info = await trainerJson(trainer);
   await store.remove(trainer, force);
-  if (json) return io.out(jsonText({ outcome: "removed", ...facts }));
-  const next = facts.in_use ? " A running worker still offers it: restart that worker." : "";
+  if (json) return io.out(jsonText({ outcome: "removed", ...info }));
+  const next = info.in_use ? " A running worker still offers it: restart that worker." : "";
   io.out(cleanText(`Removed sleap-nn ${trainer.version}.${next}`));
 }
 

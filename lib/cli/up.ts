@@ -56,24 +56,24 @@ export const upCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: upParser,
   isLongRunning: () => true,
-  async run(given, io) {
+  async run(flags, io) {
     const { installationFolder, loadConfig } = await import("../settings/config.ts");
     const { hostRoom, lockUpFolder } = await import("./room/hosted_room.ts");
-    const flags = { ...rtcLayer(given.rtc), ...workerLayer(given) };
-    const config = await loadConfig(flags, io.env, io.err);
+    const layer = { ...rtcLayer(flags.rtc), ...workerLayer(flags) };
+    const config = await loadConfig(layer, io.env, io.err);
     // Disposed after the worker, which needs the server to leave the room.
     await using held = new AsyncDisposableStack();
     held.use(await lockUpFolder(installationFolder(io.env)));
     const lifetime = { idleTimeoutMs: Infinity, timeLimitMs: Infinity, startedBy: undefined };
-    return await serveRoom({ ...given, ...lifetime }, config, io, async (log) => {
+    return await serveRoom({ ...flags, ...lifetime }, config, io, async (log) => {
       // The server logs every connection, which would scroll the invite off the screen.
-      const isQuiet = io.isErrTerminal && !given.verbose && given.logLevel === undefined;
+      const isQuiet = io.isErrTerminal && !flags.verbose && flags.logLevel === undefined;
       const serverLog: Log = {
         write: (level, ...rest) => {
           if (!isQuiet || level !== "info") log.write(level, ...rest);
         },
       };
-      const hosted = await hostRoom(given, io, async (place) => {
+      const hosted = await hostRoom(flags, io, async (place) => {
         const server = await startServer(
           { ...place, store: "sqlite", stunPort: place.port },
           serverLog,
@@ -81,13 +81,13 @@ export const upCommand = defineCommand({
         held.defer(() => server.stop());
         return server.url;
       });
-      const user_invite = given.noInvite ? null : await hosted.invite("user");
-      if (!given.json) printWelcome(hosted, user_invite, io);
-      if (!given.json && !given.noDirect && !ALL_ADDRESSES.includes(given.host ?? "::")) {
+      const user_invite = flags.noInvite ? null : await hosted.invite("user");
+      if (!flags.json) printWelcome(hosted, user_invite, io);
+      if (!flags.json && !flags.noDirect && !ALL_ADDRESSES.includes(flags.host ?? "::")) {
         io.err(DIRECT_PORT_NOTE);
       }
-      const invite = given.noInvite || !given.json ? null : await hosted.invite("worker");
-      return { room: hosted.access, facts: { url: hosted.url, invite, user_invite } };
+      const invite = flags.noInvite || !flags.json ? null : await hosted.invite("worker");
+      return { room: hosted.access, info: { url: hosted.url, invite, user_invite } };
     });
   },
 });

@@ -34,12 +34,12 @@ export const usageCommand = defineCommand({
   examples: ["sleap-rtc usage", "sleap-rtc usage --weeks 52 --json"],
   exits: WORKER_EXITS,
   parser,
-  async run(given, io) {
-    const { records, staleBecause } = await ledgerFor(given, io);
-    const starts = weekStarts(Date.now(), given.weeks);
+  async run(flags, io) {
+    const { records, staleBecause } = await ledgerFor(flags, io);
+    const starts = weekStarts(Date.now(), flags.weeks);
     const usage = usageByPerson(records, starts, Date.now());
     const weeks = starts.map((atMs) => localTime(atMs, "day"));
-    if (given.json) {
+    if (flags.json) {
       const people = usage.map(({ person, gpuMs, heldMs, jobs }) => ({
         person,
         gpu_hours: gpuMs.map((ms) => ms / HOUR_MS),

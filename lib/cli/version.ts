@@ -25,19 +25,17 @@ export const versionCommand = defineCommand({
     json: jsonOption,
   }),
   async run({ json, verbose }, io) {
-    const facts = await programFacts();
+    const info = await programInfo();
     const trainer = await findTrainer(io);
     const gpus = verbose ? await describeGpus(io) : undefined;
-    if (json) io.out(jsonText({ ...facts, ...trainer, ...gpus?.facts }));
+    if (json) io.out(jsonText({ ...info, ...trainer, ...gpus?.fields }));
     else {
-      io.out(`sleap-rtc ${facts.version} (protocol ${facts.protocol})`);
-      io.out(`Commit    ${facts.commit?.slice(0, 8) ?? "unknown"}`);
-      io.out(`Deno      ${facts.deno}, V8 ${facts.v8}`);
-      io.out(`Platform  ${facts.platform}`);
+      io.out(`sleap-rtc ${info.version} (protocol ${info.protocol})`);
+      io.out(`Commit    ${info.commit?.slice(0, 8) ?? "unknown"}`);
+      io.out(`Deno      ${info.deno}, V8 ${info.v8}`);
+      io.out(`Platform  ${info.platform}`);
       io.out(
-        `WebRTC    ${facts.rtc}${
-          facts.rtc_reason === "" ? "" : ` (${cleanText(facts.rtc_reason)})`
-        }`,
+        `WebRTC    ${info.rtc}${info.rtc_reason === "" ? "" : ` (${cleanText(info.rtc_reason)})`}`,
       );
       io.out(`Trainer   ${cleanText(trainerText(trainer))}`);
       for (const line of gpus?.lines ?? []) io.out(line);
@@ -47,11 +45,11 @@ export const versionCommand = defineCommand({
 });
 
 /** Returns the object that `version --verbose --json` prints. */
-export async function versionFacts(io: Io): Promise<Readonly<Record<string, unknown>>> {
-  return { ...await programFacts(), ...await findTrainer(io), ...(await describeGpus(io)).facts };
+export async function versionJson(io: Io): Promise<Readonly<Record<string, unknown>>> {
+  return { ...await programInfo(), ...await findTrainer(io), ...(await describeGpus(io)).fields };
 }
 
-async function programFacts() {
+async function programInfo() {
   const { PROTOCOL_VERSION, SOFTWARE_VERSION } = await import("../protocol/name/version.ts");
   const { selectBackend } = await import("../net/link/webrtc/backend.ts");
   const reasons: string[] = [];
@@ -108,8 +106,8 @@ function trainerText({ sleap_nn, sleap_nn_version }: Trainer): string {
 
 async function describeGpus(io: Io) {
   const { takeInventory } = await import("../worker/gpu/inventory.ts");
-  const { gpuFacts, gpuLines } = await import("./view/gpu_view.ts");
+  const { gpuJson, gpuLines } = await import("./view/gpu_view.ts");
   const inventory = await takeInventory({ env: io.env });
   if (inventory.state === "found") await inventory.source.close();
-  return { facts: gpuFacts(inventory), lines: gpuLines(inventory) };
+  return { fields: gpuJson(inventory), lines: gpuLines(inventory) };
 }

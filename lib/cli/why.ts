@@ -10,7 +10,7 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption } from "./terminal/toggle.ts";
-import { whyFacts, whyLines } from "./view/why_text.ts";
+import { whyJson, whyLines } from "./view/why_text.ts";
 
 const parser = merge(
   object("Job", {
@@ -30,11 +30,11 @@ export const whyCommand = defineCommand({
   ],
   exits: ["serverUnreachable", "refused", "noWorker", "protocol", "terminated"],
   parser,
-  async run(given, io) {
-    const jobId = await resolveJobId(given, io);
-    return await withRoom(given, io, async (room) => {
+  async run(flags, io) {
+    const jobId = await resolveJobId(flags, io);
+    return await withRoom(flags, io, async (room) => {
       const explanation = await room.jobWithId(jobId).explain();
-      const lines = given.json ? [jsonText(whyFacts(explanation))] : whyLines(explanation);
+      const lines = flags.json ? [jsonText(whyJson(explanation))] : whyLines(explanation);
       for (const line of lines) io.out(line);
       return EXIT.ok;
     });

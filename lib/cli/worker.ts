@@ -122,22 +122,22 @@ export const workerCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol", "roomFull"],
   parser: merge(workerParser, legacyOption("worker")),
   isLongRunning: () => true,
-  async run(given, io) {
+  async run(flags, io) {
     const { loadConfig, roomAccessOf } = await import("../settings/config.ts");
     const { isSavedUser } = await import("../settings/room_access.ts");
-    const flags = { ...await roomLayer(given, io), ...rtcLayer(given.rtc), ...workerLayer(given) };
-    const config = await loadConfig(flags, io.env, io.err);
-    if (given.legacy) {
+    const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc), ...workerLayer(flags) };
+    const config = await loadConfig(layer, io.env, io.err);
+    if (flags.legacy) {
       const { serveLegacyRoom } = await import("./legacy/worker_command.ts");
       return await serveLegacyRoom(
-        given,
+        flags,
         { config, io },
-        (open) => serveRoom(given, config, io, open),
+        (open) => serveRoom(flags, config, io, open),
       );
     }
     const room = roomAccessOf(config);
     if (isSavedUser(config)) throw new Failure("room_refused", USER_CANNOT_WORK);
-    return await serveRoom(given, config, io, () => Promise.resolve({ room }));
+    return await serveRoom(flags, config, io, () => Promise.resolve({ room }));
   },
 });
 
@@ -148,21 +148,21 @@ export const workerCommand = defineCommand({
  * the JSON ready line.
  */
 export async function serveRoom(
-  given: Omit<InferValue<typeof workerParser>, keyof RoomFlags> & Partial<RoomFlags>,
+  flags: Omit<InferValue<typeof workerParser>, keyof RoomFlags> & Partial<RoomFlags>,
   config: Config,
   io: Io,
   openRoom: (
     log: Log,
     worker: PeerId,
-  ) => Promise<{ readonly room: RoomAccess; readonly facts?: object; onReady?(): void }>,
+  ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>,
 ): Promise<number> {
   const { installationFolder } = await import("../settings/config.ts");
   const { loadIdentity } = await import("../settings/credentials.ts");
   const home = installationFolder(io.env);
   const identity = await loadIdentity(home);
-  const leaving = shutdownPolicyOf(given);
-  await offerTrainer(given, config, io);
-  const setup = await runnerSetup(given.runners, config, io.env);
+  const leaving = shutdownPolicyOf(flags);
+  await offerTrainer(flags, config, io);
+  const setup = await runnerSetup(flags.runners, config, io.env);
   const { holdManagedTrainers } = await import("../worker/install/trainer_store.ts");
   using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
@@ -177,7 +177,7 @@ export async function serveRoom(
   const { runWorker } = await import("../worker/worker.ts");
   const { withReportedVersion } = await import("../worker/trainer/version_query.ts");
   const { trainerLimitWarning } = await import("../worker/trainer/trainer_limits.ts");
-  const { log, stop } = await openLog(given, io, "info");
+  const { log, stop } = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   using _trimming = keepNativeHeapTrimmed();
   try {
@@ -186,9 +186,9 @@ export async function serveRoom(
     const smallAllocation = smallAllocationWarning(io.env);
     if (smallAllocation !== undefined) log.write("warning", smallAllocation);
     const locks = join(home, "gpus");
-    await using gpus = await gpuSetup(given.gpus, config, { env: io.env, locks, log });
-    const { name, folder } = await claimPlace({ gpus: given.gpus, config, home, identity }, log);
-    const secrets = { folders: [home, folder], files: secretFiles(given, io.env) };
+    await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
+    const { name, folder } = await claimPlace({ gpus: flags.gpus, config, home, identity }, log);
+    const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),
       commands: setup.executables.commands,
@@ -199,8 +199,8 @@ export async function serveRoom(
     const executables = await withReportedVersion(setup.executables, { log, signal });
     const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
     if (limits !== undefined) log.write("warning", limits);
-    const hidesGpus = given.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
-    const { room, facts, onReady } = await openRoom(log, identity.peerIdOf(name));
+    const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
+    const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name));
     await runWorker({
       room,
       identity,
@@ -215,20 +215,20 @@ export async function serveRoom(
       executables: { ...executables, hidesGpus },
       keepDays: config.get("worker.keep_results_days")?.value,
       // A pool posts the webhook for its workers, which read the same settings.
-      webhook: given.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
-      isTrainerTried: !given.untried,
-      keepsStandbys: !given.noStandby && config.get("worker.standby")?.value !== false,
+      webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
+      isTrainerTried: !flags.untried,
+      keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
       mounts,
       maps: config.get("maps")?.value ?? [],
       iceServers: config.get("ice_servers")?.value ?? [],
-      ...(given.cacheMax === undefined ? {} : { cacheBytesMax: given.cacheMax }),
-      inputsBytesMax: given.inputsMax,
+      ...(flags.cacheMax === undefined ? {} : { cacheBytesMax: flags.cacheMax }),
+      inputsBytesMax: flags.inputsMax,
       leaving,
-      manager: new LifetimeWatch({ ...given, clock: systemClock, log }),
-      directPort: given.noDirect ? undefined : given.directPort,
+      manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
+      directPort: flags.noDirect ? undefined : flags.directPort,
       ready: (ready: ReadyInfo) => {
         onReady?.();
-        printReady({ ...ready, ...facts }, name, given.json, io);
+        printReady({ ...ready, ...info }, name, flags.json, io);
       },
       log,
       signal,
@@ -265,8 +265,8 @@ interface ReadyInfo {
   readonly rtc: string;
 }
 
-function printReady(facts: ReadyInfo, name: string, isJson: boolean, io: Io): void {
-  if (isJson) return io.out(jsonText({ event: "ready", ...facts }));
-  const room = cleanText(facts.room_name ?? facts.room_id);
-  io.out(`Worker ${cleanText(name)} ready in room ${room} (${facts.rtc})`);
+function printReady(info: ReadyInfo, name: string, isJson: boolean, io: Io): void {
+  if (isJson) return io.out(jsonText({ event: "ready", ...info }));
+  const room = cleanText(info.room_name ?? info.room_id);
+  io.out(`Worker ${cleanText(name)} ready in room ${room} (${info.rtc})`);
 }

@@ -92,7 +92,7 @@ export async function fetchCheckpoints(
 
 /** A run that had to start from an older copy has nothing better to offer until it has caught up. */
 function isAhead({ checkpoints }: RunProgress, copy: JobCopy): boolean {
-  const held = copy.facts.checkpoints.map(({ path }) => path);
+  const held = copy.info.checkpoints.map(({ path }) => path);
   return checkpoints.join() !== held.join() && epochsSaved(checkpoints) >= epochsSaved(held);
 }
 

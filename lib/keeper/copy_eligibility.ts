@@ -29,8 +29,8 @@ export function eligibilityOfCopy(
 /** Describes the task to a worker, with placeholders for the results that it depends on. */
 export function eligibilityOptions(
   { options, ...reach }: WorkerReach,
-  { facts }: JobCopy,
+  { info }: JobCopy,
 ): EligibilityOptions {
-  const inputs = withExpectedInputs(facts.inputs, facts.spec.run.mandate.after);
-  return { ...reach, options: { ...options, watch: () => {} }, spec: facts.spec, inputs };
+  const inputs = withExpectedInputs(info.inputs, info.spec.run.mandate.after);
+  return { ...reach, options: { ...options, watch: () => {} }, spec: info.spec, inputs };
 }

@@ -49,7 +49,7 @@ export class InputCheck {
    */
   async require(copy: JobCopy, by: "size" | "content", signal: AbortSignal): Promise<void> {
     const { pathOf } = copy.files;
-    for (const [index, entry] of copy.facts.inputs.files.entries()) {
+    for (const [index, entry] of copy.info.inputs.files.entries()) {
       const given = pathOf(index);
       const path = isWithin(copy.folder, given) ? await linkTarget(given) : given;
       const isStored = isWithin(copy.folder, path);

@@ -25,8 +25,8 @@ import { linkOrCopy } from "./file_linking.ts";
  */
 const CLOCK_DRIFT_MS = 5_000;
 /** The file that describes a copy. */
-export const COPY_FACTS_NAME = "copy.json";
-const factsSchema = z.object({
+export const COPY_INFO_NAME = "copy.json";
+const copyInfoSchema = z.object({
   spec: jobSpecSchema.extend({ run: runOrderSchema }),
   inputs: manifestSchema,
   /** On the owner's machine the inputs stay where they are. */
@@ -45,13 +45,13 @@ const factsSchema = z.object({
   saved_at_ms: z.number(),
 });
 /** The stored description of a copy. */
-export type CopyInfo = z.infer<typeof factsSchema>;
+export type CopyInfo = z.infer<typeof copyInfoSchema>;
 
 /** The copy of one job. It exists on disk from its first `save` on. */
 export class JobCopy {
   readonly folder: string;
   readonly quota: CopyQuota;
-  #facts: CopyInfo;
+  #info: CopyInfo;
   /** The value of {@linkcode sleptMs} when this process last saw the job's progress. */
   #sleptMs = -Infinity;
   #indexes: ReadonlyMap<Sha256, number> | undefined;
@@ -59,12 +59,12 @@ export class JobCopy {
 
   constructor(
     folder: string,
-    facts: Pick<CopyInfo, "spec" | "inputs"> & Partial<CopyInfo>,
+    info: Pick<CopyInfo, "spec" | "inputs"> & Partial<CopyInfo>,
     quota = new CopyQuota(dirname(folder)),
   ) {
     this.folder = folder;
     this.quota = quota;
-    this.#facts = { checkpoints: [], epochs: 0, saved_at_ms: Date.now(), ...facts };
+    this.#info = { checkpoints: [], epochs: 0, saved_at_ms: Date.now(), ...info };
   }
 
   /**
@@ -73,18 +73,18 @@ export class JobCopy {
    * @throws {Error} If it cannot be read.
    */
   static async load(folder: string, quota?: CopyQuota): Promise<JobCopy | undefined> {
-    const path = join(folder, COPY_FACTS_NAME);
+    const path = join(folder, COPY_INFO_NAME);
     const expected = `the job backup ${path} (delete its folder if it is damaged)`;
-    const facts = await readJsonFile(path, factsSchema, expected);
-    return facts && new JobCopy(folder, facts, quota);
+    const info = await readJsonFile(path, copyInfoSchema, expected);
+    return info && new JobCopy(folder, info, quota);
   }
 
-  get facts(): CopyInfo {
-    return this.#facts;
+  get info(): CopyInfo {
+    return this.#info;
   }
 
   get mandate(): Mandate {
-    return this.#facts.spec.run.mandate;
+    return this.#info.spec.run.mandate;
   }
 
   /** Returns the folders for a transfer of these files. */
@@ -94,14 +94,14 @@ export class JobCopy {
 
   /** The point from which a new run would resume. */
   get resumption(): Resumption {
-    const epochs = epochsSaved(this.#facts.checkpoints.map(({ path }) => path));
-    const epochs_lost = Math.max(0, this.#facts.epochs - epochs);
+    const epochs = epochsSaved(this.#info.checkpoints.map(({ path }) => path));
+    const epochs_lost = Math.max(0, this.#info.epochs - epochs);
     return { epochs, epochs_lost, is_exact: sleptMs() - this.#sleptMs < CLOCK_DRIFT_MS };
   }
 
   /** The inputs of the next run, checkpoints included. */
   get files(): SentInputs {
-    const { inputs, local_paths, checkpoints } = this.#facts;
+    const { inputs, local_paths, checkpoints } = this.#info;
     const paths = [
       ...local_paths ?? inputs.files.map(({ path }) => join(this.placeOf("inputs").folder, path)),
       ...checkpoints.map(({ sha256 }) => join(this.folder, "held", sha256)),
@@ -116,7 +116,7 @@ export class JobCopy {
 
   /** Returns the path of an input with that content, if the task has one. */
   inputPath({ sha256 }: Pick<FileEntry, "sha256">): string | undefined {
-    const { inputs, local_paths } = this.#facts;
+    const { inputs, local_paths } = this.#info;
     this.#indexes ??= new Map(inputs.files.map((file, index) => [file.sha256, index]));
     const index = this.#indexes.get(sha256) ?? -1;
     const path = inputs.files[index]?.path;
@@ -131,19 +131,19 @@ export class JobCopy {
   async reload(): Promise<boolean> {
     const saved = await JobCopy.load(this.folder);
     if (saved === undefined) return false;
-    const { checkpoints, spec } = saved.facts;
-    this.#facts = { ...this.#facts, checkpoints, spec };
+    const { checkpoints, spec } = saved.info;
+    this.#info = { ...this.#info, checkpoints, spec };
     return true;
   }
 
   /** Restores the epoch count that an earlier command saw. */
   recall(epochs: number): void {
-    this.#facts = { ...this.#facts, epochs: Math.max(epochs, this.#facts.epochs) };
+    this.#info = { ...this.#info, epochs: Math.max(epochs, this.#info.epochs) };
   }
 
   /** Records the number of finished epochs. The next `save` writes it. */
   saw(epochs: number): void {
-    this.#facts = { ...this.#facts, epochs };
+    this.#info = { ...this.#info, epochs };
     this.#sleptMs = sleptMs();
   }
 
@@ -153,7 +153,7 @@ export class JobCopy {
    * @throws {Error} If the disk fails.
    */
   async saveProgress(epochs: number): Promise<void> {
-    const isNew = epochs !== this.#facts.epochs;
+    const isNew = epochs !== this.#info.epochs;
     this.saw(epochs);
     if (isNew && await this.reload()) await this.save();
   }
@@ -173,7 +173,7 @@ export class JobCopy {
       if (await this.heldPath(sha256) !== undefined) continue;
       await renamePath(join(arrived, path), join(held, sha256));
     }
-    const { spec } = this.#facts;
+    const { spec } = this.#info;
     const run = { ...spec.run, ...(trainer !== undefined && { chosen_trainer: trainer }) };
     await this.save({ checkpoints, spec: { ...spec, run } });
     for (const name of await namesIn(held)) {
@@ -193,16 +193,16 @@ export class JobCopy {
    * @throws {Error} If the disk fails.
    */
   save(changes: Partial<CopyInfo> = {}): Promise<void> {
-    this.#facts = { ...this.#facts, ...changes, saved_at_ms: Date.now() };
+    this.#info = { ...this.#info, ...changes, saved_at_ms: Date.now() };
     return this.#inTurn(async () => {
       await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
-      await writeWhole(join(this.folder, COPY_FACTS_NAME), JSON.stringify(this.#facts));
+      await writeWhole(join(this.folder, COPY_INFO_NAME), JSON.stringify(this.#info));
     });
   }
 
   /** Gives the checkpoints their own names, so that the worker's operator can resume from them. */
   async exposeCheckpoints(): Promise<void> {
-    for (const { path, sha256 } of this.#facts.checkpoints) {
+    for (const { path, sha256 } of this.#info.checkpoints) {
       await linkOrCopy(join(this.folder, "held", sha256), join(this.folder, "last", path));
     }
   }

@@ -101,7 +101,7 @@ export class Keeper {
           const authentic = claimsAbout({ job_id: id, signature }, worker);
           if (!authentic.some((one) => isDeepStrictEqual(one, claim))) continue;
           const record = claimedChange(task, claim, worker, systemClock.wallMs());
-          if (record !== undefined) this.push({ type: "news", id, record });
+          if (record !== undefined) this.push({ type: "record_update", id, record });
         }
         read.add(name);
         if (isOldKeeper) keptByOld.add(id);
@@ -117,7 +117,7 @@ export class Keeper {
    */
   #mayDeferWrite(input: SchedulerInput): boolean {
     return this.#parts.self === undefined && input.type === "batch" &&
-      input.inputs.every((one) => one.type === "news" && one.from !== undefined);
+      input.inputs.every((one) => one.type === "record_update" && one.from !== undefined);
   }
 
   #flush(): void {

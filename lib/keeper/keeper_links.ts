@@ -4,7 +4,11 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
-import { KNOWN_JOBS_MAX, type TaskNews, taskNewsMessages } from "../protocol/link/task_message.ts";
+import {
+  KNOWN_JOBS_MAX,
+  type TaskUpdate,
+  taskUpdateMessages,
+} from "../protocol/link/task_message.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Task } from "./core/task_record.ts";
 
@@ -13,7 +17,7 @@ const LIST_MS = 2 * SECOND_MS;
 
 /** What the links report. */
 export interface KeeperLinkHandlers {
-  news(worker: PeerId, all: readonly TaskNews[]): void;
+  onUpdates(worker: PeerId, all: readonly TaskUpdate[]): void;
   lost(worker: PeerId): void;
   /** Returns the batches of which this client has every task. */
   wholeBatches(): JobId[];
@@ -69,8 +73,8 @@ export class KeeperLinks {
   /** Sends records to a worker, if a link to it is open. */
   tell(worker: PeerId, tasks: readonly Task[]): void {
     const link = this.#connections.get(worker)?.link;
-    const news = tasks.map(({ info: { id }, record }) => ({ id, record }));
-    for (const message of taskNewsMessages(news)) link?.say(message);
+    const updates = tasks.map(({ info: { id }, record }) => ({ id, record }));
+    for (const message of taskUpdateMessages(updates)) link?.say(message);
   }
 
   /** Returns the room as a linked worker sees it, which spares the server; `undefined` if none answers. */
@@ -96,7 +100,7 @@ export class KeeperLinks {
       message: (message) => {
         if (message.type !== "task_news") return;
         for (const { id } of message.tasks) heard.add(id);
-        this.#handlers.news(worker, message.tasks);
+        this.#handlers.onUpdates(worker, message.tasks);
       },
       lost: () => {
         end();

@@ -18,7 +18,7 @@ import { pause } from "../os/pause.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type TaskRecord } from "../protocol/job/task.ts";
-import { type TaskNews, TASKS_PROPERTY } from "../protocol/link/task_message.ts";
+import { TASKS_PROPERTY, type TaskUpdate } from "../protocol/link/task_message.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
@@ -89,7 +89,7 @@ export class LocalKeeper implements AsyncDisposable {
     this.store = new TaskStore(options.jobsFolder, options.log);
     this.sessions = new SessionPool({ ...options, backend });
     this.#links = new KeeperLinks({ session, backend, options }, {
-      news: (worker, news) => this.#hear(worker, news),
+      onUpdates: (worker, updates) => this.#receiveUpdates(worker, updates),
       lost: (worker) => this.#keeper.push({ type: "relinked", worker }),
       wholeBatches: () =>
         [...this.#jobs].filter(([, ids]) => {
@@ -282,7 +282,7 @@ export class LocalKeeper implements AsyncDisposable {
    * @throws {Error} If it cannot be written to the disk.
    */
   add(copy: JobCopy, change: Partial<TaskRecord> = {}): void {
-    const header = headerOf(copy.facts.spec, this.#options.room.roomId, systemClock.wallMs());
+    const header = headerOf(copy.info.spec, this.#options.room.roomId, systemClock.wallMs());
     const task = { info: header.info, record: mergeRecords(EMPTY_RECORD, change) };
     this.store.describe(header);
     this.#take(task, { hasInputs: true, isNew: true });
@@ -305,7 +305,10 @@ export class LocalKeeper implements AsyncDisposable {
     for (const operation of ids.flatMap((id) => this.scheduler.operationsOf(id))) {
       if (operation.type === "replicate") this.#offeredTo.add(operation.to);
     }
-    this.#keeper.push({ type: "batch", inputs: ids.map((id) => ({ type: "news", id, record })) });
+    this.#keeper.push({
+      type: "batch",
+      inputs: ids.map((id) => ({ type: "record_update", id, record })),
+    });
   }
 
   /** Sends the records of tasks to their holders. Returns those that have written them down in time. */
@@ -429,17 +432,19 @@ export class LocalKeeper implements AsyncDisposable {
     }
   }
 
-  #hear(from: PeerId, all: readonly TaskNews[]): void {
+  #receiveUpdates(from: PeerId, all: readonly TaskUpdate[]): void {
     const { known = [], unknown = [] } = Object.groupBy(
       all,
       ({ id }) => this.scheduler.get(id) === undefined ? "unknown" : "known",
     );
-    const inputs = known.map(({ id, record }) => ({ type: "news", id, record, from } as const));
+    const inputs = known.map((
+      { id, record },
+    ) => ({ type: "record_update", id, record, from } as const));
     this.#keeper.push({ type: "batch", inputs });
-    for (const news of unknown) this.#meet(news);
+    for (const update of unknown) this.#meet(update);
   }
 
-  #meet({ id, record, info, run_suffixes = "" }: TaskNews): void {
+  #meet({ id, record, info, run_suffixes = "" }: TaskUpdate): void {
     const isWanted = this.#takesAll || isPublicationId(id) || this.#jobs.has(parentJobId(id));
     if (info?.id !== id || !isWanted) return;
     // Another process may have just submitted it.
@@ -479,8 +484,8 @@ export class LocalKeeper implements AsyncDisposable {
     // The backlog grows while a batch is submitted.
     const timer = setInterval(() => place.change(needs()), SECOND_MS);
     return {
-      turn: (isNews) =>
-        place.turn(isNews).catch((error: unknown) =>
+      turn: (isNew) =>
+        place.turn(isNew).catch((error: unknown) =>
           workerWithoutTurn(error, this.list.workers, needs())
         ),
       change: (changed) => place.change(changed),

@@ -31,7 +31,7 @@ import type { WorkerView } from "../protocol/worker/worker.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isResuming } from "../sleap/runner/trainer_choice.ts";
-import { trainerFactsOf } from "../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../sleap/runner/trainer_facts.ts";
 import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
@@ -160,7 +160,7 @@ export class RunningOperation {
     const { files, origins, writer } = await this.#inputs(copy);
     const runId = runIdOf(copy.mandate, number);
     const resumed = copy.resumption;
-    const { run: order, ...rest } = copy.facts.spec;
+    const { run: order, ...rest } = copy.info.spec;
     const { resumed: _resumed, is_kept: _isKept, suspects: _suspects, chosen_trainer, ...run } =
       order;
     const preferred = resumed.epochs > 0 ? chosen_trainer ?? this.#lastWorkersTrainer : writer;
@@ -209,7 +209,7 @@ export class RunningOperation {
         narrow: (needs) => keepTrainer(avoidSuspects(needs, suspects, workers()), kept, workers()),
         join: (needs) => this.#parts.queue({ runId, needs, signal, report }),
         report,
-        objection: (worker) => self === undefined ? undefined : outdatedWorker(worker),
+        refusal: (worker) => self === undefined ? undefined : outdatedWorker(worker),
       });
     } catch (error) {
       if (!signal.aborted) await this.#verifyAfter(error, copy);
@@ -242,7 +242,7 @@ export class RunningOperation {
   get #lastWorkersTrainer(): string | undefined {
     const last = newestRun(this.#task.record)?.worker;
     const versions = this.#parts.workers().filter(({ peer_id }) => peer_id === last)
-      .flatMap(({ metadata }) => trainerFactsOf(metadata).versions);
+      .flatMap(({ metadata }) => trainerInfoOf(metadata).versions);
     return versions.length === 1 ? trainerVersionSchema.safeParse(versions[0]).data : undefined;
   }
 
@@ -255,7 +255,7 @@ export class RunningOperation {
   ): Promise<{ files: SentInputs; origins: Sha256[]; writer: string | undefined }> {
     const { manifest, pathOf } = copy.files;
     const { isNeeded = () => true, isModel = () => true } =
-      runnerCalled(copy.facts.spec.runner)?.modelFiles ?? {};
+      runnerCalled(copy.info.spec.runner)?.modelFiles ?? {};
     const added: { entry: FileEntry; local: string }[] = [];
     const origins: Sha256[] = [];
     let writer: string | undefined;
@@ -290,7 +290,7 @@ export class RunningOperation {
     }
     const files = [...manifest.files, ...added.map(({ entry }) => entry)];
     const localOf = (index: number) => added[index - manifest.files.length]?.local ?? pathOf(index);
-    const isFresh = copy.facts.is_fresh === true;
+    const isFresh = copy.info.is_fresh === true;
     return {
       files: { manifest: { ...manifest, files }, pathOf: localOf, isFresh },
       origins,
@@ -318,7 +318,7 @@ export class RunningOperation {
       if (copy === undefined) throw new ChangedInput(DELETED_INPUTS);
       await inputs.require(copy, by, this.#signal);
       const writer = scheduler.get(id)?.info.model?.trainer_version;
-      return { manifest: copy.facts.inputs, folder: copy.placeOf("inputs").folder, writer };
+      return { manifest: copy.info.inputs, folder: copy.placeOf("inputs").folder, writer };
     } catch (error) {
       if (error instanceof ChangedInput) push({ type: "inputs_lost", id, reason: error.message });
       throw error;
@@ -405,7 +405,7 @@ export class RunningOperation {
   async #collectFrom(link: WorkerClient, run: Run, source: PeerId): Promise<void> {
     const { self, results, store } = this.#parts;
     const runId = this.#runId(run);
-    const order = (await store.copy(this.#taskId))?.facts;
+    const order = (await store.copy(this.#taskId))?.info;
     // Another run with this number has the folder's name.
     if (self === undefined || order === undefined || results?.has(runId) !== false) {
       return void await this.#readEnd(link, run, source);
@@ -510,7 +510,7 @@ export class RunningOperation {
               watch(id, { type: "uploaded", bytes, bytesMax, bytesHad }),
           }),
       );
-      push({ type: "news", id, record, from: to });
+      push({ type: "record_update", id, record, from: to });
       announce();
     } catch (error) {
       if (!hasInputs || this.#signal.aborted) throw error;
@@ -591,7 +591,7 @@ export class RunningOperation {
   }
 
   #record(record: Partial<TaskRecord>): void {
-    this.#parts.push({ type: "news", id: this.#taskId, record });
+    this.#parts.push({ type: "record_update", id: this.#taskId, record });
   }
 }
 

@@ -52,11 +52,11 @@ export class OwnQueue {
         return workers();
       },
       change: renew,
-      turn: async (isNews) => {
+      turn: async (isNew) => {
         for (;;) {
           signal.throwIfAborted();
           const holder = holderOf({ workers: workers() }, jobId);
-          if (holder !== undefined || isNews(workers())) return holder;
+          if (holder !== undefined || isNew(workers())) return holder;
           await this.#change(signal);
         }
       },

@@ -24,7 +24,7 @@ import {
   type Task,
   taskState,
 } from "./core/task_record.ts";
-import { COPY_FACTS_NAME } from "./job_copy.ts";
+import { COPY_INFO_NAME } from "./job_copy.ts";
 import { TaskStore } from "./task_store.ts";
 
 /** A kind of stored data, as `clean` reports it. */
@@ -117,7 +117,7 @@ export async function reviewWorkerFolder(
     }
     if (!file.isCopy || (id !== undefined && index.tasks.has(id))) return item;
     // A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint.
-    const retention = existsSync(join(path, COPY_FACTS_NAME)) ? "unfetched" : "temporary";
+    const retention = existsSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
     return { ...item, due: ifExpired({ retention, sinceMs }) };
   });
   return [...runs, ...tasks];

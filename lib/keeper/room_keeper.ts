@@ -260,7 +260,7 @@ export class RoomKeeper implements KeptTasks {
       throw new Failure("job_refused", "The worker does not keep this job for this client");
     }
     if (request.type === "task_note") {
-      const note = (await this.#store.copy(id))?.facts.spec.run.note ?? null;
+      const note = (await this.#store.copy(id))?.info.spec.run.note ?? null;
       return void sendToPeer(link, { type: "task_noted", job_id: id, note });
     }
     // Results that are out of reach are made again in any case, so `restart` needs nothing.
@@ -350,7 +350,11 @@ export class RoomKeeper implements KeptTasks {
       const run = runs?.find(({ worker, copies }) => [worker, ...copies].includes(self)) ??
         runs?.at(-1);
       if (run === undefined) return;
-      this.#keeper.push({ type: "news", id, record: runChange(run, { is_fetched: true }) });
+      this.#keeper.push({
+        type: "record_update",
+        id,
+        record: runChange(run, { is_fetched: true }),
+      });
     });
     this.#background.begin("Cannot record a download", runId, () => recording);
   }
@@ -364,7 +368,7 @@ export class RoomKeeper implements KeptTasks {
       const { id, count = 0 } = known[0]?.info ?? {};
       const job_withdrawn = Math.min(count - known.length, TASKS_MAX);
       if (id === undefined || job_withdrawn <= 0 || this.#isFinished(jobId)) continue;
-      this.#keeper.push({ type: "news", id, record: { job_withdrawn } });
+      this.#keeper.push({ type: "record_update", id, record: { job_withdrawn } });
     }
   }
 
@@ -416,7 +420,7 @@ export class RoomKeeper implements KeptTasks {
       holder?.has !== "nothing" && this.#store.header(id)?.room_id === this.#options.room.roomId
     ) {
       const copy = await this.#readCopy(id);
-      hasInputs = copy !== undefined && copy.facts.is_released !== true;
+      hasInputs = copy !== undefined && copy.info.is_released !== true;
       isLost = copy === undefined && !isFinished(taskState(task));
     }
     this.#index(task);
@@ -427,10 +431,10 @@ export class RoomKeeper implements KeptTasks {
   /** A backup from an earlier release names its run. Any other folder is an unfinished upload. */
   async #import(id: JobId): Promise<void> {
     const copy = await this.#readCopy(id);
-    const record = copy && backupRecord(copy.facts);
+    const record = copy && backupRecord(copy.info);
     if (copy === undefined || record === undefined) return;
-    const { is_cancelled, saved_at_ms: at_ms = 0 } = copy.facts;
-    this.#hold(headerOf(copy.facts.spec, this.#options.room.roomId, at_ms), record, !is_cancelled);
+    const { is_cancelled, saved_at_ms: at_ms = 0 } = copy.info;
+    this.#hold(headerOf(copy.info.spec, this.#options.room.roomId, at_ms), record, !is_cancelled);
   }
 
   async #readCopy(id: JobId): Promise<JobCopy | undefined> {
@@ -512,7 +516,7 @@ export class RoomKeeper implements KeptTasks {
       const allowed = `Only ${personOf(owner)} or the room's owner can withdraw ${run_name}`;
       throw new Failure("job_refused", allowed);
     }
-    this.#keeper.push({ type: "news", id, record: { request: "cancel" } });
+    this.#keeper.push({ type: "record_update", id, record: { request: "cancel" } });
     this.#store.flush();
     sendToPeer(link, { type: "copy_done", job_id: id });
   }
@@ -538,7 +542,9 @@ export class RoomKeeper implements KeptTasks {
   /** Takes one step for all tasks, and so one write to the disk. */
   #cancel(tasks: readonly Task[]): void {
     const inputs = tasks.filter((task) => !isFinished(taskState(task)))
-      .map(({ info: { id } }) => ({ type: "news", id, record: { request: "cancel" } } as const));
+      .map((
+        { info: { id } },
+      ) => ({ type: "record_update", id, record: { request: "cancel" } } as const));
     if (inputs.length > 0) this.#keeper.push({ type: "batch", inputs });
   }
 
@@ -610,13 +616,13 @@ export class RoomKeeper implements KeptTasks {
 
   #endStalledJobs(): void {
     const jobs = () => new Map([...this.#jobs.keys()].map((id) => [id, this.tasksOf(id)]));
-    const facts = {
+    const info = {
       wallMs: systemClock.wallMs(),
       isWatching: this.#keeper.scheduler.presence.isWatching,
       taskOf: (id: JobId) => this.#task(id),
     };
-    const inputs = this.#stalled.check(jobs, facts, systemClock.now())
-      .map((change) => ({ type: "news", ...change } as const));
+    const inputs = this.#stalled.check(jobs, info, systemClock.now())
+      .map((change) => ({ type: "record_update", ...change } as const));
     if (inputs.length > 0) this.#keeper.push({ type: "batch", inputs });
   }
 

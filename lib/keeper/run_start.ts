@@ -71,7 +71,7 @@ export interface RunQueue {
   /** Told why some workers do not take the run, while it waits for others. */
   report(reason: string): void;
   /** Returns why a worker is out of the question, without asking it. */
-  objection(worker: WorkerView): Failure | undefined;
+  refusal(worker: WorkerView): Failure | undefined;
 }
 
 /** Returns the refusal for a worker that cannot take runs from a keeper. */
@@ -117,7 +117,7 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
   for (;;) {
     const worker = await queued.turn((workers) => eligibility.isWorthAsking(workers));
     if (worker !== undefined) {
-      const failure = queue.objection(worker);
+      const failure = queue.refusal(worker);
       if (failure === undefined) request.watch({ type: "worker_chosen", worker, available: 1 });
       const rejection = failure === undefined
         ? await offerTo(worker, request)
@@ -163,7 +163,7 @@ function finalRefusal(refusal: RefusedByWorkers, absentees: readonly WorkerView[
 function eligibilityOf({ sessions, signal, spec, files }: RunRequest, queue: RunQueue) {
   return new EligibilityCheck(
     async (worker) =>
-      queue.objection(worker) ?? await sessions.withSession(
+      queue.refusal(worker) ?? await sessions.withSession(
         signal,
         (reach) =>
           refusalBy(worker.peer_id, {

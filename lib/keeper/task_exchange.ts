@@ -10,9 +10,9 @@ import { parentJobId, type TaskInfo } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import {
   type TaskMessage,
-  type TaskNews,
-  taskNewsMessages,
   TASKS_PER_MESSAGE,
+  type TaskUpdate,
+  taskUpdateMessages,
 } from "../protocol/link/task_message.ts";
 import { type JobAccess, jobAccess, type JobParty } from "../protocol/member/job_access.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
@@ -79,8 +79,12 @@ export class TaskExchange {
   /** Sends records to a worker. */
   tell(worker: PeerId, tasks: readonly Task[]): void {
     if (!this.#workers.has(worker)) return;
-    const news = tasks.map(({ info: { id }, record }) => ({ id, record, proof: this.#proof(id) }));
-    for (const message of taskNewsMessages(news)) this.send(worker, message);
+    const updates = tasks.map(({ info: { id }, record }) => ({
+      id,
+      record,
+      proof: this.#proof(id),
+    }));
+    for (const message of taskUpdateMessages(updates)) this.send(worker, message);
   }
 
   /** Asks a worker for its records. Query 0 needs no confirmation. */
@@ -126,7 +130,7 @@ export class TaskExchange {
         if (message.query === undefined) return;
         return this.#confirm(link, message.query);
       case "task_news": {
-        const inputs = message.tasks.flatMap((news) => this.#inputOf(hello, news) ?? []);
+        const inputs = message.tasks.flatMap((update) => this.#inputOf(hello, update) ?? []);
         return this.#parts.push({ type: "batch", inputs });
       }
       case "task_synced": {
@@ -212,30 +216,30 @@ export class TaskExchange {
       isPublicationId(task.info.id)
         ? this.#modelReaders.has(link) && this.#isPublished(task.info.id)
         : this.access(hello, task) !== "none";
-    const news = tasks.filter(isShown)
+    const updates = tasks.filter(isShown)
       .map(({ info, record }) => {
         if (this.#known.get(link)?.has(parentJobId(info.id))) return { id: info.id, record };
         const run_suffixes = this.#parts.store.header(info.id)?.run_suffixes ?? "";
         return { id: info.id, record, info, run_suffixes };
       });
-    for (const message of taskNewsMessages(news)) sendToPeer(link, message);
+    for (const message of taskUpdateMessages(updates)) sendToPeer(link, message);
   }
 
   /** Returns as much of a record as its sender may tell. */
-  #inputOf(hello: Hello, { id, record, proof }: TaskNews): SchedulerInput | undefined {
+  #inputOf(hello: Hello, { id, record, proof }: TaskUpdate): SchedulerInput | undefined {
     const task = this.#parts.scheduler.get(id);
     if (task === undefined) return undefined;
     if (hello.role !== "client") {
       if (proof === undefined || !this.#isProven(id, proof, hello.peer_id)) return undefined;
       this.#queries.get(hello.peer_id)?.unknown.delete(id);
-      return { type: "news", id, record, from: hello.peer_id };
+      return { type: "record_update", id, record, from: hello.peer_id };
     }
     // A withdrawal is a request of its own, so that it gets an answer.
     if (isPublicationId(id)) return undefined;
     const access = this.access(hello, task);
-    if (access === "full") return { type: "news", id, record };
+    if (access === "full") return { type: "record_update", id, record };
     const isCancel = access === "supervise" && record.request === "cancel";
-    return isCancel ? { type: "news", id, record: { request: "cancel" } } : undefined;
+    return isCancel ? { type: "record_update", id, record: { request: "cancel" } } : undefined;
   }
 
   #proof(id: JobId): string {

@@ -73,12 +73,12 @@ export class TaskIntake {
   ): Promise<void> {
     const { job_id: id, inputs, checkpoints, has_inputs: hasInputs, epochs } = offer;
     const { store } = this.#parts;
-    const facts = { spec, inputs, epochs, ...(offer.is_fresh && { is_fresh: true } as const) };
+    const info = { spec, inputs, epochs, ...(offer.is_fresh && { is_fresh: true } as const) };
     if (!hasInputs) {
-      return await store.add(new JobCopy(store.folderOf(id), { ...facts, is_released: true }));
+      return await store.add(new JobCopy(store.folderOf(id), { ...info, is_released: true }));
     }
-    const held = earlier?.facts.checkpoints ?? [];
-    const copy = new JobCopy(store.folderOf(id), { ...facts, checkpoints: held }, store.quota);
+    const held = earlier?.info.checkpoints ?? [];
+    const copy = new JobCopy(store.folderOf(id), { ...info, checkpoints: held }, store.quota);
     const { folder } = copy.placeOf("inputs");
     const files = [
       ...inputs.files,
@@ -136,8 +136,8 @@ export class TaskIntake {
     const { store } = this.#parts;
     const manifest = await run.manifest();
     if (manifest === undefined) return false;
-    const facts = { spec, inputs: withoutCheckpoints(manifest), is_released: true } as const;
-    await store.add(new JobCopy(store.folderOf(spec.run.mandate.job_id), facts));
+    const info = { spec, inputs: withoutCheckpoints(manifest), is_released: true } as const;
+    await store.add(new JobCopy(store.folderOf(spec.run.mandate.job_id), info));
     return true;
   }
 

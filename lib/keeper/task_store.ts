@@ -250,8 +250,8 @@ export class TaskStore {
 
   /** Only a training's copy knows more than its file. The many of a batch stay in memory while in use. */
   #remember(id: JobId, copy: JobCopy | undefined): void {
-    if (copy === undefined || copy.facts.is_released === true) return void this.#copies.delete(id);
-    const isOfBatch = copy.facts.spec.kind !== "train" && id !== parentJobId(id);
+    if (copy === undefined || copy.info.is_released === true) return void this.#copies.delete(id);
+    const isOfBatch = copy.info.spec.kind !== "train" && id !== parentJobId(id);
     this.#copies.set(id, isOfBatch ? new WeakRef(copy) : Promise.resolve(copy));
   }
 

@@ -146,10 +146,10 @@ export class AdminDuties {
     const reach = `${living} of ${agreed} workers are reachable`;
     if (quorum !== "none") {
       const state = quorum === "witness" ? `${reach}, with the server as witness` : reach;
-      const facts = { living, agreed, quorum };
+      const info = { living, agreed, quorum };
       return before === "none"
-        ? outbox.log("info", "healed", `Healed: ${state}`, facts)
-        : outbox.log("info", "quorum_changed", state, facts);
+        ? outbox.log("info", "healed", `Healed: ${state}`, info)
+        : outbox.log("info", "quorum_changed", state, info);
     }
     const names = missing.slice(0, MISSING_NAMED_MAX).map(workerArgument).join(" ");
     // A newcomer has no missing voters of its own. It has only heard that the others are

@@ -204,12 +204,12 @@ export class MeshNode {
     if (membership.get(peerId) === undefined) dials.resetBackoff(peerId);
     subscribers.unwatch(linkId);
     queue.close(linkId);
-    const facts = { peer_id: peerId, link_id: linkId };
+    const info = { peer_id: peerId, link_id: linkId };
     if (!links.close(peerId, linkId)) {
       const message = `Connection attempt to ${peerId} failed: ${reason}`;
-      return outbox.log("debug", "dial_over", message, facts);
+      return outbox.log("debug", "dial_over", message, info);
     }
-    outbox.log("info", "link_closed", `Connection to ${peerId} closed: ${reason}`, facts);
+    outbox.log("info", "link_closed", `Connection to ${peerId} closed: ${reason}`, info);
     // A stopping worker closes its own links, so that is no reason for suspicion.
     if (this.#stopped) return;
     roster.suspect(peerId, now);

@@ -90,7 +90,7 @@ export interface Parts {
 export function createParts(options: NodeOptions): Parts {
   const timing = validateTiming(options.timing ?? MESH_TIMING);
   const { peerId: self, incarnation } = options;
-  const facts = {
+  const info = {
     self,
     incarnation,
     timing,
@@ -107,33 +107,33 @@ export function createParts(options: NodeOptions): Parts {
     election: new Election(self, timing),
     state: RoomState.create(options),
   };
-  const { links, outbox, state } = facts;
+  const { links, outbox, state } = info;
   const failureDetector = new FailureDetector(links, outbox);
-  const signalRouter = new SignalRouter({ ...facts, answerMs: Math.max(...timing.dialMs) });
+  const signalRouter = new SignalRouter({ ...info, answerMs: Math.max(...timing.dialMs) });
   const introductionMs = timing.dialMs[0] ?? 0;
-  const roster = new Roster({ ...facts, failureDetector, introductionMs });
+  const roster = new Roster({ ...info, failureDetector, introductionMs });
   const sync = new StateSync({ state, links, roster, outbox, fetchMs: timing.fetchMs });
-  const roomView = new RoomView(facts);
-  const heartbeats = new Heartbeats(facts);
-  const actors = { ...facts, failureDetector, sync, signalRouter, roster, heartbeats };
-  const subscribers = new Subscribers({ ...facts, roomView, heartbeatMs: timing.heartbeatMs });
+  const roomView = new RoomView(info);
+  const heartbeats = new Heartbeats(info);
+  const actors = { ...info, failureDetector, sync, signalRouter, roster, heartbeats };
+  const subscribers = new Subscribers({ ...info, roomView, heartbeatMs: timing.heartbeatMs });
   return {
     ...actors,
     roomView,
     silentLinks: new SilentLinks({ ...actors, silenceMs: linkSilenceMs(timing) }),
     dialler: new Dialler({
-      ...facts,
+      ...info,
       signalRouter,
       introductionMs,
       limitsTried: timing.dialMs.length,
     }),
     adminDuties: new AdminDuties({ ...actors, deadVoterGraceMs: timing.deadVoterGraceMs }),
-    workerQueries: new WorkerQueries({ ...facts, roomView }),
+    workerQueries: new WorkerQueries({ ...info, roomView }),
     subscribers,
     queue: new Queue({ ...actors, roomView, subscribers }),
     compaction: new Compaction(actors),
-    formation: new Formation(facts),
-    tally: new MeshTally(facts),
+    formation: new Formation(info),
+    tally: new MeshTally(info),
     peerListener: new PeerListener({ ...actors, suspicionMs: timing.quietMs }),
     serverListener: new ServerListener(actors),
   };

@@ -133,15 +133,15 @@ export class Queue {
       const message = { type: "queue_refused", job_id, ...WITHDRAWN } as const;
       outbox.add({ type: "tell_subscriber", linkId, message });
     }
-    const facts = {
+    const info = {
       self,
       others: this.#livingOthers(now),
       requests,
     };
-    for (const change of this.#slotHold.reconcile(facts, now)) {
+    for (const change of this.#slotHold.reconcile(info, now)) {
       if (change.type === "held") {
         const { job_id } = change.job;
-        this.#parts.sharing.noteTurn(job_id, facts.requests);
+        this.#parts.sharing.noteTurn(job_id, info.requests);
         outbox.log("info", "held", `Holding the slot for ${job_id}, which is next in the queue`, {
           job_id,
         });

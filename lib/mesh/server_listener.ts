@@ -100,8 +100,8 @@ export class ServerListener {
     if (workers <= this.#workersWarnedOf || workers < NEARLY_FULL_SHARE * this.#workersMax) return;
     this.#workersWarnedOf = workers;
     const message = `${workers} of at most ${this.#workersMax} workers are in the room`;
-    const facts = { workers, workers_max: this.#workersMax };
-    this.#parts.outbox.log("warning", "room_nearly_full", message, facts);
+    const info = { workers, workers_max: this.#workersMax };
+    this.#parts.outbox.log("warning", "room_nearly_full", message, info);
   }
 
   /**

@@ -36,8 +36,8 @@ export function deliveringTasks(shown: ShownJob): JobView[] {
 }
 
 /** Returns the page of a job, or of a task that is shown as one. */
-export function pageDetailOf(shown: ShownJob, facts: DetailInfo): PageDetail {
-  const { room, nowMs } = facts;
+export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
+  const { room, nowMs } = info;
   const row = shown.job;
   const nameOf = namesAmong(room.list.workers);
   const onPage = (jobs: readonly ShownJob[]) => pageJobsOf(jobs, room, nameOf, nowMs, Infinity);
@@ -58,13 +58,13 @@ export function pageDetailOf(shown: ShownJob, facts: DetailInfo): PageDetail {
       : null,
     input: cleanText(row.input ?? ""),
     submittedAtMs: row.submittedAtMs ?? null,
-    causes: causesOf(row, facts).map(cleanText),
+    causes: causesOf(row, info).map(cleanText),
     tasks,
-    options: optionsOf(facts.description),
-    mayReadLog: row.isOurs || facts.isRoomOwner,
-    sources: deliveringTasks(shown).map((task) => sourceOf(task, facts)),
-    actions: row.isOurs && facts.mayAct ? actionsFor(row, isTask, facts) : [],
-    maySave: row.isOurs && facts.maySave && hasResults(shown),
+    options: optionsOf(info.description),
+    mayReadLog: row.isOurs || info.isRoomOwner,
+    sources: deliveringTasks(shown).map((task) => sourceOf(task, info)),
+    actions: row.isOurs && info.mayAct ? actionsFor(row, isTask, info) : [],
+    maySave: row.isOurs && info.maySave && hasResults(shown),
     qualityVersion:
       row.isOurs && row.kind === "track" && row.role === undefined && hasResults(shown)
         ? `${shown.tasks.filter((task) => !isActive(task)).length} finished`
@@ -105,7 +105,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
   ];
 }
 
-function actionsFor(row: JobView, isTask: boolean, facts: DetailInfo): PageAction[] {
+function actionsFor(row: JobView, isTask: boolean, info: DetailInfo): PageAction[] {
   const { state, counts, kind } = row;
   if (state === "running") return kind === "run" ? ["cancel"] : ["stop", "cancel"];
   if (state === "queued") return ["cancel"];
@@ -114,7 +114,7 @@ function actionsFor(row: JobView, isTask: boolean, facts: DetailInfo): PageActio
   const rerun = counts !== undefined && state !== "succeeded" ? "rerun-failed" : "rerun";
   return [
     ...hasSucceeded ? ["download" as const] : [],
-    ...facts.description === undefined ? [] : [rerun] as const,
+    ...info.description === undefined ? [] : [rerun] as const,
   ];
 }
 

@@ -64,7 +64,7 @@ export interface WorkerOptions extends WorkerInfo {
   /** TCP port for direct connections: 0 for any free port, undefined for none. */
   readonly directPort: number | undefined;
   /** Called once, when the worker has joined its room and knows whether its trainer works. */
-  readonly ready: (facts: WorkerReady) => void;
+  readonly ready: (info: WorkerReady) => void;
   readonly log: Log;
   /** Size of the input cache. Default: 20 GB. */
   readonly cacheBytesMax?: number;
@@ -242,7 +242,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const known = options.isTrainerTried ? trainerWatch?.testIdle() : undefined;
   let hold: WorkerDynamicInfo["hold"];
   let needsRestart = false;
-  const news = (): WorkerDynamicInfo => ({
+  const dynamicInfo = (): WorkerDynamicInfo => ({
     hold,
     needsRestart,
     tasks: failover.properties,
@@ -262,7 +262,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     identity,
     peerId,
     incarnation: folder.incarnation,
-    metadata: describeWorker(options, backend.name, news()),
+    metadata: describeWorker(options, backend.name, dynamicInfo()),
     gpus: slots.properties,
     iceServers: options.iceServers,
     port,
@@ -277,8 +277,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
           shutDown(notice, { job: "ends", drainMs });
         management.begin({ peer, workersMax, describe, drain });
         const named = roomName === undefined ? {} : { room_name: roomName };
-        const facts = { peer_id: peerId, room_id: room.roomId, ...named, rtc: backend.name };
-        Promise.resolve(known).then(() => options.ready(facts));
+        const info = { peer_id: peerId, room_id: room.roomId, ...named, rtc: backend.name };
+        Promise.resolve(known).then(() => options.ready(info));
       },
       // A running job and its client need no server, so let them finish first.
       failed: (failure) => jobService.drain(REFUSED_NOTICE).then(() => over.reject(failure)),
@@ -306,7 +306,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     },
   });
   const publisher = new EntryPublisher(() =>
-    peer.describe(describeWorker(options, backend.name, news()), slots.properties, slots.work)
+    peer.describe(
+      describeWorker(options, backend.name, dynamicInfo()),
+      slots.properties,
+      slots.work,
+    )
   );
   describe = () => publisher.changed();
   publishWork = (work) => publisher.workChanged(work);

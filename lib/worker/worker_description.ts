@@ -62,12 +62,12 @@ export interface WorkerDynamicInfo {
 
 /** Returns the metadata to publish to the room. */
 export function describeWorker(
-  facts: WorkerInfo,
+  info: WorkerInfo,
   rtc: BackendName,
   { gpus, trainer, brokenTrainers = [], hold, needsRestart, tasks, cpuJobs = [] }:
     WorkerDynamicInfo,
 ): Metadata {
-  const { name, tags, runners, mounts, executables, sandbox } = facts;
+  const { name, tags, runners, mounts, executables, sandbox } = info;
   const commands = Object.keys(executables.commands ?? {});
   const trainers = trainersOf(executables).filter(({ version }) =>
     !brokenTrainers.includes(version)
@@ -77,14 +77,14 @@ export function describeWorker(
     properties: {
       worker_name: name,
       hostname: Deno.hostname(),
-      [MACHINE]: machineHash(facts.room.roomId),
+      [MACHINE]: machineHash(info.room.roomId),
       ...summaryOf(gpus),
       ...trainer,
       ...tasks,
       ...cpuJobProperties(cpuJobs),
       ...holdProperties(hold),
       ...(needsRestart && { needs_restart: true }),
-      ...facts.manager?.properties,
+      ...info.manager?.properties,
       sleap_rtc_version: SOFTWARE_VERSION,
       ...capabilityProperties(),
       supported_job_types: ["training", "inference"],
@@ -92,7 +92,7 @@ export function describeWorker(
       ...trainerProperties(trainers),
       ...(commands.length === 0 ? {} : { commands }),
       ...(mounts.labels.length === 0 ? {} : { mounts: mounts.labels }),
-      [KEEP_DAYS_PROPERTY]: facts.keepDays ?? KEEP_DAYS_DEFAULT,
+      [KEEP_DAYS_PROPERTY]: info.keepDays ?? KEEP_DAYS_DEFAULT,
       is_sandboxed: sandbox !== undefined,
       rtc,
     },

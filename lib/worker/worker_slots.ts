@@ -110,15 +110,15 @@ export class WorkerSlots {
   expect(freeAt: readonly (Instant | undefined)[]): void {
     const { clock, changed } = this.#options;
     const [now, atMs] = [clock.now(), clock.wallMs()];
-    let isNews = false;
+    let isNew = false;
     for (const [position, slot] of this.#slots.entries()) {
       const at = freeAt[position];
       const freeAtMs = at === undefined ? undefined : atMs + at - now;
       if (!shouldPublishFreeTime(slot.freeTime, freeAtMs, atMs)) continue;
       slot.freeTime = { freeAtMs, atMs };
-      isNews = true;
+      isNew = true;
     }
-    if (isNews) changed();
+    if (isNew) changed();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -77,8 +77,8 @@ async function pour(lab: TransferLab, bytes: number, hello: boolean): Promise<Ru
 }
 
 async function cpuSeconds(lab: TransferLab): Promise<number> {
-  const facts = await Promise.all([lab.facts("sender"), lab.facts("receiver")]);
-  return facts.reduce((sum, line) => sum + Number(line["cpu_s"]), 0);
+  const info = await Promise.all([lab.facts("sender"), lab.facts("receiver")]);
+  return info.reduce((sum, line) => sum + Number(line["cpu_s"]), 0);
 }
 
 function summaryOf(rounds: readonly Round[], rtc: Backend): Measurement {

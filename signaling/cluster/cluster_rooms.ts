@@ -152,8 +152,8 @@ export class ClusterRooms implements RoomDriver {
     return roomIdSchema.optional().parse(answers.find((answer) => answer !== null));
   }
 
-  #ask(count: number, question: (id: number) => ClusterInput): Promise<unknown[]> {
-    return this.#requests.ask(count, (id) => this.#session.step(question(id)));
+  #ask(count: number, request: (id: number) => ClusterInput): Promise<unknown[]> {
+    return this.#requests.ask(count, (id) => this.#session.step(request(id)));
   }
 
   async #rejoinUntilLeaving(): Promise<void> {

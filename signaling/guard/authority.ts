@@ -33,7 +33,7 @@ export interface Credentials {
   /** A room token in the body. */
   readonly token: string | undefined;
   /** The request with its signature by a member of the room. */
-  readonly question: (SignableRequest & Authorization) | undefined;
+  readonly signedRequest: (SignableRequest & Authorization) | undefined;
   /** Sent with a signed request, for rooms that have only their token's hash. */
   readonly proof?: string | undefined;
   readonly address: string;
@@ -104,24 +104,24 @@ export class Authority {
    * @throws {HttpRefusal} 401 without credentials.
    */
   inviteHolder(
-    { bearer, question }: Credentials,
+    { bearer, signedRequest }: Credentials,
   ): { readonly memberKey: string; readonly machineKey: string | undefined } | undefined {
     if (bearer !== undefined) {
       return { memberKey: roomKeyOf(bearer).publicKey, machineKey: undefined };
     }
-    if (question === undefined) {
+    if (signedRequest === undefined) {
       const text = "Missing bearer token; send the token of your invite";
       throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: CHALLENGE_HEADERS });
     }
     const nowSeconds = Math.floor(this.#ports.clock.wallMs() / SECOND_MS);
-    if (!isFreshlySigned(question, nowSeconds)) return undefined;
-    return { memberKey: question.memberKey, machineKey: provenMachine(question) };
+    if (!isFreshlySigned(signedRequest, nowSeconds)) return undefined;
+    return { memberKey: signedRequest.memberKey, machineKey: provenMachine(signedRequest) };
   }
 
   async #authorize(roomId: RoomId, credentials: Credentials): Promise<AuthorizedRoom> {
-    const { bearer, token, question, address } = credentials;
+    const { bearer, token, signedRequest, address } = credentials;
     const { clock, authThrottle } = this.#ports;
-    if (bearer === undefined && token === undefined && question === undefined) {
+    if (bearer === undefined && token === undefined && signedRequest === undefined) {
       const text = "Missing bearer token; send the room's token or its owner's ID token";
       throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: CHALLENGE_HEADERS });
     }
@@ -136,7 +136,7 @@ export class Authority {
 
   async #find(
     roomId: RoomId,
-    { bearer, token, question, proof }: Credentials,
+    { bearer, token, signedRequest, proof }: Credentials,
   ): Promise<AuthorizedRoom | undefined> {
     const { store, clock } = this.#ports;
     const nowSeconds = Math.floor(clock.wallMs() / SECOND_MS);
@@ -144,19 +144,19 @@ export class Authority {
     const stored = await orServerBusy(store.findRoom(roomId, nowSeconds));
     const tokens = [bearer, token].filter((text) => text !== undefined)
       .map((text) => ({ key: roomKeyOf(text).publicKey, proof: tokenProof(text) }));
-    const claims = question === undefined
+    const claims = signedRequest === undefined
       ? tokens
-      : [...tokens, { key: question.memberKey, proof }];
+      : [...tokens, { key: signedRequest.memberKey, proof }];
     const room = await orServerBusy(upgradeRoom(stored, claims, store, nowSeconds));
     const byToken = tokens.map(({ key }) => isSameSecret(key, room?.token_key ?? ""));
     const owner = bearer === undefined ? undefined : await this.#subjectOf(bearer);
     const byOwner = owner !== undefined && owner === room?.owner;
-    const isSigned = question !== undefined && isFreshlySigned(question, nowSeconds);
+    const isSigned = signedRequest !== undefined && isFreshlySigned(signedRequest, nowSeconds);
     if (room === undefined) return undefined;
     const isOwner = byOwner || byToken.includes(true) ||
-      (isSigned && question.memberKey === room.token_key);
+      (isSigned && signedRequest.memberKey === room.token_key);
     const isAdmitted = isOwner || tokens.some(({ key }) => isMember(room, key)) ||
-      (isSigned && isMember(room, question.memberKey, provenMachine(question)));
+      (isSigned && isMember(room, signedRequest.memberKey, provenMachine(signedRequest)));
     return isAdmitted ? { requireMember: room, isOwner } : undefined;
   }
 
@@ -182,11 +182,15 @@ function isMember({ members }: StoredRoom, memberKey: string, machineKey = ""): 
 
 /** Whether the key that a request names has signed it recently. */
 function isFreshlySigned(
-  question: SignableRequest & Authorization,
+  signedRequest: SignableRequest & Authorization,
   nowSeconds: number,
 ): boolean {
-  return isSignedBy(question.memberKey, requestBytes(question), question.signature) &&
-    Math.abs(question.atSeconds - nowSeconds) <= CLOCK_SKEW_SECONDS_MAX;
+  return isSignedBy(
+    signedRequest.memberKey,
+    requestBytes(signedRequest),
+    signedRequest.signature,
+  ) &&
+    Math.abs(signedRequest.atSeconds - nowSeconds) <= CLOCK_SKEW_SECONDS_MAX;
 }
 
 /** Returns the key of the machine that countersigned the request, if any. */

@@ -41,11 +41,11 @@ export async function requestCredentials(
   const header = c.req.header("authorization") ?? "";
   const bearer = /^Bearer +(\S+)$/i.exec(header)?.[1];
   const signed = readAuthorization(header);
-  const question = signed && { ...signed, path: c.req.path, body: await c.req.text() };
+  const signedRequest = signed && { ...signed, path: c.req.path, body: await c.req.text() };
   return {
     bearer,
     token,
-    question,
+    signedRequest,
     proof: c.req.header(TOKEN_PROOF_HEADER),
     address: c.env.address,
   };

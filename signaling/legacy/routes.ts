@@ -107,7 +107,7 @@ function removePeer({ socket, peer_id }: LegacyPeer): { status: string } {
 function addDiscovery(app: Hono<AppEnv>, { clock }: AppPorts, peers: LegacyPeers): void {
   app.on(["GET", "POST"], "/discover-workers", async (c, next) => {
     await next();
-    if (!c.res.ok || (await requestCredentials(c, undefined)).question !== undefined) return;
+    if (!c.res.ok || (await requestCredentials(c, undefined)).signedRequest !== undefined) return;
     const { room_id, ...asked } = c.req.method === "POST"
       ? await decodeBody(c, discoverSchema)
       : decodeQuery(c, discoverQuerySchema);

@@ -17,11 +17,11 @@ import { advance, EMPTY_JOB_PROGRESS } from "../../lib/cli/view/job_progress.ts"
 import { jobReport } from "../../lib/cli/view/job_report.ts";
 import { jobLines } from "../../lib/cli/view/job_table.ts";
 import { missingLines } from "../../lib/cli/view/missing_view.ts";
-import { waitingFacts, waitingText } from "../../lib/cli/view/queue_text.ts";
-import { whyFacts, whyLines } from "../../lib/cli/view/why_text.ts";
+import { waitingJson, waitingText } from "../../lib/cli/view/queue_text.ts";
+import { whyJson, whyLines } from "../../lib/cli/view/why_text.ts";
 import { workerLines } from "../../lib/cli/view/worker_table.ts";
 import { topLines } from "../../lib/cli/watch/top_display.ts";
-import { topFacts } from "../../lib/cli/watch/top_view.ts";
+import { topJson } from "../../lib/cli/watch/top_view.ts";
 import { watchUpdateJson, watchUpdateLine } from "../../lib/cli/watch/watch_display.ts";
 import type { SubmissionEvent } from "../../lib/client/job/event.ts";
 import type { QueueStatus } from "../../lib/client/job/queue_status.ts";
@@ -148,7 +148,7 @@ export const VIEWS: Readonly<
     const missing = [{ path: text, candidates: [text] }];
     const dryRun = {
       chosen: undefined,
-      answers: [{ worker: WORKER, objection: text, missing }],
+      answers: [{ worker: WORKER, refusal: text, missing }],
     };
     return [false, true].flatMap((isJson) => {
       const { lines, notes } = dryRunReport(dryRun, isJson, fakeIo());
@@ -205,7 +205,7 @@ export const VIEWS: Readonly<
     ];
     const room = { ...view, list: { ...view.list, workers } };
     const size = { columns: 400, rows: 60, isColored: false };
-    return [...topLines(room, size), jsonText(topFacts(room))];
+    return [...topLines(room, size), jsonText(topJson(room))];
   },
   "why a job waits": (text) => {
     const busy = { ...workerNamed(text), status: "busy", current_job: jobOf(text) } as const;
@@ -236,7 +236,7 @@ export const VIEWS: Readonly<
       { type: "remembered", worker, standing: "done" },
     ] as const;
     return answers.map((answer) => ({ jobId: id, answer, job, failures, tasksAhead: 0 }))
-      .flatMap((explanation) => [...whyLines(explanation), jsonText(whyFacts(explanation))]);
+      .flatMap((explanation) => [...whyLines(explanation), jsonText(whyJson(explanation))]);
   },
   "the queue": (text) => {
     const worker = named(text, isAnything);
@@ -251,7 +251,7 @@ export const VIEWS: Readonly<
     const cutOff = { ...queueStatus, trouble: text };
     return [queueStatus, turn, cutOff].flatMap((
       one,
-    ) => [waitingText(one), jsonText(waitingFacts(one))]);
+    ) => [waitingText(one), jsonText(waitingJson(one))]);
   },
   "the end of a job that was asked to": (text) =>
     [false, true].map((isJson) =>

@@ -17,11 +17,11 @@ import { ANY, jobOf, serving } from "../mesh/queued.ts";
 
 const self = { client_id: peer("client-of-b"), pass: { name: "ben" } };
 
-function explained(list: WorkerList, name: string, facts: Partial<JobView> = {}): string[] {
+function explained(list: WorkerList, name: string, info: Partial<JobView> = {}): string[] {
   const jobId = jobOf(name);
   const row = untaskedViews(list, self).find((job) => job.jobId === jobId);
   assert.ok(row);
-  const job = { ...row, ...facts };
+  const job = { ...row, ...info };
   const answer = whyAnswer(list, jobId, job);
   const failure = {
     jobId,
@@ -122,8 +122,8 @@ const DETAILS: Readonly<Record<string, [Partial<JobView>, RegExp]>> = {
   "a success": [{ state: "succeeded" }, /has ended \(done\)$/],
 };
 
-for (const [name, [facts, expected]] of Object.entries(DETAILS)) {
+for (const [name, [info, expected]] of Object.entries(DETAILS)) {
   Deno.test(`why reports ${name}`, () => {
-    assert.match(explained(list([view("w1")], [waiting("a")]), "a", facts).join("\n"), expected);
+    assert.match(explained(list([view("w1")], [waiting("a")]), "a", info).join("\n"), expected);
   });
 }

@@ -58,7 +58,7 @@ export function linkContract(
     for (const end of [a, b]) {
       end.frames.forEach((frame, index) => deepEqual([...frame], [...numbered(index, 4 + index)]));
     }
-    equal(a.link.facts().bytesSent, b.link.facts().bytesReceived);
+    equal(a.link.info().bytesSent, b.link.info().bytesReceived);
     await closeEnds(a, b);
   });
 
@@ -67,14 +67,14 @@ export function linkContract(
     async (backends) => {
       const [a, b] = await openEnds(backends);
       for (const { link } of [a, b]) {
-        const { path, rttMs } = link.facts();
+        const { path, rttMs } = link.info();
         // Both ends are on one machine, although a connectivity check may arrive before its
         // candidate.
         equal(path, "host");
         ok(rttMs === undefined || rttMs >= 0 && rttMs < 10_000, String(rttMs));
       }
       await closeEnds(a, b);
-      equal(a.link.facts().path, "unknown");
+      equal(a.link.info().path, "unknown");
     },
     "directness",
   );

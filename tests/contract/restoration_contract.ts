@@ -38,8 +38,8 @@ class Member {
   constructor(name: string, terms: Partial<Pass> = {}, signer = ROOM_KEY) {
     this.token = name.repeat(26).slice(0, 26);
     const { publicKey: key } = roomKeyOf(this.token);
-    const facts = { room_id: ROOM, name, key, uses: null, expires_at: null, made_at: BEFORE };
-    this.pass = signPass({ ...facts, ...terms }, signer);
+    const info = { room_id: ROOM, name, key, uses: null, expires_at: null, made_at: BEFORE };
+    this.pass = signPass({ ...info, ...terms }, signer);
   }
 
   get entry(): MemberList["passes"][number] {
@@ -60,8 +60,8 @@ class Server extends AppWorld {
       : sender;
     const path = "/merge-members";
     const body = JSON.stringify({ room_id: ROOM, pass, passes: [], removals: [], ...copy });
-    const question = { path, body, atSeconds: START_SECONDS };
-    const headers = { authorization: authorizationOf(question, roomKeyOf(token), machine) };
+    const request = { path, body, atSeconds: START_SECONDS };
+    const headers = { authorization: authorizationOf(request, roomKeyOf(token), machine) };
     const caller = { address: "192.0.2.1", program: "test" };
     return (await this.app.request(path, { method: "POST", headers, body }, caller)).status;
   }
@@ -104,8 +104,8 @@ export function testRestoration(
     const [gpu, bob] = [new Member("gpu"), new Member("bob")];
     const ann = new Member("ann", { uses: 1, expires_at: BEFORE + 1 });
     const forged = new Member("eve", {}, roomKeyOf(STRANGER));
-    const facts = { room_id: ROOM, key: bob.pass.key, at: BEFORE + 1, staying: [] };
-    const removal = signRemoval(facts, ROOM_KEY);
+    const info = { room_id: ROOM, key: bob.pass.key, at: BEFORE + 1, staying: [] };
+    const removal = signRemoval(info, ROOM_KEY);
     equal(await server.admits(gpu), "ROOM_MISSING");
     equal(await server.admits(gpu, { isFirst: true }), "ROOM_REFUSED");
     equal(await server.merge(gpu, { passes: [gpu.entry] }), 403);
@@ -122,7 +122,7 @@ export function testRestoration(
     equal(await server.admits(ann), "ROOM_MISSING", "An expired invite must not admit itself");
     equal(await server.merge(forged, { passes: [forged.entry] }), 403);
 
-    const removals = [removal, signRemoval({ ...facts, key: null }, roomKeyOf(STRANGER))];
+    const removals = [removal, signRemoval({ ...info, key: null }, roomKeyOf(STRANGER))];
     equal(await server.merge(gpu, { passes: [gpu.entry, forged.entry], removals }), 200);
     equal(await server.merge(gpu, { passes: [ann.entry] }), 200);
     equal(await server.merge(bob, { passes: [bob.entry] }), 403);

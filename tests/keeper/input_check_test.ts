@@ -23,11 +23,11 @@ async function scene(folder: string, keeper: "worker" | "laptop") {
     await Deno.writeTextFile(path, "frames");
   }
   const shared = { mount: "lab", path: "day1/a.mp4" };
-  const facts = {
+  const info = {
     inputs: { files: [{ path: "a.mp4", shared, ...await digestFile(video) }] },
     ...(keeper === "laptop" && { local_paths: [video] }),
   };
-  const copy = new JobCopy(join(folder, "copy"), facts as unknown as CopyInfo);
+  const copy = new JobCopy(join(folder, "copy"), info as unknown as CopyInfo);
   if (keeper === "worker") {
     await Deno.mkdir(copy.placeOf("inputs").folder, { recursive: true });
     await Deno.symlink(video, join(copy.placeOf("inputs").folder, "a.mp4"));

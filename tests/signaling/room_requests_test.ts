@@ -60,20 +60,20 @@ Deno.test("app: a signature authorizes only the signed request, for five minutes
   const { room_id, token } = await world.createRoom();
   const key = roomKeyOf(token);
   const body = JSON.stringify({ room_id, by_seconds: 60 });
-  const question = { path: "/extend-room", body, atSeconds: START_SECONDS };
+  const request = { path: "/extend-room", body, atSeconds: START_SECONDS };
   const ask = async (signed: SignableRequest, signer = key) => {
     const headers = { authorization: authorizationOf(signed, signer) };
     const caller = { address: "192.0.2.1", program: "test" };
     return (await world.app.request("/extend-room", { method: "POST", headers, body }, caller))
       .status;
   };
-  assert.equal(await ask(question), 200);
-  assert.equal(await ask({ ...question, atSeconds: START_SECONDS - 299 }), 200);
-  assert.equal(await ask({ ...question, atSeconds: START_SECONDS - 301 }), 403);
-  assert.equal(await ask({ ...question, atSeconds: START_SECONDS + 301 }), 403);
-  assert.equal(await ask({ ...question, path: "/delete-peers-and-room" }), 403);
-  assert.equal(await ask({ ...question, body: "{}" }), 403);
-  assert.equal(await ask(question, roomKeyOf("another")), 403);
+  assert.equal(await ask(request), 200);
+  assert.equal(await ask({ ...request, atSeconds: START_SECONDS - 299 }), 200);
+  assert.equal(await ask({ ...request, atSeconds: START_SECONDS - 301 }), 403);
+  assert.equal(await ask({ ...request, atSeconds: START_SECONDS + 301 }), 403);
+  assert.equal(await ask({ ...request, path: "/delete-peers-and-room" }), 403);
+  assert.equal(await ask({ ...request, body: "{}" }), 403);
+  assert.equal(await ask(request, roomKeyOf("another")), 403);
 });
 
 Deno.test("app: a peer ID can identify its room, without revealing anything to strangers", async () => {

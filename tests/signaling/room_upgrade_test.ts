@@ -85,8 +85,8 @@ for (const command of ["discover", "extend-room"]) {
 
 test("its token works over HTTP; its hash or a proof for another key does not", async (room) => {
   const path = "/extend-room";
-  const question = { path, body: BODY, atSeconds: Math.floor(Date.now() / 1_000) };
-  const authorization = authorizationOf(question, roomKeyOf(WRONG));
+  const request = { path, body: BODY, atSeconds: Math.floor(Date.now() / 1_000) };
+  const authorization = authorizationOf(request, roomKeyOf(WRONG));
   equal(await room.post(path, { authorization, [TOKEN_PROOF_HEADER]: tokenProof(TOKEN) }), 403);
   equal(await room.post(path, { authorization: `Bearer ${HASH}` }), 403);
   equal(await room.post(path, { authorization: `Bearer ${TOKEN}` }), 200);

@@ -140,7 +140,7 @@ proof(
     const copy = copyFolder(stage, jobId, second);
     await copied(copy, 10);
     await letEnd();
-    const isDone = async () => (await JobCopy.load(copy))?.facts.is_released;
+    const isDone = async () => (await JobCopy.load(copy))?.info.is_released;
     await eventually("a keeper that has the results", isDone, STEP_MS);
     await first.program.end();
     const job = trained(await endsWith(onLaptop(stage, "follow", jobId), 0, STEP_MS));

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT } from "../../lib/cli/terminal/exit_code.ts";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
-import { COPY_FACTS_NAME } from "../../lib/keeper/job_copy.ts";
+import { COPY_INFO_NAME } from "../../lib/keeper/job_copy.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import {
   copyFolder,
@@ -58,7 +58,7 @@ async function twoVersions(stage: Stage, size: WorkloadSize) {
       return { command, id: String((await said(command, "started"))["job_id"]) };
     },
     awaitCopy: (id: string, keeper?: LabWorker) =>
-      pathExists(join(copyFolder(stage, id, keeper), COPY_FACTS_NAME), true),
+      pathExists(join(copyFolder(stage, id, keeper), COPY_INFO_NAME), true),
   };
 }
 

@@ -90,10 +90,10 @@ Deno.test("e2e: shards give the file of one run, although frames were dropped an
       missing_parts: [],
       quality: [{ video: "my clip.mp4", frames_read: 150, unmeasured: null }],
     });
-    const facts = "import sleap_io as s, sys; l = s.load_slp(sys.argv[1]); " +
+    const info = "import sleap_io as s, sys; l = s.load_slp(sys.argv[1]); " +
       "print(l.video.filename, [shard['frames'] for shard in l.provenance['shards']])";
     assert.equal(
-      await pythonOutput(PYTHON, "-c", facts, merged),
+      await pythonOutput(PYTHON, "-c", info, merged),
       `${path("my clip.mp4")} [[0, 47], [48, 99], [100, 149]]\n`,
     );
     const [row] = rowsSchema.parse((await ended(onLaptop(stage, "jobs")))["jobs"]);

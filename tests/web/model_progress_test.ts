@@ -64,14 +64,14 @@ Deno.test("the second model of one task is queued, and not trained if the task e
 Deno.test("a job that lacks a model is incomplete, and its page has the command for the rest", () => {
   const missing = { names: ["centered_instance"], command: "sleap-rtc rerun job-a --model 2" };
   const shown = shownJob({ ...runningJob(), state: "succeeded", missing });
-  const facts = {
+  const info = {
     description: undefined,
     isRoomOwner: false,
     mayAct: false,
     maySave: false,
     nowMs: 0,
   };
-  const { job, causes } = pageDetailOf(shown, { ...facts, room: ROOM, downloads: new Map() });
+  const { job, causes } = pageDetailOf(shown, { ...info, room: ROOM, downloads: new Map() });
   equal(job.state, "incomplete");
   deepEqual(causes, [
     "The centered_instance model was not trained. To train only that one: " + missing.command,

@@ -23,7 +23,7 @@ const TRAINING = {
   config_content: CONFIG,
 };
 
-function movable(facts: object = {}, runs_max: number | null = 30): Partial<JobSpec> {
+function movable(info: object = {}, runs_max: number | null = 30): Partial<JobSpec> {
   const needs = { runner: "sleap-nn", min_gpu_memory_mb: 0, worker: null };
   const mandate = {
     job_id: "job-abcdefghijkl",
@@ -34,7 +34,7 @@ function movable(facts: object = {}, runs_max: number | null = 30): Partial<JobS
     member_signature: "A".repeat(86),
   };
   const terms = runs_max && { terms: { name: "a", count: 1, submitted_at_ms: 0, runs_max, needs } };
-  const run = { number: 1, mandate, min_gpu_memory_mb: 0, ...terms, ...facts };
+  const run = { number: 1, mandate, min_gpu_memory_mb: 0, ...terms, ...info };
   return { run: runOrderSchema.parse(run) };
 }
 

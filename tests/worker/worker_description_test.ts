@@ -9,7 +9,7 @@ import { describeWorker, type WorkerInfo } from "../../lib/worker/worker_descrip
 import { peer, room } from "../mesh/peers.ts";
 
 function candidate(name: string, cardsMb: readonly number[]) {
-  const facts: WorkerInfo = {
+  const info: WorkerInfo = {
     room: { server: "http://127.0.0.1", roomId: room(), token: "token", secret: newRoomSecret() },
     name,
     slots: cardsMb.map((memoryMb) => ({ memoryMb, model: undefined })),
@@ -20,7 +20,7 @@ function candidate(name: string, cardsMb: readonly number[]) {
     sandbox: undefined,
   };
   const gpus = cardsMb.map((gpu_memory_mb) => ({ gpu_memory_mb }));
-  const metadata = describeWorker(facts, "native", { gpus, trainer: {}, tasks: {} });
+  const metadata = describeWorker(info, "native", { gpus, trainer: {}, tasks: {} });
   return new OwnEntry({ peerId: peer(name), incarnation: 1, metadata, gpus }).candidate;
 }
 

@@ -58,7 +58,7 @@ export async function importOldCopy(
   const [copy, known] = [await keeper.store.copy(id), await store.runs.find(id)];
   if (copy === undefined || known?.room_id !== options.room.roomId) return;
   const { job_id, worker, started_at_ms: at_ms, room_id, heard } = known;
-  const header = headerOf(copy.facts.spec, room_id, at_ms);
+  const header = headerOf(copy.info.spec, room_id, at_ms);
   const run = runChange({ number: runNumberOf(job_id), worker, at_ms });
   copy.recall(heard.epochs);
   keeper.store.describe(header);
@@ -178,14 +178,14 @@ function adopt(
     after: [],
   };
   const state = standing === "done" ? "succeeded" : standing;
-  const facts: Partial<Run> = {
+  const details: Partial<Run> = {
     ...(state !== "running" && { end: { state, at_ms } }),
     ...(state === "succeeded" && home && { is_fetched: true }),
   };
   const suffix = runId.slice(`${id}run${number}`.length);
   keeper.borrow(
     { info, room_id: room.roomId, run_suffixes: "-".repeat(6 * Math.max(0, number - 2)) + suffix },
-    mergeRecords(EMPTY_RECORD, runChange({ number, worker, at_ms }, facts)),
+    mergeRecords(EMPTY_RECORD, runChange({ number, worker, at_ms }, details)),
   );
 }
 
@@ -201,7 +201,7 @@ async function findHolder(
   { keeper, options }: JobContext,
   watch: ProgressWatcher | undefined,
 ): Promise<PeerId> {
-  const objections: Failure[] = [];
+  const refusals: Failure[] = [];
   for (const worker of placesToAsk(keeper.list.workers, runId)) {
     const [found, startedAt] = [new AbortController(), systemClock.now()];
     try {
@@ -224,18 +224,18 @@ async function findHolder(
       );
       if (answer.type !== "job_refused" || answer.code === "over") return worker;
       watch?.(linked);
-      objections.push(
+      refusals.push(
         new Failure("job_refused", `${workerName(worker)}: ${runId}: ${answer.reason}`),
       );
     } catch (error) {
       options.signal.throwIfAborted();
       if (found.signal.aborted) return worker;
       if (!(error instanceof Failure)) throw error;
-      objections.push(new Failure(error.kind, `${workerName(worker)}: ${error.message}`));
+      refusals.push(new Failure(error.kind, `${workerName(worker)}: ${error.message}`));
     }
   }
-  const [only, ...others] = objections;
+  const [only, ...others] = refusals;
   if (only !== undefined && others.length === 0) throw only;
-  const reasons = objections.map(({ message }) => message).join("; ") || "no worker is responding";
+  const reasons = refusals.map(({ message }) => message).join("; ") || "no worker is responding";
   throw new Failure("no_worker", `Cannot find ${runId} on any worker: ${reasons}`);
 }

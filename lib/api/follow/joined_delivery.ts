@@ -25,7 +25,7 @@ import type { ResultTarget } from "../connection/local_store.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../tasks/job_tasks.ts";
 import { findMissingModels } from "../tasks/missing_models.ts";
-import { notedFacts } from "../tasks/run_record.ts";
+import { recordedInfo } from "../tasks/run_record.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import type { Note } from "../view/job_event.ts";
 import { type JobModel, jobModels, type MissingModels, missingText } from "../view/job_models.ts";
@@ -51,7 +51,7 @@ export class JoinedDelivery implements Delivery {
   readonly #settings: FollowSettings;
   /** In task order. Shards are omitted, because they have no results to deliver. */
   readonly #outcomes = new Map<JobId, TaskOutcome | undefined>();
-  #facts: RequestInfo | undefined;
+  #info: RequestInfo | undefined;
   #models: JobModel[] = [];
   #tracker: ModelTracker | undefined;
   #parts: PartEvents;
@@ -94,7 +94,7 @@ export class JoinedDelivery implements Delivery {
     this.#begin(
       taskIds(tasks),
       entries?.[0]?.request_facts ??
-        (isTraining ? await notedFacts(this.#id, this.#context, signal) : undefined),
+        (isTraining ? await recordedInfo(this.#id, this.#context, signal) : undefined),
     );
     for (const task of tasks.filter(({ info }) => this.#outcomes.has(info.id))) {
       const { id } = task.info;
@@ -161,7 +161,7 @@ export class JoinedDelivery implements Delivery {
       .toSorted((one, other) =>
         Number(isCancellation(one.error)) - Number(isCancellation(other.error))
       );
-    const missing = await findMissingModels(this.#id, this.#context, this.#facts);
+    const missing = await findMissingModels(this.#id, this.#context, this.#info);
     const [result] = results;
     const { error } = failed[0] ?? outcomes[0] ?? {};
     if (result === undefined) throw withIncomplete(error, [], missing);
@@ -223,10 +223,10 @@ export class JoinedDelivery implements Delivery {
     );
   }
 
-  #begin(ids: readonly JobId[], facts: RequestInfo | undefined): void {
+  #begin(ids: readonly JobId[], details: RequestInfo | undefined): void {
     const parts = this.#isSplit ? this.#tasks.filter((task) => !isShard(task)) : [];
-    this.#facts = facts;
-    this.#models = jobModels(this.#id, this.#tasks, facts);
+    this.#info = details;
+    this.#models = jobModels(this.#id, this.#tasks, details);
     for (const id of this.#isSplit ? taskIds(parts) : ids) this.#outcomes.set(id, undefined);
     const titleOf = ({ id, kind, name }: TaskInfo) => {
       const index = this.#models.findIndex(({ taskId }) => taskId === id);
@@ -272,8 +272,8 @@ export class JoinedDelivery implements Delivery {
     // The task is still running, or its results cannot be saved. Later parts could wait forever.
     if (result === undefined && !hasEnded && !this.#settings.isFetchOnly) throw error;
     this.#outcomes.set(id, outcome);
-    const facts = result && { worker: result.worker, epochs: result.epochs };
-    this.#tracker?.finish(id, result ? "succeeded" : state, facts);
+    const info = result && { worker: result.worker, epochs: result.epochs };
+    this.#tracker?.finish(id, result ? "succeeded" : state, info);
     // As on a single worker, no later part is reported after a failed or cancelled model.
     if (result !== undefined || this.#isSweep || wasStopped(this.#tasks)) this.#parts.end(id);
     if (state !== "failed" || this.#isSweep || this.#settings.isFetchOnly) return;

@@ -73,7 +73,7 @@ export interface FollowedTask {
   readonly target: ResultTarget | VideoPlace;
   /** Whether the events that an earlier command has shown are wanted too, marked as replayed. */
   readonly wantsReplay?: boolean;
-  watch(event: SubmissionEvent, facts: { worker: PeerId | undefined; isReplayed: boolean }): void;
+  watch(event: SubmissionEvent, info: { worker: PeerId | undefined; isReplayed: boolean }): void;
   /** Called when its run is lost and will be restarted. */
   lost?(reason: string): void;
 }
@@ -218,10 +218,10 @@ export class TaskDriver {
     const jobId = keeper.store.runId(this.#task.id, run);
     const view = keeper.list.workers.find(({ peer_id }) => peer_id === worker);
     const isNext = this.#followed !== undefined && this.#followed.key !== runKey(run);
-    const isNews = isNext || this.#wasQueued || this.#task.target instanceof VideoPlace;
+    const isNew = isNext || this.#wasQueued || this.#task.target instanceof VideoPlace;
     const isSalvage = aim === "salvage";
     if (isSalvage) this.#followed = undefined;
-    else if (view !== undefined && this.#chosen !== worker && isNews) {
+    else if (view !== undefined && this.#chosen !== worker && isNew) {
       this.watch({ type: "worker_chosen", worker: view, available: 1 });
       if (run.number === 1) this.watch({ type: "leased", jobId });
     }
@@ -325,9 +325,9 @@ export class TaskDriver {
     const place = isFetchOnly && isSameRun
       ? { folder: known.output_folder, layout: known.layout }
       : { folder: folder.path, layout: target instanceof VideoPlace ? undefined : target.layout };
-    const facts = { id, runId: jobId, worker, startedAtMs: run.at_ms, ...place, entry, known };
+    const info = { id, runId: jobId, worker, startedAtMs: run.at_ms, ...place, entry, known };
     const record = {
-      ...await runRecord(facts, this.#context, signal),
+      ...await runRecord(info, this.#context, signal),
       ...(isFetchOnly && fetchedTo(target)),
     };
     return { ...this.#followed, record, known };

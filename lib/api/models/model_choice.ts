@@ -214,14 +214,14 @@ async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
 }
 
 /** A training may have ended while nothing followed it here, so the room confirms each wait. */
-async function confirmedMeaning(text: string, lookup: Lookup, facts: NameInfo): Promise<Meaning> {
-  const meaning = meaningOf(text, facts);
+async function confirmedMeaning(text: string, lookup: Lookup, info: NameInfo): Promise<Meaning> {
+  const meaning = meaningOf(text, info);
   if (meaning.type !== "wait") return meaning;
   const { training } = meaning;
   const fault = await lookup.trainingFault(training.jobId);
   if (fault === undefined) return meaning;
-  const trainings = facts.trainings.map((one) => one === training ? { ...one, fault } : one);
-  return await confirmedMeaning(text, lookup, { ...facts, trainings });
+  const trainings = info.trainings.map((one) => one === training ? { ...one, fault } : one);
+  return await confirmedMeaning(text, lookup, { ...info, trainings });
 }
 
 /** Whether a project has a real model or SLEAP labels. A folder for trying the demo has neither. */

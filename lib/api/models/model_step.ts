@@ -10,7 +10,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
-import { modelFacts, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
+import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import { type ModelMetrics, readModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import type { ModelStep } from "./core/local_model.ts";
@@ -31,7 +31,9 @@ export async function describeStep(
   { runs, warn }: StepSources,
 ): Promise<ModelStep> {
   const { folder } = model;
-  const { type = runner, runName: configuredName = "", trainerVersion } = await modelFacts(model);
+  const { type = runner, runName: configuredName = "", trainerVersion } = await readModelInfo(
+    model,
+  );
   const files = (await namesIn(folder)).map((path) => ({ path }));
   const [metrics] = await readModelMetrics({ folder, files }, warn);
   const provenance = await readModelProvenance(folder);

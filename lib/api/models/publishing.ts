@@ -82,12 +82,12 @@ export async function publishModel(
   const { keeper, options: { signal } } = context;
   const copy = await signPublication(local, name, context);
   const same = findPublished(name, await listPublished(keeper));
-  if (same?.state === "available" && same.model.digest === resultsDigest(copy.facts.inputs)) {
+  if (same?.state === "available" && same.model.digest === resultsDigest(copy.info.inputs)) {
     return same;
   }
   requireFreeName(copy, context);
   tell(
-    `Uploading ${formatBytes(copy.facts.inputs.files.reduce((sum, { bytes }) => sum + bytes, 0))}`,
+    `Uploading ${formatBytes(copy.info.inputs.files.reduce((sum, { bytes }) => sum + bytes, 0))}`,
   );
   const startedAt = systemClock.now();
   await handOver(copy, context);
@@ -191,7 +191,7 @@ async function signPublication(
 
 /** @throws {UsageError} If the known publications leave no room for this one. */
 function requireFreeName(copy: JobCopy, { keeper, options }: JobContext): void {
-  const { info } = headerOf(copy.facts.spec, options.room.roomId, systemClock.wallMs());
+  const { info } = headerOf(copy.info.spec, options.room.roomId, systemClock.wallMs());
   const known = [...keeper.scheduler.tasks].filter((task) => task.info.model !== undefined);
   const refusal = publicationRefusal(info, known);
   if (refusal !== undefined) throw new UsageError(refusal);
@@ -200,7 +200,7 @@ function requireFreeName(copy: JobCopy, { keeper, options }: JobContext): void {
 /** Offers the publication to one worker after another, until one holds it. */
 async function handOver(copy: JobCopy, context: JobContext): Promise<void> {
   const { keeper, options } = context;
-  const { info } = headerOf(copy.facts.spec, options.room.roomId, systemClock.wallMs());
+  const { info } = headerOf(copy.info.spec, options.room.roomId, systemClock.wallMs());
   const refusals = new Map<PeerId, string>();
   const isExcluded = (worker: PeerId) => refusals.has(worker);
   for (;;) {

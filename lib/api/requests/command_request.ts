@@ -44,7 +44,7 @@ export function prepareCommand(
     spec,
     packagePath: first.local,
     others,
-    facts: [],
+    notes: [],
     // The program's output may be its only result.
     isOutputShown: true,
     [Symbol.asyncDispose]: () => Promise.resolve(),

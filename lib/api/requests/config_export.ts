@@ -9,7 +9,7 @@ import { InputBundle } from "../../sleap/labels/input_bundle.ts";
 import { inspectPackage } from "../../sleap/labels/training_package.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { defaultsFor } from "./config_option.ts";
-import { additionalLabels, labelsFacts } from "./further_labels.ts";
+import { additionalLabels, labelsInfo } from "./further_labels.ts";
 import { asUsageError } from "./input_option.ts";
 import type { TrainingOptions } from "./training_request.ts";
 
@@ -39,7 +39,7 @@ export async function writeDefaultConfigs(
     const first = await inspectPackage(bundle.labels.local, { frames: "anywhere" });
     const more = await additionalLabels(options.moreFiles ?? [], "more", first);
     const validation = await additionalLabels(options.valLabels ?? [], "validation", first);
-    return await defaultsFor(labelsFacts(first, more, validation), type);
+    return await defaultsFor(labelsInfo(first, more, validation), type);
   });
   const edits = Object.entries({
     "max_epochs": epochs,

@@ -102,7 +102,7 @@ async function chosenConfigs(
   bundle: InputBundle,
   labels: LabelsInfo,
 ): Promise<readonly ConfigSource[]> {
-  const [facts] = labels.training;
+  const [info] = labels.training;
   if (Math.max(given.configs.length, given.resumed.length) > MODELS_MAX) {
     throw new UsageError(
       `One job trains at most ${MODELS_MAX} models. Give fewer --config or --resume options.`,
@@ -121,11 +121,11 @@ async function chosenConfigs(
   for (const { path, local } of sources) {
     const text = given.text ?? await readConfig(local);
     if (given.configs.length === 0 && !looksLikeTrainingConfig(text)) continue;
-    configs.push(checkedConfig({ file: path, local, text, index: configs.length }, given, facts));
+    configs.push(checkedConfig({ file: path, local, text, index: configs.length }, given, info));
   }
   if (given.configs.length > 0) return withCheckpoints(configs, given.resumed);
   const own = given.resumed.map((model, at) =>
-    savedConfig(model, configs.length + at, given, facts)
+    savedConfig(model, configs.length + at, given, info)
   );
   const others = configs.filter((one) => !own.some(({ modelType }) => modelType === one.modelType));
   // Configurations that describe none of the resumed models belong to another training.
@@ -245,7 +245,7 @@ function savedConfig(
   { checkpoint, config }: ResumedModel,
   index: number,
   given: ConfigContext,
-  facts: PackageDetails,
+  info: PackageDetails,
 ): ConfigSource {
   if (config === undefined) {
     throw new UsageError(
@@ -256,7 +256,7 @@ function savedConfig(
   }
   const { file } = config;
   const text = withoutLostWeights(config.text, dirname(file));
-  return { ...checkedConfig({ file, local: file, text, index }, given, facts), checkpoint };
+  return { ...checkedConfig({ file, local: file, text, index }, given, info), checkpoint };
 }
 
 /** A checkpoint replaces the weights that its training started from, so those need not exist any more. */

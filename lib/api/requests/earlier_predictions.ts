@@ -59,9 +59,9 @@ export class EarlierPredictions implements AsyncDisposable {
       files.some((file) => file.sha256 === sha256);
     const record = await readProvenance(provenancePathOf(predictions));
     const maker = isListed(lastJob?.home?.files) ? lastJob : undefined;
-    const facts = maker?.request_facts ?? record?.request;
-    if (facts) {
-      const difference = await this.#comparison.difference(facts, job);
+    const info = maker?.request_facts ?? record?.request;
+    if (info) {
+      const difference = await this.#comparison.difference(info, job);
       if (difference !== undefined) throw mismatch(`was made ${difference}`);
       if (maker?.request_facts || isListed(record?.results)) return undefined;
     } else if (maker?.package !== undefined && maker.package !== input) {
@@ -79,7 +79,7 @@ export class EarlierPredictions implements AsyncDisposable {
     const [listed = []] = await this.#labels.listVideos([predictions]);
     const named = listed.map(({ files: [first = ""] }) => first);
     const local = new FileSet([...inputs, ...videos]);
-    const recorded = [...facts?.inputs.files ?? [], ...facts?.videos.files ?? []].map(({ path }) =>
+    const recorded = [...info?.inputs.files ?? [], ...info?.videos.files ?? []].map(({ path }) =>
       path
     );
     const known = [
@@ -89,7 +89,7 @@ export class EarlierPredictions implements AsyncDisposable {
     if (maker === undefined && !named.some((video) => local.find(video) ?? known.includes(video))) {
       throw mismatch(`refers to ${named[0] ?? "no video"}`);
     }
-    if (facts) return `Keeping ${predictions}, which was edited after it was downloaded`;
+    if (info) return `Keeping ${predictions}, which was edited after it was downloaded`;
     const savedMs = statSync(predictions).mtimeMs;
     const newer = [...inputs, ...videos, ...models].find((path) =>
       statSync(path).mtimeMs > savedMs

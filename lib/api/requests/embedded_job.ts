@@ -20,7 +20,7 @@ const configFilesSchema = z.array(z.looseObject({ path: z.string() })).optional(
 
 /** Why the frames could not be embedded, as a message for the user. */
 export interface EmbeddingFailure {
-  readonly objection: string;
+  readonly reason: string;
   /** True if embedding failed, and false if no Python with sleap-io was found. */
   readonly hasFailed: boolean;
 }
@@ -48,14 +48,14 @@ export async function embeddedJob(
       const embedding = { labels: input.local, target, frames, videos: places };
       if (!await embedFrames(embedding, options)) {
         return {
-          objection:
+          reason:
             'To upload only the needed frames, install SLEAP here: `uv tool install "sleap[nn]"`',
           hasFailed: false,
         };
       }
     } catch (error) {
       options.signal.throwIfAborted();
-      return { objection: error instanceof Error ? error.message : String(error), hasFailed: true };
+      return { reason: error instanceof Error ? error.message : String(error), hasFailed: true };
     }
     const path = input.path.replace(/(\.pkg)?(\.slp)?$/i, ".pkg.slp");
     packages.set(input.path, { path, local: target });

@@ -168,8 +168,8 @@ async function unlistedIn(
     if (fewest.length === 0) break;
     const { inspectPackage } = await import("../../sleap/labels/training_package.ts");
     try {
-      const facts = await inspectPackage(labels, { frames: "anywhere" });
-      const listed = Map.groupBy(facts.videos, ({ files: [file = ""] }) => nameOf(file));
+      const info = await inspectPackage(labels, { frames: "anywhere" });
+      const listed = Map.groupBy(info.videos, ({ files: [file = ""] }) => nameOf(file));
       // One entry must not match the `top.mp4` of every subfolder.
       const unlisted = [...Map.groupBy(videos, nameOf)]
         .flatMap(([name, paths]) => paths.length > (listed.get(name)?.length ?? 0) ? paths : []);

@@ -19,7 +19,7 @@ export interface LabelsInfo {
 /** An additional labels file, and a summary of its contents. */
 export interface AdditionalLabels {
   readonly input: InputFile;
-  readonly facts: PackageDetails;
+  readonly details: PackageDetails;
 }
 
 /**
@@ -38,25 +38,25 @@ export async function additionalLabels(
 ): Promise<readonly AdditionalLabels[]> {
   const labels: AdditionalLabels[] = [];
   for (const [index, local] of files.entries()) {
-    const facts = await inspectPackage(local, { frames: "anywhere" });
-    await requireSameSkeleton(first, facts, folder === "more" ? ["edges", "symmetries"] : []);
+    const details = await inspectPackage(local, { frames: "anywhere" });
+    await requireSameSkeleton(first, details, folder === "more" ? ["edges", "symmetries"] : []);
     labels.push({
       input: { path: `${folder}/${index + 1}/${transferName(basename(local))}`, local },
-      facts,
+      details,
     });
   }
   return labels;
 }
 
 /** Collects the summaries of a training's files. */
-export function labelsFacts(
+export function labelsInfo(
   first: PackageDetails,
   more: readonly AdditionalLabels[],
   validation: readonly AdditionalLabels[],
 ): LabelsInfo {
   return {
-    training: [first, ...more.map(({ facts }) => facts)],
-    validation: validation.map(({ facts }) => facts),
+    training: [first, ...more.map(({ details }) => details)],
+    validation: validation.map(({ details }) => details),
   };
 }
 

@@ -51,7 +51,7 @@ export interface PreparedJob extends SentJob, Partial<JobVideos>, AsyncDisposabl
   /** Whether to show the program's output even if the user has not asked for it. */
   readonly isOutputShown?: boolean;
   /** Sentences for the user about the inputs. */
-  readonly facts: readonly string[];
+  readonly notes: readonly string[];
 }
 
 /**

@@ -23,7 +23,7 @@ export interface PackagePrediction {
   /** The files of models that the package does not train. */
   readonly files: readonly InputFile[];
   /** One sentence per command, which says whether it runs. */
-  readonly facts: readonly string[];
+  readonly notes: readonly string[];
 }
 
 /**
@@ -37,10 +37,10 @@ export async function packagePrediction(
 ): Promise<PackagePrediction | undefined> {
   const script = bundle.others.find(({ path }) => basename(path) === PREDICTION_SCRIPT);
   if (script === undefined) return undefined;
-  const facts: string[] = [];
+  const notes: string[] = [];
   const commands = await readText(script.local, SCRIPT).then(predictionCommands, (error) => {
     if (!(error instanceof TextFileError)) throw error;
-    facts.push(`Not running ${PREDICTION_SCRIPT}. ${error.message}`);
+    notes.push(`Not running ${PREDICTION_SCRIPT}. ${error.message}`);
     return [];
   });
   const chosen: TrackingOptions[] = [];
@@ -55,26 +55,26 @@ export async function packagePrediction(
         throw new UsageError(`A training makes at most ${PREDICTIONS_MAX} predictions.`);
       }
       chosen.push(flags);
-      facts.push(`Predicting after training, as ${name} asks`);
+      notes.push(`Predicting after training, as ${name} asks`);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      facts.push(
+      notes.push(
         `Not running ${name}. ${error.message} Use \`sleap-rtc track\` for it after training.`,
       );
     }
   }
   const [first, ...next] = chosen;
-  if (first === undefined) return { predictions: [], files: [], facts };
+  if (first === undefined) return { predictions: [], files: [], notes };
   const models = (await selectModels(existingModels(first), modelFiles))
     .map((model, index) => modelInputs(model, index + 1));
   const paths = models.length === 0 ? undefined : models.map(({ path }) => path);
   if (chosen.some(({ exports }) => exports.length > 0)) {
-    facts.push("The analysis file that it asks for is not written");
+    notes.push("The analysis file that it asks for is not written");
   }
   return {
     predictions: [{ ...predictionFields(first), models: paths }, ...next.map(predictionFields)],
     files: models.flatMap(({ files }) => files),
-    facts,
+    notes,
   };
 }
 

@@ -1,7 +1,7 @@
 /** Refuses a tracker that cannot work with a prediction's other options, models or inputs. */
 
 import { UsageError } from "../../base/usage_error.ts";
-import { modelFacts, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
+import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { appearanceOption, trackerFault } from "../../sleap/runner/tracker_fault.ts";
 import { isLabelsName } from "./folder_input.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
@@ -41,6 +41,6 @@ async function mayHaveVectors({ files, models, training }: TrackerInputs): Promi
   }
   // Existing predictions may have been saved with their vectors.
   if (models.length === 0) return true;
-  const facts = await Promise.all(models.map(modelFacts));
-  return facts.some(({ type }) => type === EMBEDDING);
+  const info = await Promise.all(models.map(readModelInfo));
+  return info.some(({ type }) => type === EMBEDDING);
 }

@@ -126,11 +126,11 @@ export async function prepareTracking(
       modelJob: training?.jobId,
       published: training?.published,
       after: models.after,
-      facts: [
+      notes: [
         `Predicting on ${labelsName(flags.file, bundle)} with ${
           count(models.paths.length, "model")
         }`,
-        ...models.facts,
+        ...models.notes,
         ...warnings,
       ],
     };
@@ -173,6 +173,6 @@ async function folderInputs(folders: readonly string[], files: ModelFiles): Prom
   return {
     paths: models.map(({ path }) => path),
     files: models.flatMap(({ files }) => files),
-    facts: found.map(({ folder }) => `Model ${folder}`),
+    notes: found.map(({ folder }) => `Model ${folder}`),
   };
 }

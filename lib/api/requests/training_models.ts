@@ -47,7 +47,7 @@ export interface ModelInputs {
   readonly files: readonly InputFile[];
   /** Set if a keeper adds the files later. */
   readonly after?: readonly Dependency[];
-  readonly facts: readonly string[];
+  readonly notes: readonly string[];
 }
 
 const trainingSchema = z.object({
@@ -108,9 +108,9 @@ export async function downloadedModels(
   record: JobRecord,
   runner: string,
 ): Promise<TrainingModels> {
-  const { job_id: runId, home, request_facts: facts } = record;
+  const { job_id: runId, home, request_facts: request } = record;
   const { folder: place, layout } = downloadPlace(record);
-  if (facts !== undefined) requireTraining(jobId, facts.options, runner);
+  if (request !== undefined) requireTraining(jobId, request.options, runner);
   const { isNeeded, wanted } = modelFilesOf(runner);
   const files = home?.files.filter(({ path }) => isNeeded(posix.basename(path))) ?? [];
   if (files.length === 0) {
@@ -145,7 +145,7 @@ export async function trainingModelInputs(
       paths: all.flatMap(({ paths }) => paths),
       files: all.flatMap(({ files }) => files),
       ...(after.length > 0 && { after }),
-      facts: all.flatMap(({ facts }) => facts),
+      notes: all.flatMap(({ notes }) => notes),
     };
   }
   const pathOf = (index: number) => `models/${index + 1}-${jobId}`;
@@ -155,7 +155,7 @@ export async function trainingModelInputs(
       paths: folders.map((_, index) => pathOf(index)),
       files: [],
       after: [{ task: jobId, folders: moves }],
-      facts: [
+      notes: [
         published
           ? `Model ${published.name} (${
             pipelineName(published.types)
@@ -170,7 +170,7 @@ export async function trainingModelInputs(
     files: found.flatMap(({ folder, names }, index) =>
       names.map((name) => ({ path: `${pathOf(index)}/${name}`, local: join(folder, name) }))
     ),
-    facts: found.map(({ folder }) => `Model ${folder}, from ${jobId}`),
+    notes: found.map(({ folder }) => `Model ${folder}, from ${jobId}`),
   };
 }
 

@@ -18,7 +18,7 @@ import { buildDataSet } from "./data_set.ts";
 import { predictionSelection, trainingSelection, trainingSplit } from "./frame_selection.ts";
 import {
   additionalLabels,
-  labelsFacts,
+  labelsInfo,
   requireSameSkeleton,
   reviewWarnings,
 } from "./further_labels.ts";
@@ -106,10 +106,10 @@ export async function prepareTraining(
     );
   }
   return await withBundle(flags.file, async (bundle, cleanup) => {
-    const facts = await inspectPackage(bundle.labels.local, {
+    const info = await inspectPackage(bundle.labels.local, {
       frames: readsVideos ? "anywhere" : "inside",
     });
-    const more = await additionalLabels(flags.moreFiles, "more", facts);
+    const more = await additionalLabels(flags.moreFiles, "more", info);
     const resumed = await resumedModels(flags.resume);
     const saved = resumed.flatMap(({ config }) => config ?? []);
     const valLabels = flags.valLabels.length > 0 || flags.configText !== undefined
@@ -117,7 +117,7 @@ export async function prepareTraining(
       : flags.configs.length === 0
       ? namedValidationLabels(saved)
       : await validationNamedIn(flags.configs);
-    const validation = await additionalLabels(valLabels, "validation", facts);
+    const validation = await additionalLabels(valLabels, "validation", info);
     const described = hasConfigurations
       ? await configsOf(
         {
@@ -128,7 +128,7 @@ export async function prepareTraining(
           resumed,
         },
         bundle,
-        labelsFacts(facts, more, validation),
+        labelsInfo(info, more, validation),
       )
       : [];
     const configs = flags.onlyModels?.map((index) => {
@@ -139,7 +139,7 @@ export async function prepareTraining(
     const [first, ...next] = configs;
     const named = configs.flatMap(({ files }, model) => files.map((file) => ({ ...file, model })));
     if (configs.some(({ modelType }) => modelType === "bottomup")) {
-      for (const each of validation) await requireSameSkeleton(facts, each.facts, ["edges"]);
+      for (const each of validation) await requireSameSkeleton(info, each.details, ["edges"]);
     }
     for (const { checkpoint, epochsMax } of configs) {
       if (checkpoint !== undefined) await requireEpochsLeft(checkpoint, flags.epochs ?? epochsMax);
@@ -252,7 +252,7 @@ export async function prepareTraining(
       models: {
         types,
         ...(runs && { sweptRuns: runs.map(({ run_name }) => run_name) }),
-        labelledFrames: data?.labelledFrames ?? facts.labelledFrames,
+        labelledFrames: data?.labelledFrames ?? info.labelledFrames,
       },
       others: [
         ...[...others, ...validatedOn].map(sent),
@@ -260,10 +260,10 @@ export async function prepareTraining(
         ...(asked?.files ?? []),
         ...new Map(named.map(({ input }) => [input.path, input])).values(),
       ],
-      facts: [
-        packageFact("Package", labelsName(flags.file, bundle), facts),
-        ...more.map((each) => packageFact("Package", each.input.local, each.facts)),
-        ...validation.map((each) => packageFact("Validation", each.input.local, each.facts)),
+      notes: [
+        packageFact("Package", labelsName(flags.file, bundle), info),
+        ...more.map((each) => packageFact("Package", each.input.local, each.details)),
+        ...validation.map((each) => packageFact("Validation", each.input.local, each.details)),
         ...data?.notes ?? [],
         ...warnings,
         ...configs.map(({ file, modelType, conversion }) =>
@@ -272,7 +272,7 @@ export async function prepareTraining(
           }`
         ),
         ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
-        ...(asked?.facts ?? []),
+        ...(asked?.notes ?? []),
         ...(runs === undefined ? [] : [`Sweep of ${count(runs.length, "run")}`]),
         ...checkpoints.flatMap((file) => file ? `Resuming from ${file.local}` : []),
         ...(configs.some(({ text }) => isReported(text)) ? [REPORTED_LATER] : []),

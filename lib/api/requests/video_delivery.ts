@@ -112,8 +112,8 @@ async function packIfSmaller(
   const limitMs = canUpload ? Math.min(PACKING_MS, bytes / UPLOADED_BYTES_PER_MS) : PACKING_MS;
   options.tell(`Packing the needed frames of ${what}, for up to ${formatDuration(limitMs)}`);
   const packed = await embeddedJob(job, videos, { ...options, limitMs });
-  if ("objection" in packed) {
-    if (packed.hasFailed || !canUpload || bytes >= LARGE_BYTES) options.tell(packed.objection);
+  if ("reason" in packed) {
+    if (packed.hasFailed || !canUpload || bytes >= LARGE_BYTES) options.tell(packed.reason);
   } else if (!canUpload || packed.bytes < bytes) {
     options.tell(`Uploading only these frames (${formatBytes(packed.bytes)})`);
     return packed;

@@ -52,8 +52,8 @@ export async function trainingLabels(
   const trainings: (RequestInfo | undefined)[] = [];
   if (job !== undefined && isJobId(job)) {
     folders.push(...await history.publishedFolders(job));
-    for (const { id, request_facts: facts } of (await history.submission(job))?.tasks ?? []) {
-      trainings.push(facts);
+    for (const { id, request_facts: info } of (await history.submission(job))?.tasks ?? []) {
+      trainings.push(info);
       const { folder = "", files = [] } = await history.results(id) ?? {};
       folders.push(...files.map(({ path }) => dirname(join(folder, path))));
     }

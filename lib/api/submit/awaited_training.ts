@@ -30,7 +30,7 @@ import {
   type TrainingModels,
 } from "../requests/training_models.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
-import { notedFacts } from "../tasks/run_record.ts";
+import { recordedInfo } from "../tasks/run_record.ts";
 
 const DOWNLOAD = "then run this command again";
 
@@ -83,7 +83,7 @@ export async function findTrainingModels(
   requirePending(task);
   requireKeeper(task, keeper);
   const spec = (await room.store.submission(id))?.tasks[0]?.request_facts?.options ??
-    (await keeper.store.copy(id))?.facts.spec ?? (await notedFacts(id, context, signal))?.options;
+    (await keeper.store.copy(id))?.info.spec ?? (await recordedInfo(id, context, signal))?.options;
   if (task.info.part !== undefined) {
     const { run_name, needs } = task.info;
     return expectedModels(id, { kind: "train", runner: needs.runner, run_name }, runner);

@@ -14,7 +14,7 @@ import {
   compareVersions,
   omitsEmptyFrames,
 } from "../../sleap/runner/sleap_nn_version.ts";
-import { trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
 import type { JobPart } from "../requests/job_part.ts";
 
 /** The workers that have one version. */
@@ -52,7 +52,7 @@ export function trainerForModels(
   freePlacesOf: FreePlaces,
 ): CommonTrainer | undefined {
   const versions = workers.filter((worker) => !isPool(worker))
-    .map(({ metadata }) => trainerFactsOf(metadata).versions.join());
+    .map(({ metadata }) => trainerInfoOf(metadata).versions.join());
   if (new Set(versions).size < 2) return undefined;
   return rankTrainers(job, workers, freePlacesOf, "versions")[0];
 }
@@ -82,7 +82,7 @@ function rankTrainers(
   offered: "versions" | "withPython",
 ): CommonTrainer[] {
   if (spec.runner !== sleapNn.name) return [];
-  const versionsOf = ({ metadata }: WorkerView) => trainerFactsOf(metadata)[offered];
+  const versionsOf = ({ metadata }: WorkerView) => trainerInfoOf(metadata)[offered];
   const isPreferred = ({ version }: CommonTrainer) => Number(version === preferredTrainer);
   return [...new Set(all.flatMap(versionsOf))].flatMap((version): CommonTrainer[] => {
     if (specFault(spec, version) !== undefined) return [];

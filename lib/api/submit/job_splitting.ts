@@ -81,7 +81,7 @@ export async function signParts(
   parts: readonly JobPart[],
   context: JobContext,
 ): Promise<SignedTask[]> {
-  const facts = await describeRequest(whole, inputs);
+  const jobInfo = await describeRequest(whole, inputs);
   const signed: SignedTask[] = [];
   try {
     for (const [index, { role, name, after, ...own }] of parts.entries()) {
@@ -91,7 +91,7 @@ export async function signParts(
       ];
       const request = { ...whole, ...own, after: needed.length > 0 ? needed : undefined };
       const part = { role, job_name: whole.spec.run_name };
-      const identity = { id: taskIdIn(id, index + 1), name, count: parts.length, part, facts };
+      const identity = { id: taskIdIn(id, index + 1), name, count: parts.length, part, jobInfo };
       signed.push(await signTask(request, inputs, identity, context));
     }
   } catch (error) {

@@ -75,8 +75,8 @@ export async function preparePlan(
     return await prepareBatch(plan, await scanBatch(plan, connection), connection);
   }
   const { job, place, context, options, earlyDigest, description } = plan;
-  for (const fact of [...job.facts, ...await lowSpaceWarning(place.outputFolder)]) {
-    context.tell(fact);
+  for (const note of [...job.notes, ...await lowSpaceWarning(place.outputFolder)]) {
+    context.tell(note);
   }
   const given = { ...context, earlyDigest, ...place };
   return { ...await requestWithVideos(options, job, given, connection.options), description };
@@ -102,7 +102,7 @@ export async function prepareBatch(
   const done = videos.length - open.length;
   const rest = done === 0 ? "" : ` (${done} already tracked)`;
   context.tell(`${count(videos.length, "video")}${rest}, starting with:`);
-  job.facts.forEach((fact) => context.tell(fact));
+  job.notes.forEach((note) => context.tell(note));
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);
   if (unsubmitted.length === 0) return prepared;
   const sharedBytes = await totalBytes(job.others.map(({ local }) => local));

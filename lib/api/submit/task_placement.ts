@@ -71,7 +71,7 @@ export async function findWorkers(
   if (request.mayWait === true && eligibleWorkers(list, needsOf(constraints)).length > 0) return [];
   throw new Failure(
     "no_worker",
-    `No suitable worker is available: ${second.objections.join("; ")}. ` +
+    `No suitable worker is available: ${second.refusals.join("; ")}. ` +
       "Run `sleap-rtc discover` to see the workers.",
   );
 }
@@ -89,14 +89,14 @@ export async function workersWithFitTrainer(
   const needs = needsOf(constraintsOf(request));
   // A failover can take the job away from the worker that it names.
   const servers = eligibleWorkers(list, { ...needs, worker: null });
-  const objections = await trainerRefusals(request, servers);
-  if (objections.size === 0) return undefined;
-  const unfit = servers.filter(({ peer_id }) => objections.has(peer_id));
+  const refusals = await trainerRefusals(request, servers);
+  if (refusals.size === 0) return undefined;
+  const unfit = servers.filter(({ peer_id }) => refusals.has(peer_id));
   const unfitIds = unfit.map((worker) => poolOf(worker) ?? worker.peer_id);
   const fit = servers.filter((worker) => !unfitIds.includes(poolOf(worker) ?? worker.peer_id));
   const asked = fit.filter((worker) => isAskedFor(worker, needs));
   if (asked.length > 0) return namesInNeeds([...asked, ...fit]);
-  const remarks = [...objections].map(([worker, text]) => ({ worker, text }))
+  const remarks = [...refusals].map(([worker, text]) => ({ worker, text }))
     .filter(({ worker }) => unfit.some((one) => one.peer_id === worker && isAskedFor(one, needs)));
   throw refusalOfAll(
     groupRemarks(remarks).map(({ names, text }) => new Failure("job_refused", `${names}: ${text}`)),
@@ -169,7 +169,7 @@ export async function startOrQueue(
   { keeper, options }: JobContext,
   { add, follow, watch, signal }: Placement,
 ): Promise<void> {
-  const { spec, inputs } = copy.facts;
+  const { spec, inputs } = copy.info;
   const previousWorker = await previousWorkerOf(request, options);
   const free = request.after === undefined ? candidates : [];
   const ordered = request.isFresh === true || free.length < 2 ? free : await keeper.sessions
@@ -217,7 +217,7 @@ export async function requireEligible(
   signal: AbortSignal,
   rejections: ReadonlyMap<WorkerView, Rejection> = new Map(),
 ): Promise<void> {
-  const { spec } = copy.facts;
+  const { spec } = copy.info;
   const { workers } = await keeper.look();
   requireQueueFor(workers, spec.gpus);
   const { needs } = taskTermsOf(spec, systemClock.wallMs());

@@ -55,7 +55,7 @@ export interface TaskIdentity {
   readonly count: number;
   readonly part?: TaskTerms["part"];
   /** The description of the whole job, if the task is a part of it. */
-  readonly facts?: RequestInfo;
+  readonly jobInfo?: RequestInfo;
 }
 
 /**
@@ -66,7 +66,7 @@ export interface TaskIdentity {
 export async function signTask(
   request: AddressedRequest,
   inputs: Manifest,
-  { id, name, subfolder, count, part, facts: given }: TaskIdentity,
+  { id, name, subfolder, count, part, jobInfo }: TaskIdentity,
   { keeper, options: { identity } }: Pick<JobContext, "keeper" | "options">,
 ): Promise<SignedTask> {
   const { spec, priority, minGpuMemoryMb = 0, failoverMs, after, layout } = request;
@@ -84,9 +84,9 @@ export async function signTask(
     { spec, inputs },
     { machine: identity, invite: membership },
   );
-  const facts = given ?? await describeRequest(request, inputs);
-  const note = JSON.stringify(facts);
-  const model = spec.kind === "track" && modelName(facts, (job) => keeper.tasksOf(job)[0]?.info);
+  const info = jobInfo ?? await describeRequest(request, inputs);
+  const note = JSON.stringify(info);
+  const model = spec.kind === "track" && modelName(info, (job) => keeper.tasksOf(job)[0]?.info);
   const run = {
     number: 1,
     mandate,
@@ -122,7 +122,7 @@ export async function signTask(
     ...(layout && { layout }),
     ...(subfolder !== undefined && { subfolder }),
     request_sha256: requestDigest(request, inputs),
-    request_facts: facts,
+    request_facts: info,
   };
   return { copy, entry, request };
 }

@@ -13,7 +13,7 @@ import type { LocalStore } from "../connection/local_store.ts";
 import { type JobModel, jobModels, type MissingModels, missingModels } from "../view/job_models.ts";
 import { knownTasks } from "./job_tasks.ts";
 import { RunPeek } from "./run_peek.ts";
-import { notedFacts } from "./run_record.ts";
+import { recordedInfo } from "./run_record.ts";
 
 /** Timeout for a worker to list a run's results. After it, no model is reported as missing. */
 const LISTING_MS = 10 * SECOND_MS;
@@ -27,10 +27,10 @@ export async function findJobModels(
   const tasks = knownTasks(id, context.keeper);
   const info = tasks[0]?.info;
   if (info?.kind !== "train") return [];
-  const facts = given ??
+  const details = given ??
     (await context.store.submission(parentJobId(id)))?.tasks[0]?.request_facts ??
-    (info.part ? undefined : await notedFacts(id, context, context.options.signal));
-  return jobModels(id, tasks, facts);
+    (info.part ? undefined : await recordedInfo(id, context, context.options.signal));
+  return jobModels(id, tasks, details);
 }
 
 /**
@@ -41,14 +41,14 @@ export async function findJobModels(
 export async function findMissingModels(
   id: JobId,
   context: JobContext,
-  facts?: RequestInfo,
+  info?: RequestInfo,
   { isStopped = false } = {},
 ): Promise<MissingModels | undefined> {
   const tasks = knownTasks(id, context.keeper);
   const isCut = isStopped || wasStopped(tasks);
   const hasEndedEarly = isCut ||
     tasks.some((task) => ["failed", "cancelled"].includes(taskState(task)));
-  const models = hasEndedEarly ? await findJobModels(id, context, facts) : [];
+  const models = hasEndedEarly ? await findJobModels(id, context, info) : [];
   if (models.length < 2) return undefined;
   const paths = tasks[0]?.info.part !== undefined
     ? undefined

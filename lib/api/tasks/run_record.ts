@@ -29,9 +29,9 @@ export async function runRecord(
 ): Promise<JobRecord> {
   const { keeper, options: { room } } = context;
   const runName = keeper.scheduler.get(id)?.info.run_name ??
-    (await keeper.store.copy(id))?.facts.spec.run_name;
-  const facts = entry?.request_facts ?? known?.request_facts ??
-    await notedFacts(id, context, signal);
+    (await keeper.store.copy(id))?.info.spec.run_name;
+  const info = entry?.request_facts ?? known?.request_facts ??
+    await recordedInfo(id, context, signal);
   const [place, digest] = [entry ?? known, (entry ?? known)?.request_sha256];
   return {
     version: 1,
@@ -43,7 +43,7 @@ export async function runRecord(
     output_folder: folder,
     ...(layout && { layout }),
     ...(digest && { request_sha256: digest }),
-    ...(facts && { request_facts: facts }),
+    ...(info && { request_facts: info }),
     ...(known?.worker_facts && { worker_facts: known.worker_facts }),
     started_at_ms: known?.started_at_ms ?? startedAtMs,
     standing: "running",
@@ -52,7 +52,7 @@ export async function runRecord(
 }
 
 /** Fetches the request facts that the submitting computer left with the task's keepers. */
-export async function notedFacts(
+export async function recordedInfo(
   id: JobId,
   { keeper, options: { log } }: JobContext,
   signal: AbortSignal,

@@ -99,12 +99,12 @@ export function advanceVideo(video: BatchVideoView, event: VideoEvent): BatchVid
     default: {
       if (video.state === "failed") return video;
       const isKept = event.type === "handed_over" && video.jobId === undefined;
-      return { ...video, ...runFacts(event), state: isKept ? "queued" : "running" };
+      return { ...video, ...runFields(event), state: isKept ? "queued" : "running" };
     }
   }
 }
 
-function runFacts(event: SubmissionEvent): Pick<BatchVideoView, "worker" | "jobId"> {
+function runFields(event: SubmissionEvent): Pick<BatchVideoView, "worker" | "jobId"> {
   if (event.type === "worker_chosen") return { worker: event.worker.peer_id };
   if (event.type === "started") return { jobId: event.jobId };
   const turnAt = event.type === "waiting" ? event.queueStatus.turnAt : undefined;

@@ -26,11 +26,11 @@ export interface MissingModels {
 export function jobModels(
   id: JobId,
   tasks: readonly Task[],
-  facts: RequestInfo | undefined,
+  details: RequestInfo | undefined,
 ): JobModel[] {
-  const epochsMax = (index: number) => facts?.model_epochs_max?.[index] ?? undefined;
+  const epochsMax = (index: number) => details?.model_epochs_max?.[index] ?? undefined;
   if (tasks[0]?.info.part === undefined) {
-    return modelTypes(facts).map((name, at) => ({ name, taskId: id, epochsMax: epochsMax(at) }));
+    return modelTypes(details).map((name, at) => ({ name, taskId: id, epochsMax: epochsMax(at) }));
   }
   return tasks.filter(({ info }) => info.kind === "train").map(({ info }, index) => ({
     name: info.name,

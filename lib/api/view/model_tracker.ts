@@ -45,9 +45,9 @@ export class ModelTracker {
   }
 
   /** A task has ended. Its current model ends in that state, and those after it never start. */
-  finish(taskId: JobId, state: TaskState, facts: Partial<ModelProgress> = {}): void {
+  finish(taskId: JobId, state: TaskState, info: Partial<ModelProgress> = {}): void {
     const [current, ...later] = this.#of(taskId).filter((model) => !isFinished(model.state));
-    this.#update(current, { ...facts, state });
+    this.#update(current, { ...info, state });
     for (const model of later) this.#update(model, { state: "cancelled" });
   }
 

@@ -246,7 +246,7 @@ export class FolderWatch {
     if (event.type === "predicted") report({ type: "predicted", video });
     if (event.type !== "failed") return;
     if (isRoomFault(event.error)) this.#retryAfter(event.error);
-    else if (this.#isNews(video.name, errorMessage(event.error))) report({ type: "failed", video });
+    else if (this.#isNew(video.name, errorMessage(event.error))) report({ type: "failed", video });
   }
 
   /** Returns whether this watch has the lock of the folder for the file's results. */
@@ -307,10 +307,10 @@ export class FolderWatch {
   }
 
   #note(subject: string, note: string): void {
-    if (this.#isNews(subject, note)) this.#options.report({ type: "note", note });
+    if (this.#isNew(subject, note)) this.#options.report({ type: "note", note });
   }
 
-  #isNews(subject: string, message: string): boolean {
+  #isNew(subject: string, message: string): boolean {
     if (this.#said.get(subject) === message) return false;
     if (this.#said.size >= SAID_MAX) this.#said.clear();
     this.#said.set(subject, message);

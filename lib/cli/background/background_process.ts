@@ -114,10 +114,10 @@ export async function serveDownloads(
 /** Returns a log that copies a shared connection's messages to each of its downloads' logs. */
 function sharedLog(downloads: ReadonlySet<PendingDownload>, io: Io): Log {
   return {
-    write(level, text, given = {}) {
+    write(level, text, flags = {}) {
       for (const { log } of downloads) {
         if (LEVELS.indexOf(level) < LEVELS.indexOf(log.level)) continue;
-        const [message, fields] = [withoutInvites(text), redactedFields(given)];
+        const [message, fields] = [withoutInvites(text), redactedFields(flags)];
         const line = jsonLine({ timeMs: Date.now(), level, message, fields });
         logIo(log.path, io).err(escapeHarmful(line));
       }

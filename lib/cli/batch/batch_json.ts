@@ -2,7 +2,7 @@
 
 import type { BatchVideoView, Note, VideoEvent } from "../../api/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import { foundFacts, foundWarnings } from "../../sleap/labels/prediction_summary.ts";
+import { foundJson, foundWarnings } from "../../sleap/labels/prediction_summary.ts";
 import { jsonEvent } from "../view/event_json.ts";
 
 export function batchEventJson(
@@ -39,7 +39,7 @@ export function predictedJson(
     file: predictions,
     animals: found?.animals ?? null,
     frames: found?.frames ?? null,
-    ...found && foundFacts(found),
+    ...found && foundJson(found),
     ...warnings.length > 0 && { warnings },
     job_id: jobId ?? null,
     worker: worker ?? null,

@@ -11,12 +11,12 @@ import { UsageError } from "../../base/usage_error.ts";
 import { missingExports } from "../../protocol/compat/sentences.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import {
-  foundFacts,
+  foundJson,
   foundText,
   foundWarnings,
   joinCounts,
 } from "../../sleap/labels/prediction_summary.ts";
-import { isAnyMeasured, qualityFacts } from "../../sleap/quality/quality_table.ts";
+import { isAnyMeasured, qualityJson } from "../../sleap/quality/quality_table.ts";
 import type { Io } from "../terminal/io.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
@@ -77,7 +77,7 @@ export function printBatchQuality(
       .forEach((line) => io.err(line));
   } else if (isAnyMeasured(rows)) {
     const files = { file: file ?? null, study_file: studyFile };
-    io.out(jsonText({ event: "quality", ...files, videos: rows.map(qualityFacts) }));
+    io.out(jsonText({ event: "quality", ...files, videos: rows.map(qualityJson) }));
   }
 }
 
@@ -86,7 +86,7 @@ export function batchReport(videos: readonly BatchVideoView[], isJson: boolean):
   const found = joinCounts(videos.flatMap(({ found }) => found ?? []));
   const warnings = batchWarnings(videos);
   if (isJson) {
-    const counts = { videos: videos.length, ...foundFacts(found) };
+    const counts = { videos: videos.length, ...foundJson(found) };
     return jsonText({ event: "done", ok: true, ...counts, ...warnings.length > 0 && { warnings } });
   }
   const folders = new Set(videos.map(({ predictions }) => dirname(predictions)));

@@ -51,7 +51,7 @@ export interface CommandDefinition<T extends object> {
   /** Whether it runs until it is stopped. It then gets absolute paths, and leaves its start folder. */
   isLongRunning?(args: readonly string[]): boolean;
   /** Runs the command. A thrown error is printed and determines the exit code. */
-  run(given: T, io: Io): Promise<number>;
+  run(flags: T, io: Io): Promise<number>;
 }
 
 export interface Command {
@@ -118,7 +118,7 @@ async function execute<T extends object>(
   if (tooLong !== undefined) return refuse(tooLong);
   let ended: number | undefined;
   let parserError = "";
-  const given = runParser(definition.parser, `sleap-rtc ${definition.name}`, words, {
+  const flags = runParser(definition.parser, `sleap-rtc ${definition.name}`, words, {
     colors: io.isColored,
     help: {
       option: { names: ["--help", "-h"] },
@@ -145,17 +145,17 @@ async function execute<T extends object>(
     return ended;
   }
   try {
-    return await definition.run(unpackArguments(given), io);
+    return await definition.run(unpackArguments(flags), io);
   } catch (error) {
     // The reader has closed the pipe, so the error cannot be printed.
     if (error instanceof Deno.errors.BrokenPipe) throw error;
-    return await printFailure(error, given, io);
+    return await printFailure(error, flags, io);
   }
 }
 
 /** Prints a command's error and returns its exit code. */
-export async function printFailure(error: unknown, given: object, io: Io): Promise<number> {
-  const isJson = "json" in given && given.json === true;
+export async function printFailure(error: unknown, flags: object, io: Io): Promise<number> {
+  const isJson = "json" in flags && flags.json === true;
   const interruption = io.interruption();
   const report = interruption.aborted
     ? {
@@ -163,10 +163,10 @@ export async function printFailure(error: unknown, given: object, io: Io): Promi
       kind: "interrupted",
       message: "Interrupted",
     }
-    : withHint(await failureReportOf(error), given);
+    : withHint(await failureReportOf(error), flags);
   if (isJson) io.out(errorObject(report));
   io.err(interruption.aborted ? report.message : `Error: ${report.message}`);
-  const isVerbose = "verbose" in given && given.verbose === true;
+  const isVerbose = "verbose" in flags && flags.verbose === true;
   if (
     isVerbose && report.kind === "fault" && error instanceof Error && error.stack !== undefined
   ) {
@@ -176,8 +176,8 @@ export async function printFailure(error: unknown, given: object, io: Io): Promi
 }
 
 /** Adds this command's room flags to the commands that the message suggests. */
-function withHint(report: FailureReport, given: object): FailureReport {
-  return { ...report, message: withRoomFlags(report.message, given) };
+function withHint(report: FailureReport, flags: object): FailureReport {
+  return { ...report, message: withRoomFlags(report.message, flags) };
 }
 
 /** Returns an error message if an argument is a secret. The message never quotes it. */

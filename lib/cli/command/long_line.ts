@@ -27,10 +27,10 @@ export function packArguments(args: readonly string[]): string[] {
 }
 
 /** Splits the packed words in the lists of a parse result. */
-export function unpackArguments<T extends object>(given: T): T {
+export function unpackArguments<T extends object>(flags: T): T {
   const split = (item: unknown): unknown[] =>
     typeof item === "string" ? item.split(SEPARATOR) : [item];
-  const lists = Object.entries(given)
+  const lists = Object.entries(flags)
     .flatMap(([key, value]) => Array.isArray(value) ? [[key, value.flatMap(split)]] : []);
-  return { ...given, ...Object.fromEntries(lists) };
+  return { ...flags, ...Object.fromEntries(lists) };
 }

@@ -21,16 +21,16 @@ const COMMAND =
   /\bsleap-rtc (?:(?:follow|results|stop|cancel|why) job-[a-z0-9]+|jobs|discover|room forget(?: [\w-]+)+)(?![\w-])/g;
 
 /** Appends the room flags in `given` to each command in `text` that connects to a room. */
-export function withRoomFlags(text: string, given: object): string {
-  const flags = new Map<string, unknown>(Object.entries(given));
+export function withRoomFlags(text: string, flags: object): string {
+  const values = new Map<string, unknown>(Object.entries(flags));
   const words = Object.entries(FLAGS).flatMap(([key, flag]) => {
-    const value = flags.get(key);
+    const value = values.get(key);
     return typeof value === "string" ? [flag, shellWord(value)] : [];
   });
   return text.replace(COMMAND, (command) => [command, ...words].join(" "));
 }
 
 /** Returns writers that apply {@linkcode withRoomFlags} to standard error. */
-export function roomHints({ out, err }: Writers, given: object): Writers {
-  return { out, err: (line) => err(withRoomFlags(line, given)) };
+export function roomHints({ out, err }: Writers, flags: object): Writers {
+  return { out, err: (line) => err(withRoomFlags(line, flags)) };
 }

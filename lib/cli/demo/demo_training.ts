@@ -134,8 +134,8 @@ export class DemoTraining {
     narrator.step("Start training, then press Ctrl-C");
     if (request.file === undefined) narrator.command(`sleap-rtc demo --sample ${name}`);
     narrator.command(`sleap-rtc train ${request.file ?? name} --runner demo --epochs ${EPOCHS}`);
-    const facts = `${count(labelledFrames, "labelled frame")}, ${count(nodes.length, "keypoint")}`;
-    narrator.say(`Package ${name}: ${facts}, ${formatBytes(bytes)}`);
+    const info = `${count(labelledFrames, "labelled frame")}, ${count(nodes.length, "keypoint")}`;
+    narrator.say(`Package ${name}: ${info}, ${formatBytes(bytes)}`);
     return path;
   }
 

@@ -64,19 +64,19 @@ export async function runInRoom(command: string, args: readonly string[], io: Io
   });
   let exitCode: number;
   try {
-    const given = parseOptions(io.env(OPTIONS_VARIABLE) ?? "");
+    const flags = parseOptions(io.env(OPTIONS_VARIABLE) ?? "");
     const call =
-      await (command === "train" ? trainCall(args, given.gpus) : predictCall(command, args));
-    requireOneWait(given);
-    const context = await planContext(given, trainer.io);
-    const maps = mapsOf(given.maps);
-    await using plan = await planSingle(parseJobOptions({ ...given, maps }), context, {
+      await (command === "train" ? trainCall(args, flags.gpus) : predictCall(command, args));
+    requireOneWait(flags);
+    const context = await planContext(flags, trainer.io);
+    const maps = mapsOf(flags.maps);
+    await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
       prepare: () => call.prepare([...maps, ...context.maps]),
       place: call.place,
     });
     const submit = (prepared: PreparedPlan, room: Room) =>
       trainer.run(call, prepared, plan.place, room);
-    exitCode = await sendPlanned(plan, given, trainer.io, submit);
+    exitCode = await sendPlanned(plan, flags, trainer.io, submit);
   } catch (error) {
     if (error instanceof Deno.errors.BrokenPipe) throw error;
     if (trainer.io.interruption().aborted) {

@@ -55,19 +55,19 @@ export const outputOption = optional(
  * @throws {Failure} If the room has to be queried and is unreachable.
  */
 export async function resolveJobId(
-  given: JobSessionFlags & { readonly job: string | undefined },
+  flags: JobSessionFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
   const { installationFolder, loadConfig } = await import("../../settings/config.ts");
   const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
   return await new LocalJobs(jobsFolderIn(installationFolder(io.env))).find(
-    given.job,
+    flags.job,
     io.err,
     async () => {
       const { roomSetting } = await import("../../settings/room_access.ts");
-      const config = await loadConfig(await roomLayer(given, io), io.env);
+      const config = await loadConfig(await roomLayer(flags, io), io.env);
       if (roomSetting(config) === undefined && !config.savedRooms?.ids().length) return undefined;
-      return await withRoom({ ...given, keepsRights: true }, io, (room) => room.list());
+      return await withRoom({ ...flags, keepsRights: true }, io, (room) => room.list());
     },
   );
 }

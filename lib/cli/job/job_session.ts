@@ -24,7 +24,7 @@ export interface JobSessionFlags extends RoomFlags {
  * @throws {ConfigError} If no room is configured.
  */
 export async function withJobs<T>(
-  given: JobSessionFlags,
+  flags: JobSessionFlags,
   io: Io,
   work: (options: RoomOptions, config: Config) => Promise<T>,
 ): Promise<T> {
@@ -33,17 +33,17 @@ export async function withJobs<T>(
   );
   const { loadIdentity } = await import("../../settings/credentials.ts");
   const { jobsFolderIn } = await import("../../api/local_jobs.ts");
-  const flags = { ...await roomLayer(given, io), ...rtcLayer(given.rtc) };
-  const config = await loadConfig(flags, io.env, io.err);
+  const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) };
+  const config = await loadConfig(layer, io.env, io.err);
   const room = roomAccessOf(config);
   const home = installationFolder(io.env);
   const identity = await loadIdentity(home);
-  const { log, stop } = await openLog(given, io, "warning");
+  const { log, stop } = await openLog(flags, io, "warning");
   try {
     return await work({
       room,
       identity,
-      ...await linkSettings(config, log, given),
+      ...await linkSettings(config, log, flags),
       jobsFolder: jobsFolderIn(home),
       log,
       signal: io.interruption(),
@@ -55,12 +55,12 @@ export async function withJobs<T>(
 
 /** Like {@linkcode withJobs}, but passes a `Room` that connects on first use. */
 export function withRoom<T>(
-  given: JobSessionFlags,
+  flags: JobSessionFlags,
   io: Io,
   work: (room: Room, config: Config) => Promise<T>,
   settings?: PlanSettings,
 ): Promise<T> {
-  return withJobs(given, io, async (options, config) => {
+  return withJobs(flags, io, async (options, config) => {
     const api = await import("../../api/room.ts");
     await using room = new api.Room(options, settings);
     return await work(room, config);

@@ -94,15 +94,15 @@ export interface SubmissionFlags extends JobSessionFlags {
  */
 export function describedJob(
   kind: JobDescription["kind"],
-  given: { readonly maps: readonly string[]; readonly wait: boolean; readonly noWait: boolean },
+  flags: { readonly maps: readonly string[]; readonly wait: boolean; readonly noWait: boolean },
 ): JobDescription {
-  requireOneWait(given);
-  return parseDescription({ ...given, kind, maps: mapsOf(given.maps) });
+  requireOneWait(flags);
+  return parseDescription({ ...flags, kind, maps: mapsOf(flags.maps) });
 }
 
 /** @throws {UsageError} If both `--wait` and `--no-wait` are given. */
-export function requireOneWait(given: { readonly wait: boolean; readonly noWait: boolean }): void {
-  if (given.wait && given.noWait) {
+export function requireOneWait(flags: { readonly wait: boolean; readonly noWait: boolean }): void {
+  if (flags.wait && flags.noWait) {
     throw new UsageError("--wait and --no-wait cannot be used together. Remove one of them.");
   }
 }
@@ -110,7 +110,7 @@ export function requireOneWait(given: { readonly wait: boolean; readonly noWait:
 /** Prepares a plan, and passes it to `submit` unless it is a dry run. Returns the exit code. */
 export function sendPlanned(
   plan: JobPlan,
-  given: SubmissionFlags,
+  flags: SubmissionFlags,
   io: Io,
   submit: (prepared: PreparedPlan, room: Room) => Promise<number>,
 ): Promise<number> {
@@ -128,16 +128,16 @@ export function sendPlanned(
   const keepsRights = plan.isBatch
     ? plan.description.only !== undefined
     : !!plan.job.videos?.length;
-  return withRoom({ ...given, keepsRights }, io, async (room) => {
-    if (!plan.isBatch && !given.dryRun && description?.output !== undefined) {
+  return withRoom({ ...flags, keepsRights }, io, async (room) => {
+    if (!plan.isBatch && !flags.dryRun && description?.output !== undefined) {
       await requireNewFolder(description.output);
     }
     await using prepared = await room.prepare(plan);
     // A batch packs each video's frames when its turn comes.
     if (!plan.isBatch) await dropPermissions();
-    const answer = given.dryRun ? await room.dryRun(prepared) : undefined;
+    const answer = flags.dryRun ? await room.dryRun(prepared) : undefined;
     if (answer === undefined) return await submit(prepared, room);
-    const { lines, notes } = dryRunReport(answer, given.json, io);
+    const { lines, notes } = dryRunReport(answer, flags.json, io);
     for (const note of notes) io.err(note);
     for (const line of lines) io.out(line);
     return (answer.chosen ?? answer.queueStatus) === undefined ? EXIT.noWorker : EXIT.ok;
@@ -149,15 +149,15 @@ export function sendPlanned(
  *
  * @throws {ConfigError} If a setting is invalid.
  */
-export async function planContext(given: SubmissionFlags, io: Io): Promise<PlanContext> {
-  const { mounts = [] } = given;
+export async function planContext(flags: SubmissionFlags, io: Io): Promise<PlanContext> {
+  const { mounts = [] } = flags;
   const { loadConfig } = await import("../../settings/config.ts");
   const { openMounts } = await import("../../files/mounts/configured_mounts.ts");
   const mounted = { "worker.mounts": { value: mountsOf(mounts), from: "--mount" } };
   const settings = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
   const tell = (note: string) => io.err(cleanText(note));
-  const ask = <T>(question: (room: Room) => Promise<T>) =>
-    withRoom({ ...given, keepsRights: true }, io, question);
+  const ask = <T>(query: (room: Room) => Promise<T>) =>
+    withRoom({ ...flags, keepsRights: true }, io, query);
   return {
     maps: settings.get("maps")?.value ?? [],
     ignoreFlags: settings.get("ignore_flags")?.value,

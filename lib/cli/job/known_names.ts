@@ -78,9 +78,9 @@ async function askRoom(flags: RoomFlags, io: Io): Promise<WorkerList> {
 
 /** Returns the jobs whose keepers respond in time. */
 function askJobs(flags: RoomFlags, io: Io): Promise<NamedJob[]> {
-  const given = { ...flags, rtc: undefined, verbose: false, logLevel: undefined };
+  const sessionFlags = { ...flags, rtc: undefined, verbose: false, logLevel: undefined };
   const interruption = () => AbortSignal.timeout(TIMEOUT_MS);
-  return withRoom(given, { ...io, interruption }, async (room) => {
+  return withRoom(sessionFlags, { ...io, interruption }, async (room) => {
     const jobs = await room.list({ waitMs: TIMEOUT_MS });
     return jobs.map((job) => ({ ...job, standing: stateLabel(job) }));
   });

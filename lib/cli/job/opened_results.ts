@@ -17,18 +17,18 @@ import { openInSleap } from "./sleap_label.ts";
  * code.
  */
 export async function fetchAndOpen(
-  given: JobSessionFlags & {
+  flags: JobSessionFlags & {
     readonly job: string | undefined;
     readonly output: string | undefined;
   },
   io: Io,
 ): Promise<number> {
-  const jobId = await resolveJobId(given, io);
+  const jobId = await resolveJobId(flags, io);
   // Ctrl-C reaches both processes. Trap it here, and let the child print the next steps.
   io.interruption();
   const { executable, leading } = selfCommand();
   // Name the job explicitly, since a newer one may be submitted meanwhile.
-  const named = given.job === undefined ? [jobId] : [];
+  const named = flags.job === undefined ? [jobId] : [];
   const { code } = await new Deno.Command(executable, {
     args: [...leading, ...Deno.args.filter((arg) => arg !== "--open"), ...named],
     stdin: "inherit",
@@ -39,7 +39,7 @@ export async function fetchAndOpen(
   const { folder, files: downloaded } = await new LocalJobs(
     jobsFolderIn(installationFolder(io.env)),
   )
-    .results(jobId, given.output);
+    .results(jobId, flags.output);
   const [file] = downloaded === undefined
     ? [join(folder, "predictions.slp")]
     : predictionsIn(downloaded);

@@ -65,8 +65,8 @@ export async function printResults<Result extends LocalResults>(
   const quality = found === undefined ? [] : await resultQuality(result, study);
   const failed = failedExports(warnings);
   if (failed.length === 0) {
-    const facts = { ...measured, ...isAnyMeasured(quality) && { quality } };
-    io.out(report({ ...result, ...facts, isPair: pair.length > 0 }, found));
+    const info = { ...measured, ...isAnyMeasured(quality) && { quality } };
+    io.out(report({ ...result, ...info, isPair: pair.length > 0 }, found));
   } else printBatchQuality({ rows: quality, file: undefined }, isJson, io);
   for (const warning of warnings) if (!failed.includes(warning)) io.err(warning);
   requireExports(result.folder, warnings);

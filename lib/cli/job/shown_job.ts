@@ -41,10 +41,10 @@ export interface ShowOptions extends Omit<FollowOptions, "watch"> {
 export async function showJob(
   job: Job,
   { detachment, report, isPrediction, onNote, ...options }: ShowOptions,
-  given: DisplayFlags,
+  flags: DisplayFlags,
   io: Io,
 ): Promise<number> {
-  const screens = new JobScreens([io], given, detachment);
+  const screens = new JobScreens([io], flags, detachment);
   // One reader checks the results, and then counts their animals.
   await using reader = borrowResultReader();
   const watch: typeof screens.watch = (given) => {
@@ -58,7 +58,7 @@ export async function showJob(
       screens.printError(error, io);
       throw error;
     });
-  return await printJobEnd(job.id, end, { ...given, report }, io);
+  return await printJobEnd(job.id, end, { ...flags, report }, io);
 }
 
 /**

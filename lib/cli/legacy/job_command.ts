@@ -51,23 +51,23 @@ export type LegacyJobFlags =
 
 /** Runs the job, through `ordinary` if a current worker is to take it. Returns the exit code. */
 export async function runLegacyJob<Flags extends LegacyJobFlags>(
-  given: Flags,
+  flags: Flags,
   io: Io,
-  ordinary: (given: Flags, io: Io) => Promise<number>,
+  ordinary: (flags: Flags, io: Io) => Promise<number>,
 ): Promise<number> {
-  const config = await loadConfig(await roomLayer(given, io), io.env, io.err);
+  const config = await loadConfig(await roomLayer(flags, io), io.env, io.err);
   const room = legacyRoomAccess(config);
   const packageFolder = io.env(PACKAGE_VARIABLE);
   if (packageFolder !== undefined) {
-    await using job = await prepare(given);
+    await using job = await prepare(flags);
     requireSelfContained(job, packageFolder);
   }
   const iceServers = config.get("ice_servers")?.value ?? [];
   for (let attempt = 1;; attempt++) {
-    const worker = await awaitOldWorker(given, room, io);
+    const worker = await awaitOldWorker(flags, room, io);
     if (worker === undefined) break;
     try {
-      return await runOnOld(given, { room, worker, iceServers }, io);
+      return await runOnOld(flags, { room, worker, iceServers }, io);
     } catch (error) {
       if (!(error instanceof HandshakeFailure) || attempt === ATTEMPTS_MAX) throw error;
       io.err("The WebRTC handshake failed. Trying again.");
@@ -76,56 +76,56 @@ export async function runLegacyJob<Flags extends LegacyJobFlags>(
   const env = (name: string) =>
     /^SLEAP_RTC_ROOM_(TOKEN|SECRET)$/.test(name) ? room.token : io.env(name);
   // Do not read the token again: it may have come from standard input.
-  const flags = { ...given, tokenFile: undefined, secretFile: undefined };
-  return await ordinary(flags, Object.create(io, { env: { value: env } }));
+  const withoutFiles = { ...flags, tokenFile: undefined, secretFile: undefined };
+  return await ordinary(withoutFiles, Object.create(io, { env: { value: env } }));
 }
 
 /** Returns a free old worker, or undefined for an ordinary job. Old workers have no queue to join. */
 async function awaitOldWorker(
-  given: LegacyJobFlags,
+  flags: LegacyJobFlags,
   room: RoomAccess,
   io: Io,
 ): Promise<PeerId | undefined> {
   const signal = io.interruption();
-  const obstacle = unsupportedOption(given) ?? (await isBatch(given) ? "batches" : undefined);
+  const obstacle = unsupportedOption(flags) ?? (await isBatch(flags) ? "batches" : undefined);
   for (let isFirst = true;; isFirst = false) {
     const { workers } = await listLegacyWorkers(
       room,
-      { min_gpu_memory_mb: given.minGpuMemory },
+      { min_gpu_memory_mb: flags.minGpuMemory },
       signal,
     );
-    const choice = chooseOldWorker(workers, given.worker, obstacle);
+    const choice = chooseOldWorker(workers, flags.worker, obstacle);
     if (choice !== "busy") return choice === "ordinary" ? undefined : choice.peer_id;
-    if (given.noWait) throw new Failure("no_worker", "No old worker is free. Try again later.");
+    if (flags.noWait) throw new Failure("no_worker", "No old worker is free. Try again later.");
     if (isFirst) io.err("Waiting for an old worker to become free");
     await pause(POLL_MS, signal);
   }
 }
 
-async function isBatch(given: LegacyJobFlags): Promise<boolean> {
-  if (!("files" in given)) return false;
-  return !(await namedFiles(given.files, given)).isOne;
+async function isBatch(flags: LegacyJobFlags): Promise<boolean> {
+  if (!("files" in flags)) return false;
+  return !(await namedFiles(flags.files, flags)).isOne;
 }
 
-function prepare(given: LegacyJobFlags): Promise<PreparedJob> {
-  if (!("files" in given)) return prepareTraining({ ...given, maps: [] });
-  const frames = given.frames && formatFrames(requireValue("--frames", parseFrames(given.frames)));
-  return prepareTracking({ ...given, frames, maps: [], file: given.files[0] ?? "" });
+function prepare(flags: LegacyJobFlags): Promise<PreparedJob> {
+  if (!("files" in flags)) return prepareTraining({ ...flags, maps: [] });
+  const frames = flags.frames && formatFrames(requireValue("--frames", parseFrames(flags.frames)));
+  return prepareTracking({ ...flags, frames, maps: [], file: flags.files[0] ?? "" });
 }
 
 async function runOnOld(
-  given: LegacyJobFlags,
+  flags: LegacyJobFlags,
   target: Pick<OldWorkerJobOptions, "room" | "worker" | "iceServers">,
   io: Io,
 ): Promise<number> {
   const { worker } = target;
   const report = (event: object, line?: string) => {
-    if (given.json) io.out(jsonText(event));
+    if (flags.json) io.out(jsonText(event));
     else if (line !== undefined) io.err(cleanText(line));
   };
   const library = await requireNativeLibrary();
-  await using job = await prepare(given);
-  const { log, stop } = await openLog(given, io, "warning");
+  await using job = await prepare(flags);
+  const { log, stop } = await openLog(flags, io, "warning");
   using _log = { [Symbol.dispose]: stop };
   await enableWakeLock(log);
   // An old worker's job is lost with its connection.
@@ -133,12 +133,12 @@ async function runOnOld(
   await dropPermissions();
   const place = await resultPlaceFor(undefined, {
     ...job,
-    runName: given.runName,
+    runName: flags.runName,
     nowMs: Date.now(),
   });
-  const folder = resolve(given.output ?? place.outputFolder);
+  const folder = resolve(flags.output ?? place.outputFolder);
   await requireNewFolder(folder);
-  for (const fact of job.facts) io.err(cleanText(fact));
+  for (const note of job.notes) io.err(cleanText(note));
   io.err(`Using old worker ${worker}. Keep this command running: the job cannot be resumed.`);
   report({ event: "worker_chosen", worker });
   const files = await runOnOldWorker(job, {
@@ -150,6 +150,6 @@ async function runOnOld(
     onOutput: (text) => report({ event: "output", stream: "stdout", text }, text),
   });
   report({ event: "done", ok: true, job: { id: null, worker, folder, files } });
-  if (!given.json) io.out(`Results saved to ${cleanText(folder)}`);
+  if (!flags.json) io.out(`Results saved to ${cleanText(folder)}`);
   return EXIT.ok;
 }

@@ -26,10 +26,10 @@ export function legacyOption(
 
 /** Wraps the `run` of `train` or `track` so that `--legacy` goes through the adapter. */
 export function withLegacy<Flags extends LegacyJobFlags & { readonly legacy: boolean }>(
-  run: (given: Flags, io: Io) => Promise<number>,
-): (given: Flags, io: Io) => Promise<number> {
-  return async (given, io) => {
-    if (!given.legacy) return await run(given, io);
-    return await (await import("./job_command.ts")).runLegacyJob(given, io, run);
+  run: (flags: Flags, io: Io) => Promise<number>,
+): (flags: Flags, io: Io) => Promise<number> {
+  return async (flags, io) => {
+    if (!flags.legacy) return await run(flags, io);
+    return await (await import("./job_command.ts")).runLegacyJob(flags, io, run);
   };
 }

@@ -11,7 +11,7 @@ import type { Io } from "../terminal/io.ts";
 
 /** Creates a legacy room and prints its settings. The room is not saved, because it has no invite. */
 export async function runCreateRoom(
-  given: {
+  flags: {
     readonly server: string;
     readonly name: string | undefined;
     readonly ttlSeconds: number | null | undefined;
@@ -22,8 +22,8 @@ export async function runCreateRoom(
   config: Config,
   io: Io,
 ): Promise<number> {
-  const { server, name, ttlSeconds, maxWorkers } = given;
-  if (given.inviteFile !== undefined) {
+  const { server, name, ttlSeconds, maxWorkers } = flags;
+  if (flags.inviteFile !== undefined) {
     throw new UsageError("A legacy room has no invite. Remove --invite-file.");
   }
   const ca = config.get("ca");
@@ -32,7 +32,7 @@ export async function runCreateRoom(
     { name, ttl_seconds: ttlSeconds, max_workers: maxWorkers },
     io.interruption(),
   );
-  if (given.json) io.out(JSON.stringify({ server, name: name ?? null, ...room }));
+  if (flags.json) io.out(JSON.stringify({ server, name: name ?? null, ...room }));
   else {
     io.out(`SLEAP_RTC_SERVER="${server}"`);
     io.out(`SLEAP_RTC_ROOM_ID="${room.room_id}"`);
@@ -45,11 +45,11 @@ export async function runCreateRoom(
 
 /** Lists the old and current workers of a legacy room. */
 export async function discover(
-  given: { readonly watch: boolean; readonly from: string | undefined },
+  flags: { readonly watch: boolean; readonly from: string | undefined },
   { filters, config }: { readonly filters: Filters; readonly config: Config },
   io: Io,
 ): Promise<Discovery> {
-  if (given.watch || given.from !== undefined) {
+  if (flags.watch || flags.from !== undefined) {
     throw new UsageError("--watch and --from cannot be used with --legacy. Remove them.");
   }
   const startedAt = performance.now();

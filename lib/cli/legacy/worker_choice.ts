@@ -28,12 +28,12 @@ export interface ChoiceFlags {
 }
 
 /** Returns the first option that old workers do not support. */
-export function unsupportedOption(given: ChoiceFlags): string | undefined {
-  if (given.runner !== "sleap-nn") return `--runner ${given.runner}`;
-  if ((given.gpus ?? 1) > 1) return "--gpus";
-  if (given.batchSize === "auto") return "--batch-size auto";
-  if (Number(given.shards) > 1) return "--shards";
-  return Object.entries(given)
+export function unsupportedOption(flags: ChoiceFlags): string | undefined {
+  if (flags.runner !== "sleap-nn") return `--runner ${flags.runner}`;
+  if ((flags.gpus ?? 1) > 1) return "--gpus";
+  if (flags.batchSize === "auto") return "--batch-size auto";
+  if (Number(flags.shards) > 1) return "--shards";
+  return Object.entries(flags)
     .filter(([, value]) => Array.isArray(value) ? value.length > 0 : Boolean(value))
     .flatMap(([name]) => CURRENT_OPTIONS[name] ?? [])[0];
 }

@@ -16,7 +16,7 @@ type OpenRoom = (
 
 /** Runs the worker through `serve`, and returns its exit code. */
 export async function serveLegacyRoom(
-  given: {
+  flags: {
     readonly inputsMax: number | undefined;
     readonly leaveJobs: boolean;
   },
@@ -36,8 +36,8 @@ export async function serveLegacyRoom(
         log,
         folder: join(home, "legacy", worker),
         iceServers: config.get("ice_servers")?.value ?? [],
-        packageBytesMax: given.inputsMax ?? Infinity,
-        drains: !given.leaveJobs,
+        packageBytesMax: flags.inputsMax ?? Infinity,
+        drains: !flags.leaveJobs,
         env: {
           SLEAP_RTC_SERVER: room.server,
           SLEAP_RTC_ROOM_ID: room.roomId,

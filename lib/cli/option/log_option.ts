@@ -66,9 +66,9 @@ export async function openLog(
 /** Formats a log entry as its time, level, message and fields. */
 export function prettyLogLine(notice: Notice, isColored: boolean): string {
   const time = new Date(notice.timeMs).toISOString().slice(11, 23);
-  const facts = Object.entries(notice.fields)
+  const info = Object.entries(notice.fields)
     .map(([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`);
   const level = paint(notice.level.padEnd(7), STYLES[notice.level], isColored);
-  const tail = facts.length === 0 ? "" : ` ${paint(cleanText(facts.join(" ")), "dim", isColored)}`;
+  const tail = info.length === 0 ? "" : ` ${paint(cleanText(info.join(" ")), "dim", isColored)}`;
   return `${time} ${level} ${cleanText(notice.message)}${tail}`;
 }

@@ -186,10 +186,10 @@ export async function tlsOf(
 ): Promise<{ readonly cert: string; readonly key: string } | undefined> {
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined) {
-    const [given, missing] = tlsKey === undefined
+    const [flags, missing] = tlsKey === undefined
       ? ["--tls-cert", "--tls-key"]
       : ["--tls-key", "--tls-cert"];
-    throw new UsageError(`${given} also needs ${missing}. Give both to turn on TLS.`);
+    throw new UsageError(`${flags} also needs ${missing}. Give both to turn on TLS.`);
   }
   const cert = await pemOf("--tls-cert", tlsCert);
   const key = await pemOf("--tls-key", tlsKey);

@@ -42,12 +42,12 @@ export async function lacksTrainer(
  * Installs sleap-nn if there is none, and the flag or the user at a terminal allows it. Otherwise the
  * worker's setup reports that it is missing.
  */
-export async function offerTrainer(given: TrainerFlags, config: Config, io: Io): Promise<void> {
-  const ask = io.isErrTerminal && !given.json ? io.ask : undefined;
-  if (!given.installTrainer && ask === undefined) return;
-  if (!await lacksTrainer(given.runners, config, io.env)) return;
+export async function offerTrainer(flags: TrainerFlags, config: Config, io: Io): Promise<void> {
+  const ask = io.isErrTerminal && !flags.json ? io.ask : undefined;
+  if (!flags.installTrainer && ask === undefined) return;
+  if (!await lacksTrainer(flags.runners, config, io.env)) return;
   const { describeTrainerPlan, planTrainer } = await import("../../worker/install/trainer_plan.ts");
-  const request = await requestFor(given, config);
+  const request = await requestFor(flags, config);
   const plan = await planTrainer(request, io);
   if (request.build !== undefined) {
     io.err(
@@ -55,7 +55,7 @@ export async function offerTrainer(given: TrainerFlags, config: Config, io: Io):
         "to Blackwell. For older GPUs, run `sleap-rtc trainer install` on a node.",
     );
   }
-  if (!given.installTrainer) {
+  if (!flags.installTrainer) {
     io.err(cleanText(`No sleap-nn was found. This computer can use ${describeTrainerPlan(plan)}.`));
     const answer = await ask?.("Install it in sleap-rtc's data folder? [y/N] ", {
       isSecret: false,

@@ -29,26 +29,26 @@ export type WatchFlags = InferValue<typeof watchOptions>;
 
 /** @throws {UsageError} If an option needs `--watch`, or cannot be used with it. */
 export function checkWatchFlags(
-  given: WatchFlags & Record<"detach" | "dryRun" | "noWait" | "legacy", boolean> & {
+  flags: WatchFlags & Record<"detach" | "dryRun" | "noWait" | "legacy", boolean> & {
     readonly notify: readonly string[];
   },
 ): void {
-  const needsWatch = given.settle !== undefined && "--settle" ||
-    given.modelDigest !== undefined && "--model-digest";
-  if (!given.watch && needsWatch) {
+  const needsWatch = flags.settle !== undefined && "--settle" ||
+    flags.modelDigest !== undefined && "--model-digest";
+  if (!flags.watch && needsWatch) {
     throw new UsageError(`${needsWatch} needs --watch. Add it, or remove ${needsWatch}.`);
   }
-  if (!given.watch) return;
-  if (given.detach) {
+  if (!flags.watch) return;
+  if (flags.detach) {
     throw new UsageError(
       "--watch cannot be detached. To watch in the background, run `sleap-rtc service install track`.",
     );
   }
   const [excluded] = Object.entries({
-    "--dry-run": given.dryRun,
-    "--no-wait": given.noWait,
-    "--notify": given.notify.length > 0,
-    "--legacy": given.legacy,
+    "--dry-run": flags.dryRun,
+    "--no-wait": flags.noWait,
+    "--notify": flags.notify.length > 0,
+    "--legacy": flags.legacy,
   }).find(([, isGiven]) => isGiven) ?? [];
   if (excluded !== undefined) {
     throw new UsageError(`--watch and ${excluded} cannot be used together. Remove one of them.`);

@@ -9,7 +9,7 @@ import { mapsOf, mountsOf } from "./mount_option.ts";
  * @throws {UsageError} If a mount or a map is malformed.
  */
 export function workerLayer(
-  given: {
+  flags: {
     readonly name: string | undefined;
     readonly folder: string | undefined;
     readonly gpuMemory: number | undefined;
@@ -22,8 +22,8 @@ export function workerLayer(
     readonly maps: readonly string[];
   },
 ): Layer {
-  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, keepDays, tags = [] } = given;
-  const [mounts, maps] = [mountsOf(given.mounts), mapsOf(given.maps)];
+  const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, keepDays, tags = [] } = flags;
+  const [mounts, maps] = [mountsOf(flags.mounts), mapsOf(flags.maps)];
   return {
     ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
     ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),

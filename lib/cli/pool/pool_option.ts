@@ -91,21 +91,21 @@ export const poolOptions = merge(
 export type PoolFlags = InferValue<typeof poolOptions>;
 
 /** Returns the arguments that are forwarded to every worker of the pool. */
-export function forwardedPoolArguments(given: PoolFlags): readonly string[] {
+export function forwardedPoolArguments(flags: PoolFlags): readonly string[] {
   const values = {
-    "--runner": given.runners,
-    "--sleap-nn": given.sleapNn,
-    "--gpu-memory": given.gpuMemory && `${given.gpuMemory}MB`,
-    "--cache-max": given.cacheMax && given.cacheMax / GIGABYTE,
-    "--keep-results-days": given.keepDays,
-    "--mount": given.mounts,
-    "--map": given.maps,
-    "--sandbox": given.sandbox,
-    "--rtc": given.rtc,
-    "--ca": given.ca,
-    "--log-level": given.verbose ? "debug" : given.logLevel,
+    "--runner": flags.runners,
+    "--sleap-nn": flags.sleapNn,
+    "--gpu-memory": flags.gpuMemory && `${flags.gpuMemory}MB`,
+    "--cache-max": flags.cacheMax && flags.cacheMax / GIGABYTE,
+    "--keep-results-days": flags.keepDays,
+    "--mount": flags.mounts,
+    "--map": flags.maps,
+    "--sandbox": flags.sandbox,
+    "--rtc": flags.rtc,
+    "--ca": flags.ca,
+    "--log-level": flags.verbose ? "debug" : flags.logLevel,
   };
   const options = Object.entries(values)
     .flatMap(([name, value]) => [value ?? []].flat().map((one) => `${name}=${one}`));
-  return given.noDirect ? [...options, "--no-direct"] : options;
+  return flags.noDirect ? [...options, "--no-direct"] : options;
 }

@@ -47,27 +47,27 @@ const WALLTIME_MARGIN_MS = 2 * MINUTE_MS;
  * @throws {UsageError} If Slurm or a worker would reject the options.
  * @throws {Failure} If the room rejects the pool, or the pool is already running.
  */
-export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
-  const { name, sbatchOptions } = given;
+export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
+  const { name, sbatchOptions } = flags;
   const fault = sbatchOptionFault(sbatchOptions, Deno.env.toObject());
   if (fault !== undefined) throw new UsageError(fault);
-  const flags = { ...await roomLayer(given, io), ...rtcLayer(given.rtc), ...workerLayer(given) };
-  const config = await loadConfig(flags, io.env, io.err);
+  const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc), ...workerLayer(flags) };
+  const config = await loadConfig(layer, io.env, io.err);
   const room = roomAccessOf(config);
   const { server, roomId, token, secret, roomKey } = room;
   const home = resolve(installationFolder(io.env));
   const identity = await loadIdentity(home);
   const self = identity.peerIdOf(name);
-  const path = resolve(given.folder ?? join(home, "pools"), `${name}.${roomId}`);
+  const path = resolve(flags.folder ?? join(home, "pools"), `${name}.${roomId}`);
   // The invite is stored with the keys, because --folder may be under a mount that jobs can read.
   const folder = new PoolFolder(path, join(home, "pools", `${name}.${roomId}.invite`));
-  await offerTrainer(given, config, io);
+  await offerTrainer(flags, config, io);
   // Knowing its workers' programs and mounts lets the pool tell a client at once whether a job
   // would run.
-  const setup = await runnerSetup(given.runners, config, io.env);
+  const setup = await runnerSetup(flags.runners, config, io.env);
   using _trainers = await holdManagedTrainers(setup.executables, io.env);
   const mounts = await openMounts(config);
-  const { log, stop } = await openLog(given, io, "info");
+  const { log, stop } = await openLog(flags, io, "info");
   using _log = { [Symbol.dispose]: stop };
   using _guard = guardAgainstBrokenConnections(log);
   // The workers start in another folder, and must read the same settings.
@@ -75,7 +75,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
   const environment = { ...Deno.env.toObject(), ...settings && { SLEAP_RTC_CONFIG: settings } };
   const ca = config.get("ca")?.value;
   const { slurm, timeLimitMs } = slurmFor(
-    { ...given, ca: ca && fromStartFolder(ca) },
+    { ...flags, ca: ca && fromStartFolder(ca) },
     { folder, roomId, self, environment, log },
   );
   await trySubmission(slurm, log);
@@ -97,7 +97,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
     tags: config.get("worker.tags")?.value ?? [],
     rtc: config.get("rtc")?.value ?? "auto",
     iceServers: config.get("ice_servers")?.value ?? [],
-    directPort: given.noDirect ? undefined : 0,
+    directPort: flags.noDirect ? undefined : 0,
     home,
     slots: [{ memoryMb: 0, model: undefined }],
     sandbox: undefined,
@@ -109,7 +109,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
     manager: new PoolRunner({
       self,
       seats: SEATS.map((seat) => identity.peerIdOf(seatName(name, seat))),
-      workersMax: given.workersMax,
+      workersMax: flags.workersMax,
       gpus: gpus ?? 1,
       gpuMemoryMb: config.get("worker.gpu_memory_mb")?.value,
       timeLimitMs,
@@ -119,7 +119,7 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
       clock: systemClock,
       log,
     }),
-    ready: (facts) => io.out(readyLine({ ...facts, logs: folder.logs }, given)),
+    ready: (info) => io.out(readyLine({ ...info, logs: folder.logs }, flags)),
     log,
     signal: io.interruption(),
     insistence: io.insistence(),
@@ -128,32 +128,32 @@ export async function runSlurmPool(given: PoolFlags, io: Io): Promise<number> {
 }
 
 function slurmFor(
-  given: PoolFlags,
+  flags: PoolFlags,
   { folder, roomId, self, environment, log }:
     & Pick<SlurmOptions, "folder" | "environment" | "log">
     & { roomId: RoomId; self: PeerId },
 ): { slurm: Slurm; timeLimitMs: number } {
-  const walltimeMs = Math.ceil(given.walltimeMs / MINUTE_MS) * MINUTE_MS;
+  const walltimeMs = Math.ceil(flags.walltimeMs / MINUTE_MS) * MINUTE_MS;
   const timeLimitMs = walltimeMs - Math.min(WALLTIME_MARGIN_MS, walltimeMs / 5);
   const { executable, leading } = selfCommand();
   const slurm = new Slurm({
-    jobName: (seat) => `${seatName(given.name, seat)}.${roomId}`,
+    jobName: (seat) => `${seatName(flags.name, seat)}.${roomId}`,
     command: (seat) => [
       executable,
       ...leading,
       "worker",
-      `--name=${seatName(given.name, seat)}`,
+      `--name=${seatName(flags.name, seat)}`,
       `--folder=${folder.seatFolder(seat)}`,
       `--invite-file=${folder.inviteFile}`,
       `--started-by=${self}`,
       `--time-limit=${timeLimitMs}ms`,
-      `--idle-timeout=${given.idleMs}ms`,
+      `--idle-timeout=${flags.idleMs}ms`,
       // After SIGTERM there is only `KillWait`, which is better spent on handing the job over.
       "--drain-timeout=0",
-      ...forwardedPoolArguments(given),
+      ...forwardedPoolArguments(flags),
     ],
     walltimeMs,
-    sbatchOptions: given.sbatchOptions,
+    sbatchOptions: flags.sbatchOptions,
     folder,
     environment,
     log,
@@ -178,8 +178,8 @@ async function trySubmission(slurm: Slurm, log: Log): Promise<void> {
   }
 }
 
-function readyLine(facts: WorkerReady & { logs: string }, { json, name }: PoolFlags): string {
-  if (json) return jsonText({ event: "ready", ...facts });
-  const room = facts.room_name ?? facts.room_id;
-  return cleanText(`Pool ${name} ready in room ${room}; its workers log to ${facts.logs}`);
+function readyLine(info: WorkerReady & { logs: string }, { json, name }: PoolFlags): string {
+  if (json) return jsonText({ event: "ready", ...info });
+  const room = info.room_name ?? info.room_id;
+  return cleanText(`Pool ${name} ready in room ${room}; its workers log to ${info.logs}`);
 }

@@ -38,7 +38,7 @@ const SECRET_VARIABLES = [
  * @throws The interruption's reason, if interrupted.
  */
 export async function collectBundle(
-  given: RecordFlags & { readonly offline: boolean },
+  flags: RecordFlags & { readonly offline: boolean },
   io: Io,
   version: (io: Io) => Promise<unknown>,
 ): Promise<SupportBundle> {
@@ -55,15 +55,15 @@ export async function collectBundle(
     return shownSettings(config);
   });
   await bundle.add("jobs", () => sentJobs(home));
-  const room = await bundle.attempt("the room", () => roomAccess(given, io));
+  const room = await bundle.attempt("the room", () => roomAccess(flags, io));
   bundle.withhold([room?.token, room?.secret]);
   bundle.addTimeline(
     await bundle.attempt("timeline", () => readTimelines(home, room?.roomId)) ?? [],
   );
-  if (room === undefined || given.offline) return bundle;
-  if (!given.json) io.err("Checking the connection and contacting the room's workers");
+  if (room === undefined || flags.offline) return bundle;
+  if (!flags.json) io.err("Checking the connection and contacting the room's workers");
   const ask = (options: LinkedOptions) => askRoom(bundle, home, options);
-  await bundle.attempt("the room", () => withRoomLinks(room, given, io, ask));
+  await bundle.attempt("the room", () => withRoomLinks(room, flags, io, ask));
   return bundle;
 }
 

@@ -29,11 +29,11 @@ export type RecordFlags = InferValue<typeof recordOptions>;
  *
  * @throws {Failure} If neither the room nor a local copy is available.
  */
-export async function ledgerFor(given: RecordFlags, io: Io): Promise<LedgerReading> {
+export async function ledgerFor(flags: RecordFlags, io: Io): Promise<LedgerReading> {
   const { readLedger } = await import("../../client/record/room_ledger.ts");
   const { installationFolder } = await import("../../settings/config.ts");
-  const [room, home] = [await roomAccess(given, io), installationFolder(io.env)];
-  const reading = await withRoomLinks(room, given, io, (options) => readLedger(home, options));
+  const [room, home] = [await roomAccess(flags, io), installationFolder(io.env)];
+  const reading = await withRoomLinks(room, flags, io, (options) => readLedger(home, options));
   if (reading.staleBecause !== undefined) {
     io.err(
       `Showing this computer's copy, which may be out of date. ${cleanText(reading.staleBecause)}`,

@@ -28,17 +28,17 @@ const bundleSchema = z.object({ timeline: z.array(timelineEntrySchema) });
  * @throws {Failure} If the room is unreachable and this computer has no entries.
  */
 export async function gatherTimelines(
-  given: RecordFlags & { readonly files: readonly string[]; readonly merge: boolean },
+  flags: RecordFlags & { readonly files: readonly string[]; readonly merge: boolean },
   io: Io,
 ): Promise<TimelineEntry[]> {
-  if (given.files.length > 0 || !given.merge) await dropPermissions();
-  if (given.files.length > 0) return (await Array.fromAsync(given.files, entriesIn)).flat();
+  if (flags.files.length > 0 || !flags.merge) await dropPermissions();
+  if (flags.files.length > 0) return (await Array.fromAsync(flags.files, entriesIn)).flat();
   const home = installationFolder(io.env);
-  if (!given.merge) return await readTimelines(home);
-  const room = await roomAccess(given, io);
+  if (!flags.merge) return await readTimelines(home);
+  const room = await roomAccess(flags, io);
   const local = await readTimelines(home, room.roomId);
   try {
-    const { entries, missing } = await withRoomLinks(room, given, io, fetchTimelines);
+    const { entries, missing } = await withRoomLinks(room, flags, io, fetchTimelines);
     for (const sentence of missing) io.err(cleanText(sentence));
     return [...entries, ...local];
   } catch (error) {

@@ -15,10 +15,10 @@ export function timelineLines(entries: readonly MergedEntry[], isColored: boolea
   const nameOf = namesAmong(entries.map(({ worker }) => worker));
   const width = entries.reduce((widest, { worker }) => Math.max(widest, nameOf(worker).length), 0);
   return entries.map(({ at_ms, worker, level, message, fields: { job_id, reason } }) => {
-    const facts = [job_id, reason].filter((fact) =>
-      typeof fact === "string" && !message.includes(fact)
+    const info = [job_id, reason].filter((note) =>
+      typeof note === "string" && !message.includes(note)
     );
-    const text = cleanText([message, ...facts].join("; ").replace(KEY_DIGEST, ""));
+    const text = cleanText([message, ...info].join("; ").replace(KEY_DIGEST, ""));
     return [
       paint(localTime(at_ms, "millisecond"), "dim", isColored),
       nameOf(worker).padEnd(width),

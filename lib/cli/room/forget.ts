@@ -13,19 +13,19 @@ import { roomAccess } from "./owned_room.ts";
 import { withRoomLinks } from "./room_links.ts";
 
 /** Forgets the named workers and returns the exit code. */
-export async function forget(given: RoomActionFlags, io: Io): Promise<number> {
-  if (given.names.length === 0) {
+export async function forget(flags: RoomActionFlags, io: Io): Promise<number> {
+  if (flags.names.length === 0) {
     throw new UsageError(
       "Name the workers that are permanently offline. See `sleap-rtc discover`.",
     );
   }
   const { forgetWorkers } = await import("../../client/room/gone_workers.ts");
-  const room = await roomAccess(given, io);
-  const forgotten = await withRoomLinks(room, given, io, (options) => {
-    return forgetWorkers(given.names, options);
+  const room = await roomAccess(flags, io);
+  const forgotten = await withRoomLinks(room, flags, io, (options) => {
+    return forgetWorkers(flags.names, options);
   });
-  if (given.json) io.out(jsonText(forgottenFacts(forgotten)));
-  else for (const line of forgottenLines(forgotten)) io.out(withRoomFlags(line, given));
+  if (flags.json) io.out(jsonText(forgottenJson(forgotten)));
+  else for (const line of forgottenLines(forgotten)) io.out(withRoomFlags(line, flags));
   return EXIT.ok;
 }
 
@@ -39,7 +39,7 @@ export function forgottenLines({ workers, list }: Forgotten): readonly string[] 
   return [`The room no longer waits for ${names}`, after, ...(hint === undefined ? [] : [hint])];
 }
 
-function forgottenFacts({ workers, list }: Forgotten): Readonly<Record<string, unknown>> {
+function forgottenJson({ workers, list }: Forgotten): Readonly<Record<string, unknown>> {
   const { admin_peer_id, stale } = list;
   return { forgotten: workers, admin_peer_id, stale };
 }

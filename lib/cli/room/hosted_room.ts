@@ -66,24 +66,24 @@ export async function lockUpFolder(home: string): Promise<Disposable> {
 }
 
 /** Starts the server and returns the room of the previous run, or a new one. */
-export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promise<HostedRoom> {
+export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promise<HostedRoom> {
   const home = installationFolder(io.env);
   const dataFolder = upFolder(home);
   const previous = readUpState(home);
   const addresses = lanAddresses();
   const isIpv6Only = addresses.length > 0 && !addresses.some(isIPv4);
-  const host = given.host ?? previous?.host ?? (isIpv6Only ? "::" : "0.0.0.0");
-  const publicUrl = given.publicUrl === undefined
+  const host = flags.host ?? previous?.host ?? (isIpv6Only ? "::" : "0.0.0.0");
+  const publicUrl = flags.publicUrl === undefined
     ? previous?.public_url
-    : parseUrl(given.publicUrl);
+    : parseUrl(flags.publicUrl);
   // `--port 0` picks a port once; repeating the command must not break the invites.
-  const wanted = given.port || (previous?.port ?? given.port ?? 8080);
+  const wanted = flags.port || (previous?.port ?? flags.port ?? 8080);
   const local = await listen({ hostname: host, port: wanted, dataFolder, publicUrl });
   bypassProxy(local);
   const port = Number(new URL(local).port || 80);
   const place = { ...previous, version: 1, host, port, public_url: publicUrl } as const;
   const { url, address } = chooseUrl(place, addresses);
-  const id = previous?.room_id ?? await createPermanentRoom({ local, url }, given.roomName, io);
+  const id = previous?.room_id ?? await createPermanentRoom({ local, url }, flags.roomName, io);
   let state: UpState = { ...place, address, room_id: id };
   await writeUpState(home, state);
 
@@ -110,7 +110,7 @@ export async function hostRoom(given: HostFlags, io: Io, listen: Listen): Promis
   if (wasMissing) {
     io.err(`The server's database had lost ${label}. Restored it from the owner key.`);
   }
-  if (given.roomName !== undefined && given.roomName.trim() !== saved.name) {
+  if (flags.roomName !== undefined && flags.roomName.trim() !== saved.name) {
     io.err(`Warning: --room-name applies only to a new room. Reopening ${label}.`);
   }
   if (key.server !== url) {

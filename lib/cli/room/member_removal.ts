@@ -22,20 +22,20 @@ import { findPresentMembers, withRoomLinks } from "./room_links.ts";
 type NotifiedWorker = PeerId | undefined | Failure;
 
 /** Removes the named members. */
-export async function kick(given: RoomActionFlags, io: Io): Promise<number> {
-  if (given.names.length === 0) {
+export async function kick(flags: RoomActionFlags, io: Io): Promise<number> {
+  if (flags.names.length === 0) {
     throw new UsageError(
       "Name the member to remove. See `sleap-rtc room members`.",
     );
   }
-  const room = await ownedRoomAccess(given, io);
+  const room = await ownedRoomAccess(flags, io);
   const owner = await roomOwner(room, io);
   const { removals, peers, failure } = await owner
-    .revokeMembers(given.names, (members) => findPresentMembers(members, room, given, io));
-  const notified = await notifyWorkersOfRemovals(removals, room, given, io);
-  const names = given.names.map(cleanText).join(", ");
+    .revokeMembers(flags.names, (members) => findPresentMembers(members, room, flags, io));
+  const notified = await notifyWorkersOfRemovals(removals, room, flags, io);
+  const names = flags.names.map(cleanText).join(", ");
   if (failure !== undefined) throw partialRemovalError(names, failure, notified);
-  if (given.json) io.out(jsonText({ removed: peers, ...notifiedFields(notified) }));
+  if (flags.json) io.out(jsonText({ removed: peers, ...notifiedFields(notified) }));
   else {
     io.out(`Removed ${names} and closed ${count(peers.length, "connection")}.`);
     io.out(notifiedText(notified));
@@ -62,15 +62,15 @@ function partialRemovalError(
 }
 
 /** Closes all existing invites to new computers, and creates a new one. */
-export async function rotate(given: RoomActionFlags, io: Io): Promise<number> {
-  const room = await ownedRoomAccess(given, io);
-  using file = given.output === undefined ? undefined : new InviteFile(given.output);
+export async function rotate(flags: RoomActionFlags, io: Io): Promise<number> {
+  const room = await ownedRoomAccess(flags, io);
+  using file = flags.output === undefined ? undefined : new InviteFile(flags.output);
   const { removals, invite, staying } = await (await roomOwner(room, io)).rotate();
   const text = encodeInvite(invite);
   file?.write(text);
   const place = file === undefined ? { invite: text } : { invite_file: file.path };
-  const notified = await notifyWorkersOfRemovals(removals, room, given, io);
-  if (given.json) io.out(jsonText({ staying, ...place, ...notifiedFields(notified) }));
+  const notified = await notifyWorkersOfRemovals(removals, room, flags, io);
+  if (flags.json) io.out(jsonText({ staying, ...place, ...notifiedFields(notified) }));
   else {
     io.err(
       `Earlier invites no longer admit new computers. ${count(staying, "computer")} kept access.`,
@@ -92,12 +92,12 @@ function notifiedFields(notified: NotifiedWorker): Readonly<Record<string, unkno
 async function notifyWorkersOfRemovals(
   removals: readonly Removal[],
   room: RoomAccess,
-  given: RoomActionFlags,
+  flags: RoomActionFlags,
   io: Io,
 ): Promise<NotifiedWorker> {
   const { sendRemovals } = await import("../../client/room/removal_notice.ts");
   try {
-    return await withRoomLinks(room, given, io, (options) => sendRemovals(removals, options));
+    return await withRoomLinks(room, flags, io, (options) => sendRemovals(removals, options));
   } catch (error) {
     if (error instanceof Failure) return error;
     throw error;

@@ -17,15 +17,15 @@ import { memberAccess } from "./owned_room.ts";
 import { findPresentMembers } from "./room_links.ts";
 
 /** Prints each invite with its connected computers, and returns the exit code. */
-export async function members(given: RoomActionFlags, io: Io): Promise<number> {
+export async function members(flags: RoomActionFlags, io: Io): Promise<number> {
   const { fetchMembers } = await import("../../net/room/member_api.ts");
   const { RoomMemory } = await import("../../net/room/room_memory.ts");
   const { installationFolder } = await import("../../settings/config.ts");
-  const room = await memberAccess(given, io);
+  const room = await memberAccess(flags, io);
   const listed = await fetchMembers(room, io.interruption());
   new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(listed);
-  const found = await findPresentMembers(listed, room, given, io);
-  if (given.json) io.out(jsonText({ members: memberFacts(found) }));
+  const found = await findPresentMembers(listed, room, flags, io);
+  if (flags.json) io.out(jsonText({ members: describeMembers(found) }));
   else for (const line of memberLines(found, io)) io.out(line);
   return EXIT.ok;
 }
@@ -43,7 +43,7 @@ interface MemberInfo {
 }
 
 /** Returns a row per invite with the peers that use it. Peers without an invite are the owner's. */
-function memberFacts({ passes, removals, present }: PresentMembers): readonly MemberInfo[] {
+function describeMembers({ passes, removals, present }: PresentMembers): readonly MemberInfo[] {
   const nameOf = ({ peer_id, role }: ConnectedPeer) =>
     role === "worker" ? workerName(peer_id) : clientName(peer_id);
   // Each running command is a separate peer, so names can repeat.
@@ -79,7 +79,7 @@ function memberFacts({ passes, removals, present }: PresentMembers): readonly Me
 function memberLines(found: PresentMembers, io: Io): readonly string[] {
   const day = (seconds: number | null) =>
     seconds === null ? "-" : new Date(seconds * SECOND_MS).toISOString().slice(0, 10);
-  const all = memberFacts(found);
+  const all = describeMembers(found);
   const rows = all.filter(({ is_out, machines }) => !is_out || machines > 0);
   const revoked = all.length - rows.length;
   const footer = revoked === 0

@@ -13,11 +13,11 @@ import type { Io } from "../terminal/io.ts";
  * @throws {UsageError} If several rooms are saved and none is selected.
  * @throws {ConfigError} If there is no room, or its settings are incomplete.
  */
-export async function roomAccess(given: RoomFlags, io: Io): Promise<RoomAccess> {
+export async function roomAccess(flags: RoomFlags, io: Io): Promise<RoomAccess> {
   const { loadConfig } = await import("../../settings/config.ts");
   const { NoCurrentRoom, roomAccessOf } = await import("../../settings/room_access.ts");
   try {
-    return roomAccessOf(await loadConfig(await roomLayer(given, io), io.env, io.err));
+    return roomAccessOf(await loadConfig(await roomLayer(flags, io), io.env, io.err));
   } catch (error) {
     // Scripts know this case by the error code `mistake`.
     throw error instanceof NoCurrentRoom ? new UsageError(error.message) : error;
@@ -28,12 +28,12 @@ export async function roomAccess(given: RoomFlags, io: Io): Promise<RoomAccess> 
  * Like {@linkcode roomAccess}, plus the machine key that proves that this computer was admitted.
  */
 export async function memberAccess(
-  given: RoomFlags,
+  flags: RoomFlags,
   io: Io,
 ): Promise<RoomAccess & { readonly machine: RoomKey }> {
   const { installationFolder } = await import("../../settings/config.ts");
   const { loadIdentity } = await import("../../settings/credentials.ts");
-  const room = await roomAccess(given, io);
+  const room = await roomAccess(flags, io);
   return { ...room, machine: await loadIdentity(installationFolder(io.env)) };
 }
 
@@ -42,10 +42,10 @@ export async function memberAccess(
  *
  * @throws {UsageError} If this computer does not have the owner key.
  */
-export async function ownedRoomAccess(given: RoomFlags, io: Io): Promise<RoomAccess> {
+export async function ownedRoomAccess(flags: RoomFlags, io: Io): Promise<RoomAccess> {
   const { installationFolder } = await import("../../settings/config.ts");
   const { SavedRooms } = await import("../../settings/saved_rooms.ts");
-  const room = await roomAccess(given, io);
+  const room = await roomAccess(flags, io);
   if (room.roomKey === undefined) return room;
   const own = new SavedRooms(installationFolder(io.env)).ownerKey(room.roomId);
   if (own !== undefined) return { ...room, token: own.token };

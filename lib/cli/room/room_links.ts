@@ -15,14 +15,14 @@ import type { RoomActionFlags } from "./action_flags.ts";
  */
 export async function withRoomLinks<T>(
   room: RoomAccess,
-  given: Pick<RoomActionFlags, "rtc" | "verbose" | "logLevel">,
+  flags: Pick<RoomActionFlags, "rtc" | "verbose" | "logLevel">,
   io: Io,
   use: (options: LinkedOptions) => Promise<T>,
 ): Promise<T> {
   const { installationFolder, loadConfig } = await import("../../settings/config.ts");
   const { loadIdentity } = await import("../../settings/credentials.ts");
-  const config = await loadConfig(rtcLayer(given.rtc), io.env);
-  const { log, stop } = await openLog(given, io, "warning");
+  const config = await loadConfig(rtcLayer(flags.rtc), io.env);
+  const { log, stop } = await openLog(flags, io, "warning");
   try {
     return await use({
       room,
@@ -40,10 +40,10 @@ export async function withRoomLinks<T>(
 export async function findPresentMembers(
   members: RoomMembers,
   room: RoomAccess,
-  given: RoomActionFlags,
+  flags: RoomActionFlags,
   io: Io,
 ): Promise<PresentMembers> {
   if (!members.present.some(({ role }) => role === "worker")) return members;
   const { addLinkedClients } = await import("../../client/room/linked_clients.ts");
-  return await withRoomLinks(room, given, io, (options) => addLinkedClients(members, options));
+  return await withRoomLinks(room, flags, io, (options) => addLinkedClients(members, options));
 }

@@ -29,7 +29,7 @@ export function roomLabel(id: RoomId, name: string | undefined): string {
 }
 
 /** Returns a room's `--json` fields, without secrets. */
-export function roomFacts(
+export function roomJson(
   { invite: { room_id, server }, name }: SavedRoom,
   rooms: SavedRooms,
 ): { room_id: RoomId; name: string | null; server: string; owner: boolean } {
@@ -53,7 +53,7 @@ export function list({ json }: RoomActionFlags, io: Io): number {
   const saved = savedRooms(io);
   const currentId = saved.currentId();
   const rooms = saved.list()
-    .map((room) => ({ ...roomFacts(room, saved), current: room.invite.room_id === currentId }));
+    .map((room) => ({ ...roomJson(room, saved), current: room.invite.room_id === currentId }));
   if (json) io.out(jsonText({ rooms }));
   else if (rooms.length === 0) io.out("No saved rooms. Run `sleap-rtc join` or `sleap-rtc up`.");
   else {
@@ -70,21 +70,21 @@ export function list({ json }: RoomActionFlags, io: Io): number {
 }
 
 /** `room use`. */
-export async function use(given: RoomActionFlags, io: Io): Promise<number> {
-  const name = given.names[0] ?? given.roomId;
+export async function use(flags: RoomActionFlags, io: Io): Promise<number> {
+  const name = flags.names[0] ?? flags.roomId;
   if (name === undefined) throw new UsageError("Name the room to use. See `sleap-rtc room list`.");
   const rooms = savedRooms(io);
   const room = findRoom(name, rooms);
   const id = room.invite.room_id;
   await selectRoom(id, io);
-  io.out(given.json ? jsonText(roomFacts(room, rooms)) : `Using ${roomLabel(id, room.name)}.`);
+  io.out(flags.json ? jsonText(roomJson(room, rooms)) : `Using ${roomLabel(id, room.name)}.`);
   return EXIT.ok;
 }
 
 /** `room leave`. */
-export async function leave(given: RoomActionFlags, io: Io): Promise<number> {
+export async function leave(flags: RoomActionFlags, io: Io): Promise<number> {
   const rooms = savedRooms(io);
-  const room = findRoom(given.names[0] ?? (await roomAccess(given, io)).roomId, rooms);
+  const room = findRoom(flags.names[0] ?? (await roomAccess(flags, io)).roomId, rooms);
   const id = room.invite.room_id;
   const label = roomLabel(id, room.name);
   if (readUpState(installationFolder(io.env))?.room_id === id) {
@@ -95,23 +95,23 @@ export async function leave(given: RoomActionFlags, io: Io): Promise<number> {
   if (rooms.ownerKey(id) !== undefined) {
     const warning = `Leaving ${label} deletes its owner key, ${rooms.ownerKeyPath(id)}. ` +
       "Without a copy, nobody can invite or remove members.";
-    await confirm(warning, given, io);
+    await confirm(warning, flags, io);
   }
   await rooms.remove(id);
-  return reportRemoval({ left: id }, `Left ${label}.`, given, io);
+  return reportRemoval({ left: id }, `Left ${label}.`, flags, io);
 }
 
 /** `room delete`. */
-export async function remove(given: RoomActionFlags, io: Io): Promise<number> {
+export async function remove(flags: RoomActionFlags, io: Io): Promise<number> {
   const rooms = savedRooms(io);
-  const [name] = given.names;
-  const roomId = name === undefined ? given.roomId : findRoom(name, rooms).invite.room_id;
-  const room = await ownedRoomAccess({ ...given, roomId }, io);
+  const [name] = flags.names;
+  const roomId = name === undefined ? flags.roomId : findRoom(name, rooms).invite.room_id;
+  const room = await ownedRoomAccess({ ...flags, roomId }, io);
   const id = room.roomId;
   const label = roomLabel(id, rooms.get(id)?.name);
   const home = installationFolder(io.env);
   const hosted = readUpState(home);
-  await confirm(`Deleting ${label} permanently disconnects its workers and members.`, given, io);
+  await confirm(`Deleting ${label} permanently disconnects its workers and members.`, flags, io);
   try {
     await deleteRoom(room, io.interruption());
   } catch (error) {
@@ -124,22 +124,22 @@ export async function remove(given: RoomActionFlags, io: Io): Promise<number> {
     await writeUpState(home, { ...hosted, room_id: undefined, ...invites });
   }
   await rooms.remove(id);
-  return reportRemoval({ deleted: id }, `Deleted ${label}.`, given, io);
+  return reportRemoval({ deleted: id }, `Deleted ${label}.`, flags, io);
 }
 
 /** `room restore`. */
-export async function restore(given: RoomActionFlags, io: Io): Promise<number> {
+export async function restore(flags: RoomActionFlags, io: Io): Promise<number> {
   const rooms = savedRooms(io);
-  const [name] = given.names;
-  const roomId = name === undefined ? given.roomId : findRoom(name, rooms).invite.room_id;
-  const room = await ownedRoomAccess({ ...given, roomId }, io);
+  const [name] = flags.names;
+  const roomId = name === undefined ? flags.roomId : findRoom(name, rooms).invite.room_id;
+  const room = await ownedRoomAccess({ ...flags, roomId }, io);
   const { roomId: id, server } = room;
   const saved = rooms.get(id);
   const { wasMissing, members } = await (await roomOwner(room, io)).restore(saved?.name);
-  const isMoved = given.server !== undefined && saved?.invite.server !== server;
+  const isMoved = flags.server !== undefined && saved?.invite.server !== server;
   if (isMoved) await rooms.move(id, server, room.authority);
   const [invites, removals] = [members.passes.length, members.removals.length];
-  if (given.json) {
+  if (flags.json) {
     io.out(jsonText({ room_id: id, server, restored: wasMissing, invites, removals }));
     return EXIT.ok;
   }
@@ -158,10 +158,10 @@ export async function restore(given: RoomActionFlags, io: Io): Promise<number> {
   return EXIT.ok;
 }
 
-function reportRemoval(facts: object, sentence: string, { json }: RoomActionFlags, io: Io): number {
+function reportRemoval(info: object, sentence: string, { json }: RoomActionFlags, io: Io): number {
   const rooms = savedRooms(io);
   const current = rooms.currentId();
-  if (json) io.out(jsonText({ ...facts, current: current ?? null }));
+  if (json) io.out(jsonText({ ...info, current: current ?? null }));
   else {
     io.out(sentence);
     if (current !== undefined) io.out(`Using ${roomLabel(current, rooms.get(current)?.name)}.`);

@@ -24,8 +24,8 @@ export const demoTrackerCommand = defineCommand({
   ],
   exits: ["jobFailed", "terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { trackDemo } = await import("../../demo/model/tracker.ts");
-    return await trackDemo(given, io);
+    return await trackDemo(flags, io);
   },
 });

@@ -54,13 +54,13 @@ export const demoTrainerCommand = defineCommand({
   examples: ["sleap-rtc demo-trainer --package labels.pkg.slp --output model --epochs 20"],
   exits: ["jobFailed", "terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { runDemoTrainer } = await import("../../demo/model/trainer.ts");
     const folders = {
       checkpoints: io.env(CHECKPOINTS_VARIABLE),
       resume: io.env(RESUME_VARIABLE),
       live: io.env(LIVE_VARIABLE),
     };
-    return await runDemoTrainer({ ...given, ...folders }, io);
+    return await runDemoTrainer({ ...flags, ...folders }, io);
   },
 });

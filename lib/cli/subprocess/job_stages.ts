@@ -21,8 +21,8 @@ export const jobStagesCommand = defineCommand({
   examples: ["sleap-rtc job-stages --plan stages.json"],
   exits: ["jobFailed", "terminated"],
   parser,
-  async run(given, io) {
+  async run(flags, io) {
     const { runStages } = await import("../../worker/trainer/job_stages.ts");
-    return await runStages(given.plan, io, { isRetry: given.isRetry });
+    return await runStages(flags.plan, io, { isRetry: flags.isRetry });
   },
 });

@@ -21,10 +21,10 @@ export const trainerSupervisorCommand = defineCommand({
   ],
   exits: [],
   parser,
-  async run(given) {
+  async run(flags) {
     const { RunFolder } = await import("../../files/jobs/run_folder.ts");
     const { runTrainerSupervisor } = await import("../../worker/trainer/trainer_supervisor.ts");
-    await runTrainerSupervisor(new RunFolder(given.run), given.takesMore);
+    await runTrainerSupervisor(new RunFolder(flags.run), flags.takesMore);
     return EXIT.ok;
   },
 });

@@ -27,11 +27,11 @@ export type DetachedWork = Pick<DownloadSubject, "follow" | "isOutputShown">;
 export async function detachJob(
   job: Job,
   { room, detacher, ...work }: DetachedWork & { readonly room: Room; readonly detacher: Detacher },
-  given: DisplayFlags,
+  flags: DisplayFlags,
   io: Io,
 ): Promise<number> {
   const isNew = work.follow === undefined;
-  const screens = new JobScreens(detacher.screens, given, isNew ? new Detachment() : undefined);
+  const screens = new JobScreens(detacher.screens, flags, isNew ? new Detachment() : undefined);
   let end: JobEnd;
   try {
     const { jobId, handOver, batch } = await job.detach(screens).finally(() => screens.close());
@@ -46,10 +46,10 @@ export async function detachJob(
   } catch (error) {
     const state = isNew && !screens.isBatch ? await job.recordedState() : undefined;
     if (state === undefined) screens.printError(error, io);
-    else reportIncompleteDetach(job.id, state, given, io);
+    else reportIncompleteDetach(job.id, state, flags, io);
     throw error;
   }
-  return await printJobEnd(job.id, end, given, io);
+  return await printJobEnd(job.id, end, flags, io);
 }
 
 /** Reports the videos that have neither predictions nor a task, and returns their number. */
@@ -73,14 +73,14 @@ function reportUnsubmitted(
 }
 
 /** Reports a job that reached the room, but whose pending download was not recorded. */
-function reportIncompleteDetach(id: JobId, state: TaskState, given: DisplayFlags, io: Io): void {
-  const { out, err } = roomHints(io, given);
+function reportIncompleteDetach(id: JobId, state: TaskState, flags: DisplayFlags, io: Io): void {
+  const { out, err } = roomHints(io, flags);
   if (state === "cancelled") {
-    if (given.json) out(jsonText({ event: "left_queue", job_id: id }));
+    if (flags.json) out(jsonText({ event: "left_queue", job_id: id }));
     return err("The job was removed from the queue.");
   }
   const standing = state === "queued" ? "waiting" : "running";
-  if (given.json) out(jsonText({ event: "detached", job_id: id, standing }));
+  if (flags.json) out(jsonText({ event: "detached", job_id: id, standing }));
   err(`The job was submitted, but nothing will download its results: sleap-rtc follow ${id}`);
   err(`To cancel it: sleap-rtc cancel ${id}`);
 }

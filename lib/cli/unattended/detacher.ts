@@ -13,7 +13,7 @@ import type { Detacher, Io } from "../terminal/io.ts";
 import { logIo, newLogName } from "./job_log.ts";
 import { backgroundPid, crashLogOf, keepBackground } from "../../downloader/launch.ts";
 import { PendingDownloads } from "../../downloader/pending_downloads.ts";
-import { handOverFacts, handOverLines } from "./hand_over_text.ts";
+import { handOverJson, handOverLines } from "./hand_over_text.ts";
 import { notifyTargets } from "./notifier.ts";
 
 /** The flags that the background process needs to know. */
@@ -30,7 +30,7 @@ export interface DetachFlags {
  * standard output.
  */
 export async function withDetacher(
-  given: DetachFlags,
+  flags: DetachFlags,
   io: Io,
   work: (io: Io) => Promise<number>,
 ): Promise<number> {
@@ -40,13 +40,13 @@ export async function withDetacher(
   const path = downloads.logOf(name);
   const logged = logIo(path, io);
   // Inherit from `io`, since a copy would freeze the terminal's size.
-  const shown: Io = Object.setPrototypeOf({ out: given.json ? io.out : io.err }, io);
+  const shown: Io = Object.setPrototypeOf({ out: flags.json ? io.out : io.err }, io);
 
   const leave: Detacher["leave"] = async (job, { room, rtc, iceServers }) => {
     const { handOver, unsubmitted = 0, isOutputShown = false, ...subject } = job;
     const { job_id } = job;
     const earlier = [...(await downloads.all()).values()].filter((one) => one.job_id === job_id);
-    const targets = notifyTargets(given.notify, io).filter((target) =>
+    const targets = notifyTargets(flags.notify, io).filter((target) =>
       !earlier.some(({ notify }) => notify?.targets.includes(target))
     );
     await downloads.write(name, {
@@ -54,12 +54,12 @@ export async function withDetacher(
       created_at_ms: Date.now(),
       ...subject,
       link: { room, rtc, iceServers },
-      reattach_ms: Math.max(given.reattach, UNATTENDED_REATTACH) * SECOND_MS,
+      reattach_ms: Math.max(flags.reattach, UNATTENDED_REATTACH) * SECOND_MS,
       log: {
         path,
-        json: given.json,
-        verbose: given.verbose || isOutputShown,
-        level: given.verbose ? "debug" : given.logLevel ?? "warning",
+        json: flags.json,
+        verbose: flags.verbose || isOutputShown,
+        level: flags.verbose ? "debug" : flags.logLevel ?? "warning",
       },
       ...(targets.length > 0 &&
         { notify: { targets, folder: Deno.cwd(), env: Deno.env.toObject() } }),
@@ -67,9 +67,9 @@ export async function withDetacher(
     io.reached?.({ standing: "detached", jobId: job_id });
     const pid = await backgroundPid(downloads) ?? null;
     const standing = handOver.isStarted ? "running" : "waiting";
-    const facts = { ...handOverFacts(handOver), not_submitted: unsubmitted };
-    const event = { event: "detached", job_id, standing, log: path, pid, ...facts };
-    io.out(given.json ? jsonText(event) : job_id);
+    const info = { ...handOverJson(handOver), not_submitted: unsubmitted };
+    const event = { event: "detached", job_id, standing, log: path, pid, ...info };
+    io.out(flags.json ? jsonText(event) : job_id);
     const lines = [
       ...handOverLines(handOver),
       pid === null
@@ -80,7 +80,7 @@ export async function withDetacher(
       `To cancel it: sleap-rtc cancel ${job_id}`,
       `Log: ${path}`,
     ];
-    for (const line of lines) io.err(withRoomFlags(line, given));
+    for (const line of lines) io.err(withRoomFlags(line, flags));
   };
 
   const both = (stream: "out" | "err") => (line: string) => {

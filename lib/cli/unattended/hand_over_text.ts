@@ -5,7 +5,7 @@ import { namesAmong } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 
 /** Returns the counts of the `detached` event. */
-export function handOverFacts(
+export function handOverJson(
   { tasks, safe, replicated, keepers, obstacle }: JobHandOver,
 ): Readonly<Record<string, unknown>> {
   return { tasks, safe, replicated, keepers, reason: obstacle ?? null };

@@ -52,8 +52,8 @@ export function notifyTargets(named: readonly string[], io: Pick<Io, "env">): re
 
 /** Returns the notification for a successful job. */
 export function doneNotification(last: JobMilestone, exit_code: number): JobNotification {
-  const facts = { job_id: last.jobId ?? null, folder: last.folder ?? null, exit_code };
-  return { ...facts, status: "done", text: last.summary ?? "Done" };
+  const info = { job_id: last.jobId ?? null, folder: last.folder ?? null, exit_code };
+  return { ...info, status: "done", text: last.summary ?? "Done" };
 }
 
 /** Returns the notification for a job that ended with `error`. */

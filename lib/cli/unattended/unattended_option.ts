@@ -28,15 +28,15 @@ export interface UnattendedFlags extends DetachFlags {
 
 /** Wraps a command's `run` with `io.detacher` and notifications, as its flags request. */
 export function unattended<Flags extends UnattendedFlags>(
-  run: (given: Flags, io: Io) => Promise<number>,
-): (given: Flags, io: Io) => Promise<number> {
-  return async (given, io) => {
-    if ("dryRun" in given && given.dryRun === true) return await run(given, io);
+  run: (flags: Flags, io: Io) => Promise<number>,
+): (flags: Flags, io: Io) => Promise<number> {
+  return async (flags, io) => {
+    if ("dryRun" in flags && flags.dryRun === true) return await run(flags, io);
     const { withNotifications } = await import("./notifier.ts");
-    return await withNotifications(given.notify, io, async (io) => {
-      if (!given.detach) return await run(given, io);
+    return await withNotifications(flags.notify, io, async (io) => {
+      if (!flags.detach) return await run(flags, io);
       const { withDetacher } = await import("./detacher.ts");
-      return await withDetacher(given, io, (io) => run(given, io));
+      return await withDetacher(flags, io, (io) => run(flags, io));
     });
   };
 }

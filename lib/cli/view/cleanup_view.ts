@@ -29,15 +29,15 @@ const BAR_COLUMNS = 24;
 
 /** Returns the progress bar. `usersMax` is the pool's own estimate of its size. */
 export function progressLine(
-  facts: CleanupInfo,
+  info: CleanupInfo,
   usersMax: number,
   { columns, isDryRun }: { readonly columns: number; readonly isDryRun: boolean },
 ): string {
-  const percent = Math.floor(share(facts.users, usersMax) * 100);
-  const retries = facts.retries === 0 ? "" : `  retried ${count(facts.retries, "time")}`;
-  const text = `${bar(share(facts.users, usersMax), 1, BAR_COLUMNS)} ${percent} %  ` +
-    `${facts.users} of about ${Math.max(usersMax, facts.users)} users  ` +
-    `${facts.deleted} ${isDryRun ? "to delete" : "deleted"}${retries}`;
+  const percent = Math.floor(share(info.users, usersMax) * 100);
+  const retries = info.retries === 0 ? "" : `  retried ${count(info.retries, "time")}`;
+  const text = `${bar(share(info.users, usersMax), 1, BAR_COLUMNS)} ${percent} %  ` +
+    `${info.users} of about ${Math.max(usersMax, info.users)} users  ` +
+    `${info.deleted} ${isDryRun ? "to delete" : "deleted"}${retries}`;
   return fitText(text, columns - 1);
 }
 
@@ -48,16 +48,16 @@ export function userLine(username: string, createdAtMs: number, isDryRun: boolea
 }
 
 /** Returns the summary as text. */
-export function reportLines(facts: CleanupInfo, frame: CleanupFrame): string[] {
+export function reportLines(info: CleanupInfo, frame: CleanupFrame): string[] {
   const verb = frame.isDryRun ? "Would delete" : "Deleted";
   const age = formatDuration(frame.olderThanMs);
   return [
-    `${verb} ${count(facts.deleted, "anonymous user")} inactive for ${age}, out of ` +
-    `${facts.anonymous} anonymous and ${facts.users} total (${count(facts.pages, "page")})`,
-    `Kept ${facts.inUse} in use and ${facts.young} recently created`,
-    ...(facts.retries === 0
+    `${verb} ${count(info.deleted, "anonymous user")} inactive for ${age}, out of ` +
+    `${info.anonymous} anonymous and ${info.users} total (${count(info.pages, "page")})`,
+    `Kept ${info.inUse} in use and ${info.young} recently created`,
+    ...(info.retries === 0
       ? []
-      : [`Cognito throttled requests or did not respond ${count(facts.retries, "time")}`]),
+      : [`Cognito throttled requests or did not respond ${count(info.retries, "time")}`]),
     ...(frame.isComplete ? [] : ["Stopped early. Run the command again to continue."]),
     `Took ${formatDuration(frame.tookMs)}`,
   ];
@@ -65,7 +65,7 @@ export function reportLines(facts: CleanupInfo, frame: CleanupFrame): string[] {
 
 /** Returns the summary of a completed run for `--json`. */
 export function reportJson(
-  facts: CleanupInfo,
+  info: CleanupInfo,
   frame: CleanupFrame,
 ): Readonly<Record<string, unknown>> {
   return {
@@ -73,13 +73,13 @@ export function reportJson(
     user_pool_id: frame.userPoolId,
     older_than_ms: frame.olderThanMs,
     dry_run: frame.isDryRun,
-    pages: facts.pages,
-    users: facts.users,
-    anonymous: facts.anonymous,
-    deleted: facts.deleted,
-    in_use: facts.inUse,
-    young: facts.young,
-    retries: facts.retries,
+    pages: info.pages,
+    users: info.users,
+    anonymous: info.anonymous,
+    deleted: info.deleted,
+    in_use: info.inUse,
+    young: info.young,
+    retries: info.retries,
     took_ms: Math.round(frame.tookMs),
   };
 }

@@ -6,7 +6,7 @@ import type { QueueStatus } from "../../client/job/queue_status.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";
-import { placeText, waitingFacts } from "./queue_text.ts";
+import { placeText, waitingJson } from "./queue_text.ts";
 
 /** `lines` go to standard output and `notes` to standard error. */
 export interface DryRunReport {
@@ -22,12 +22,12 @@ export function dryRunReport(
 ): DryRunReport {
   const missing = answers.filter((answer) => answer.missing.length > 0);
   if (isJson) {
-    const workers = answers.map(({ worker, objection, missing }) => {
+    const workers = answers.map(({ worker, refusal, missing }) => {
       return jsonText({
         event: "answer",
         worker,
-        fits: objection === undefined,
-        objection: objection ?? null,
+        fits: refusal === undefined,
+        objection: refusal ?? null,
         missing,
       });
     });
@@ -36,11 +36,11 @@ export function dryRunReport(
       ok: chosen !== undefined || queueStatus !== undefined,
       dry_run: true,
       worker: chosen ?? null,
-      ...(queueStatus === undefined ? {} : { queue: waitingFacts(queueStatus) }),
+      ...(queueStatus === undefined ? {} : { queue: waitingJson(queueStatus) }),
     });
     return { lines: [...workers, summary], notes: [] };
   }
-  const responses = answers.map(({ worker, objection: text = "can run this job" }) => ({
+  const responses = answers.map(({ worker, refusal: text = "can run this job" }) => ({
     worker,
     text,
   }));

@@ -2,7 +2,7 @@
 
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
-import { waitingFacts } from "./queue_text.ts";
+import { waitingJson } from "./queue_text.ts";
 import { listedFiles } from "../../sleap/runner/result_files.ts";
 
 export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unknown>> {
@@ -11,7 +11,7 @@ export function jsonEvent(event: SubmissionEvent): Readonly<Record<string, unkno
     case "downloaded":
       return { event: event.type, bytes: event.bytes, bytes_max: event.bytesMax };
     case "waiting":
-      return { event: event.type, job_id: event.jobId, ...waitingFacts(event.queueStatus) };
+      return { event: event.type, job_id: event.jobId, ...waitingJson(event.queueStatus) };
     case "worker_chosen":
       return { event: event.type, worker: event.worker, available: event.available };
     case "linking":

@@ -23,7 +23,7 @@ export function gpuLines(inventory: Inventory): string[] {
 }
 
 /** Returns the same information for `--json`. */
-export function gpuFacts(inventory: Inventory): Record<string, unknown> {
+export function gpuJson(inventory: Inventory): Record<string, unknown> {
   if (inventory.state === "apple") {
     const reason = `${inventory.model} is not an NVIDIA GPU`;
     return { gpus_by: null, gpus_reason: [reason], gpus: [], apple_gpu: inventory.model };
@@ -75,6 +75,6 @@ function factsOf(gpu: GpuReading): Record<string, unknown> {
   };
 }
 
-function line(name: string, facts: string): string {
-  return `${name.padEnd(NAME_COLUMNS)}${facts}`;
+function line(name: string, info: string): string {
+  return `${name.padEnd(NAME_COLUMNS)}${info}`;
 }

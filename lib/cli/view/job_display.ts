@@ -263,13 +263,13 @@ function outputLines(
 function workerText({ worker, available }: JobProgress): string {
   if (worker === undefined) return "";
   const model = worker.metadata.properties["gpu_model"];
-  const facts = [
+  const info = [
     formatMemory(gpuMemoryMb(worker.metadata)),
     // A worker without a GPU reports the model `none`.
     ...(typeof model === "string" ? [model === "none" ? "no GPU" : cleanText(model)] : []),
     ...(available === undefined ? [] : [`1 of ${available} available`]),
   ];
-  return `${cleanText(workerName(worker))} (${facts.filter((fact) => fact !== "-").join(", ")})`;
+  return `${cleanText(workerName(worker))} (${info.filter((note) => note !== "-").join(", ")})`;
 }
 
 /** Explains a partial upload. Empty if nothing, or everything, was cached. */

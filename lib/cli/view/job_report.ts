@@ -8,12 +8,12 @@ import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import {
-  foundFacts,
+  foundJson,
   foundText,
   type PredictionCount,
 } from "../../sleap/labels/prediction_summary.ts";
 import type { TrainingRecord } from "../../sleap/labels/result_contents.ts";
-import { qualityFacts } from "../../sleap/quality/quality_table.ts";
+import { qualityJson } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { listedFiles } from "../../sleap/runner/result_files.ts";
 
@@ -30,7 +30,7 @@ export interface Measured {
 }
 
 /** Returns the JSON keys that name the models that a job lacks. */
-export function missingFacts(
+export function missingJson(
   missing: MissingModels | undefined,
 ): Readonly<Record<string, unknown>> {
   return missing === undefined
@@ -57,7 +57,7 @@ export function jobReport(
       last_val_loss: result.valLosses?.[1] ?? null,
       diverged: result.isDiverged === true,
     };
-    const early = { stopped_early: isStoppedEarly, ...missingFacts(result.missing) };
+    const early = { stopped_early: isStoppedEarly, ...missingJson(result.missing) };
     return jsonText({
       event: "done",
       ok: true,
@@ -68,23 +68,23 @@ export function jobReport(
         epochs,
         ...losses,
         ...early,
-        ...found && foundFacts(found),
+        ...found && foundJson(found),
         metrics,
         warnings,
-        quality: result.quality?.map(qualityFacts),
+        quality: result.quality?.map(qualityJson),
         files: listedFiles(files),
       },
     });
   }
   const end = isStoppedEarly ? "Stopped early" : "Done";
-  const facts = [
+  const info = [
     `${end}: ${jobId} on ${cleanText(workerName(worker))}`,
     // A prediction job has no epochs.
     ...(epochs > 0 && !result.isPair ? [count(epochs, "epoch"), ...lossTexts(result)] : []),
     ...(found === undefined ? [] : [foundText(found)]),
     `results in ${folder}`,
   ];
-  return facts.join(", ");
+  return info.join(", ");
 }
 
 /** Returns the epochs and validation losses of one model of a pair. */

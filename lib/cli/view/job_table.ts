@@ -7,12 +7,12 @@ import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
-import { missingFacts } from "./job_report.ts";
-import { obstacleFacts, waitingText } from "./queue_text.ts";
+import { missingJson } from "./job_report.ts";
+import { obstacleJson, waitingText } from "./queue_text.ts";
 import { type Column, fitName, tableLines } from "./table.ts";
 
 /** Returns a job's `--json` fields, with the protocol's names and ages in milliseconds. */
-export function jobFacts(job: JobView, now: number): Readonly<Record<string, unknown>> {
+export function jobJson(job: JobView, now: number): Readonly<Record<string, unknown>> {
   const { jobId, worker, position, isOurs, owner, runName, epochs, queueStatus } = job;
   return {
     job_id: jobId,
@@ -25,13 +25,13 @@ export function jobFacts(job: JobView, now: number): Readonly<Record<string, unk
     since_ms: ageOf(job, now) ?? null,
     epochs: epochs ?? null,
     expires_at_ms: job.expiresAtMs ?? null,
-    workers: (queueStatus?.obstacles ?? []).map(obstacleFacts),
-    ...taskFacts(job),
+    workers: (queueStatus?.obstacles ?? []).map(obstacleJson),
+    ...taskJson(job),
   };
 }
 
 /** Returns the JSON fields that `jobs` and `why` share. */
-export function taskFacts(job: JobView): Readonly<Record<string, unknown>> {
+export function taskJson(job: JobView): Readonly<Record<string, unknown>> {
   return {
     state: job.state,
     kind: job.kind ?? null,
@@ -43,7 +43,7 @@ export function taskFacts(job: JobView): Readonly<Record<string, unknown>> {
     failure: job.failure ?? null,
     start_error: job.trouble ?? null,
     waits_for: job.waitsFor ?? [],
-    ...missingFacts(job.missing),
+    ...missingJson(job.missing),
   };
 }
 

@@ -20,7 +20,7 @@ export function waitingText(queueStatus: QueueStatus, nowMs = Date.now()): strin
 }
 
 /** Returns the same information for `--json`, with the protocol's field names. */
-export function waitingFacts(queueStatus: QueueStatus): Readonly<Record<string, unknown>> {
+export function waitingJson(queueStatus: QueueStatus): Readonly<Record<string, unknown>> {
   const { obstacles, position, rank, trouble, turnAt, waiting } = queueStatus;
   return {
     position: position ?? null,
@@ -28,16 +28,16 @@ export function waitingFacts(queueStatus: QueueStatus): Readonly<Record<string, 
     ...(rank !== undefined && { rank }),
     turn_at: turnAt ?? null,
     cut_off: queueStatus.isCutOff === true,
-    workers: obstacles.map(obstacleFacts),
+    workers: obstacles.map(obstacleJson),
     ...(trouble !== undefined && { trouble }),
   };
 }
 
 /** Returns why one worker cannot take the job, for `--json`. */
-export function obstacleFacts(
-  { freeAtMs, ...facts }: Obstacle,
+export function obstacleJson(
+  { freeAtMs, ...info }: Obstacle,
 ): Readonly<Record<string, unknown>> {
-  return { ...facts, free_at_ms: freeAtMs ?? null };
+  return { ...info, free_at_ms: freeAtMs ?? null };
 }
 
 /** Describes why one worker cannot take the job. */

@@ -4,7 +4,7 @@ import type { PeerId } from "../../base/id.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
-import { hasTrainer, trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
+import { hasTrainer, trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
 
 /** Returns a line for each version, newest first, with the workers that have it. */
 export function trainerLines(
@@ -12,7 +12,7 @@ export function trainerLines(
   nameOf: (peerId: PeerId) => string,
 ): string[] {
   const online = workers.filter(({ alive }) => alive);
-  const versions = new Set(online.flatMap(({ metadata }) => trainerFactsOf(metadata).versions));
+  const versions = new Set(online.flatMap(({ metadata }) => trainerInfoOf(metadata).versions));
   if (versions.size < 2) return [];
   return [...versions].toSorted(compareVersions).toReversed().map((version) => {
     const having = online.filter(({ metadata }) => hasTrainer(metadata, version));

@@ -44,6 +44,6 @@ export function singleCopyLines(single: SingleCopies): string[] {
 }
 
 /** Returns the entries as `--json` prints them. */
-export function singleCopyFacts(single: SingleCopies): (SingleCopy & { worker: PeerId })[] {
+export function singleCopyJson(single: SingleCopies): (SingleCopy & { worker: PeerId })[] {
   return [...single].flatMap(([worker, copies]) => copies.map((copy) => ({ ...copy, worker })));
 }

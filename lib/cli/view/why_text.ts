@@ -15,8 +15,8 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
-import { taskFacts } from "./job_table.ts";
-import { obstacleText, placeText, waitingFacts, waitingText } from "./queue_text.ts";
+import { taskJson } from "./job_table.ts";
+import { obstacleText, placeText, waitingJson, waitingText } from "./queue_text.ts";
 
 /** Maximum number of tasks with the same reason to list individually. */
 const NAMED_MAX = 4;
@@ -159,13 +159,13 @@ function failureLines(
 }
 
 /** Returns the explanation for `--json`. */
-export function whyFacts(
+export function whyJson(
   { jobId, answer, job, tasksAhead, failures }: Explanation,
 ): Readonly<Record<string, unknown>> {
   return {
     job_id: jobId,
-    ...answerFacts(answer),
-    ...taskFacts(job),
+    ...answerJson(answer),
+    ...taskJson(job),
     expires_at_ms: job.expiresAtMs ?? null,
     tasks_ahead: tasksAhead,
     task_states: job.tasks.map((task) => ({
@@ -186,13 +186,13 @@ export function whyFacts(
   };
 }
 
-function answerFacts(answer: WhyAnswer): Readonly<Record<string, unknown>> {
+function answerJson(answer: WhyAnswer): Readonly<Record<string, unknown>> {
   switch (answer.type) {
     case "waiting":
       return {
         standing: "waiting",
         present: answer.isPresent,
-        ...waitingFacts(answer.queueStatus),
+        ...waitingJson(answer.queueStatus),
       };
     case "reserved":
     case "running":

@@ -30,7 +30,7 @@ export interface TopView {
 }
 
 /** Returns the view for `--json`, with the protocol's field names. */
-export function topFacts(view: TopView): object {
+export function topJson(view: TopView): object {
   const { roomName, list, watched, trouble, links, serverVersion, progress } = view;
   return {
     ...list,

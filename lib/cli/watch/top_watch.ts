@@ -20,7 +20,7 @@ import { abortOnBrokenPipe } from "../terminal/reader.ts";
 import { ProgressPoll } from "./progress_poll.ts";
 import { topLines } from "./top_display.ts";
 import { TopScreen } from "./top_screen.ts";
-import { topChangeKey, topFacts, type TopProgress, type TopView } from "./top_view.ts";
+import { topChangeKey, topJson, type TopProgress, type TopView } from "./top_view.ts";
 
 /** The output mode: full screen, printed once, or JSON on each change or once. */
 export type TopMode = "screen" | "page_once" | "json" | "json_once";
@@ -59,7 +59,7 @@ export async function showTop(mode: TopMode, options: RoomOptions, io: Io): Prom
         await room.ready(signal);
         const view = room.view();
         const page = { columns: io.columns, rows: Infinity, isColored: io.isColored };
-        if (mode === "json_once") guarded.out(jsonText(topFacts(view)));
+        if (mode === "json_once") guarded.out(jsonText(topJson(view)));
         else for (const line of topLines(view, page)) guarded.out(line);
         break;
       }
@@ -96,7 +96,7 @@ async function printChanges(room: TopRoom, io: Io): Promise<void> {
     const key = topChangeKey(view);
     if (key === lastKey) return;
     lastKey = key;
-    io.out(jsonText({ time: new Date(systemClock.wallMs()).toISOString(), ...topFacts(view) }));
+    io.out(jsonText({ time: new Date(systemClock.wallMs()).toISOString(), ...topJson(view) }));
   };
   await room.over;
 }

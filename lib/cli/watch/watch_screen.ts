@@ -76,12 +76,12 @@ export class WatchScreen {
     this.#area?.update();
   }
 
-  #report(news: WatchUpdate, { workers, stale, stale_ms: staleMs }: WorkerList): void {
+  #report(update: WatchUpdate, { workers, stale, stale_ms: staleMs }: WorkerList): void {
     const { clock, json, showsAdmin } = this.#options;
     const at = { wallMs: clock.wallMs(), stale, staleMs };
-    if (json) return this.#io.out(jsonText(watchUpdateJson(news, at)));
-    if (news.type === "admin_changed" && !showsAdmin) return;
-    const line = watchUpdateLine(news, at, namesAmong(workers));
+    if (json) return this.#io.out(jsonText(watchUpdateJson(update, at)));
+    if (update.type === "admin_changed" && !showsAdmin) return;
+    const line = watchUpdateLine(update, at, namesAmong(workers));
     if (this.#area === undefined) return this.#io.out(line);
     this.#recentLines.push(line);
     if (this.#recentLines.length > RECENT_LINES) this.#recentLines.shift();
@@ -89,10 +89,10 @@ export class WatchScreen {
 
   #lines(): string[] {
     const { columns, isColored } = this.#io;
-    const news = this.#recentLines.map((line) =>
+    const recent = this.#recentLines.map((line) =>
       paint(fitText(line, columns - 1), "dim", isColored)
     );
-    if (this.#watched === undefined) return news;
+    if (this.#watched === undefined) return recent;
     const workers = listWorkers(this.#shown.workers, this.#options.filters);
     const shown = { ...this.#shown, workers };
     const { roomName } = this.#options;
@@ -102,6 +102,6 @@ export class WatchScreen {
       tookMs: this.#tookMs,
       roomName,
     } as const;
-    return [...workerLines(shown, answered, this.#io, this.#options), "", ...news];
+    return [...workerLines(shown, answered, this.#io, this.#options), "", ...recent];
   }
 }

@@ -39,19 +39,19 @@ export const shareOptions = object("Shared dashboard", {
 export type ShareFlags = InferValue<typeof shareOptions>;
 
 /** @throws {UsageError} If an option lacks `--share`, conflicts with it, or is invalid. */
-export function checkShareFlags(given: ShareFlags): void {
-  const { share, host, publicUrl, tlsCert, tlsKey } = given;
+export function checkShareFlags(flags: ShareFlags): void {
+  const { share, host, publicUrl, tlsCert, tlsKey } = flags;
   const values = { host, "public-url": publicUrl, "tls-cert": tlsCert, "tls-key": tlsKey };
   const [name] = Object.entries(values).find(([, value]) => value !== undefined) ?? [];
   if (name !== undefined && !share) {
     throw new UsageError(`--${name} only applies to a shared dashboard. Add --share.`);
   }
-  if (share && (given.link || given.revokeLink)) {
+  if (share && (flags.link || flags.revokeLink)) {
     throw new UsageError(
       "--link and --revoke-link are commands of their own. Run them without --share.",
     );
   }
-  publicOrigin(given);
+  publicOrigin(flags);
 }
 
 /**

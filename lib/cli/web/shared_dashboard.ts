@@ -27,13 +27,13 @@ import { runDashboard, type TopWebFlags } from "./top_web.ts";
  * @throws {UsageError} If the address or the certificate cannot be used.
  * @throws {Failure} If the server is unreachable at startup, or denies access.
  */
-export async function shareDashboard(given: TopWebFlags & ShareFlags, io: Io): Promise<number> {
-  const { host = "0.0.0.0", port = SHARED_PORT } = given;
-  const tls = await tlsOf(given);
-  const origin = publicOrigin(given) ??
+export async function shareDashboard(flags: TopWebFlags & ShareFlags, io: Io): Promise<number> {
+  const { host = "0.0.0.0", port = SHARED_PORT } = flags;
+  const tls = await tlsOf(flags);
+  const origin = publicOrigin(flags) ??
     `${tls ? "https" : "http"}://${reachableName(host)}:${port}`;
   const listening = await listeningHost(host, origin, (sentence) => io.err(`Warning: ${sentence}`));
-  return await withRoom({ ...given, keepsRights: true }, io, async (computer) => {
+  return await withRoom({ ...flags, keepsRights: true }, io, async (computer) => {
     const { options } = computer;
     const link = new SharedLink(installationFolder(io.env), options.room.roomId);
     const sharing = { hostname: listening, tls, token: () => link.token() };
@@ -51,11 +51,11 @@ export async function shareDashboard(given: TopWebFlags & ShareFlags, io: Io): P
       jobsFolder: jobsFolderIn(link.folder),
     });
     if (options.room.roomKey === undefined) io.err(OWNER_WARNING);
-    if (given.json) io.out(jsonText({ event: "ready", url: link.url() }));
+    if (flags.json) io.out(jsonText({ event: "ready", url: link.url() }));
     else if (io.isTerminal) io.out(`Anyone with this link can view the dashboard:\n${link.url()}`);
     // A service's log is no place for the token.
     else io.out(`Serving ${origin}. To get its link, run: sleap-rtc dashboard --link`);
-    return await runDashboard(server, room, { mayAct: false, maySave: !given.readOnly, computer });
+    return await runDashboard(server, room, { mayAct: false, maySave: !flags.readOnly, computer });
   });
 }
 
@@ -67,8 +67,8 @@ const OWNER_WARNING = "Warning: This dashboard uses the owner's key, so its link
  *
  * @throws {UsageError} If this room's dashboard was never shared from here.
  */
-export async function printLink(given: TopWebFlags & ShareFlags, io: Io): Promise<number> {
-  const { roomId } = roomAccessOf(await loadConfig(await roomLayer(given, io), io.env, io.err));
+export async function printLink(flags: TopWebFlags & ShareFlags, io: Io): Promise<number> {
+  const { roomId } = roomAccessOf(await loadConfig(await roomLayer(flags, io), io.env, io.err));
   const link = new SharedLink(installationFolder(io.env), roomId);
   if (link.url() === undefined) {
     throw new UsageError(
@@ -76,12 +76,12 @@ export async function printLink(given: TopWebFlags & ShareFlags, io: Io): Promis
         "`sleap-rtc service install dashboard` first.",
     );
   }
-  if (given.revokeLink) {
+  if (flags.revokeLink) {
     await link.revoke();
     io.err("The old link no longer works. This is the new one:");
   }
   const url = link.url() ?? "";
-  io.out(given.json ? jsonText({ url }) : url);
+  io.out(flags.json ? jsonText({ url }) : url);
   return EXIT.ok;
 }
 

@@ -26,13 +26,13 @@ export interface TopWebFlags extends JobSessionFlags {
  * @throws {UsageError} If the port cannot be used.
  * @throws {Failure} If the server is unreachable at startup, or denies access.
  */
-export async function serveTop(given: TopWebFlags, io: Io): Promise<number> {
-  const settings = given.readOnly ? undefined : await planContext({ ...given, dryRun: false }, io);
-  return await withRoom({ ...given, keepsRights: true }, io, async (room) => {
-    await using server = new PageServer(await loadPageFiles(), given.port ?? 0);
-    if (given.json) io.out(jsonText({ event: "ready", url: server.url }));
+export async function serveTop(flags: TopWebFlags, io: Io): Promise<number> {
+  const settings = flags.readOnly ? undefined : await planContext({ ...flags, dryRun: false }, io);
+  return await withRoom({ ...flags, keepsRights: true }, io, async (room) => {
+    await using server = new PageServer(await loadPageFiles(), flags.port ?? 0);
+    if (flags.json) io.out(jsonText({ event: "ready", url: server.url }));
     else announce(server, io);
-    const isWritable = !given.readOnly;
+    const isWritable = !flags.readOnly;
     return await runDashboard(server, room, { mayAct: isWritable, maySave: isWritable });
   }, settings);
 }

@@ -69,7 +69,7 @@ export type ClientJobEffect =
   /** The worker is known to have started the job. Emitted once, before the job's events. */
   | { readonly type: "settled" }
   /** Notify the observer. */
-  | { readonly type: "tell"; readonly news: JobProgressEvent }
+  | { readonly type: "tell"; readonly event: JobProgressEvent }
   /** Set a timer that delivers `woke` at this time. */
   | { readonly type: "wake"; readonly at: Instant }
   /** The operation is over. Always the last effect. */

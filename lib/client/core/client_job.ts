@@ -34,8 +34,8 @@ import {
 import type { JobOperation } from "./job_operation.ts";
 import type {
   Answer,
+  ClientRequest,
   JobRefusedAnswer,
-  Question,
   WithoutIds,
   WorkerJobMessage,
 } from "./job_requests.ts";
@@ -121,9 +121,9 @@ export class ClientJob {
   /** Sends the first request on a link, which depends on the job's stage. */
   #resume(stage: JobStage, now: Instant): void {
     const { aim, state } = this.#options;
-    const question = nextRequest(stage, aim, state.heard.sequence);
-    if (question === undefined) this.#fetch();
-    else this.#ask(question, now);
+    const request = nextRequest(stage, aim, state.heard.sequence);
+    if (request === undefined) this.#fetch();
+    else this.#ask(request, now);
   }
 
   #fetch(): void {
@@ -145,7 +145,7 @@ export class ClientJob {
   #onReply(answer: Answer, now: Instant): void {
     const activity = this.#activity;
     if (activity.name !== "asking" && activity.name !== "leaving") return;
-    if (answer.request_id !== activity.question.request_id) return;
+    if (answer.request_id !== activity.request.request_id) return;
     if (answer.type === "job_refused") return this.#onRefusal(answer, activity, now);
     if (answer.type === "unknown_request") {
       return this.#abort(unsupportedRequestFailure(this.#options.worker, answer), now);
@@ -169,10 +169,10 @@ export class ClientJob {
 
   #onRefusal(
     refusal: JobRefusedAnswer,
-    activity: Extract<ClientActivity, { question: Question }>,
+    activity: Extract<ClientActivity, { request: ClientRequest }>,
     now: Instant,
   ): void {
-    switch (activity.question.type) {
+    switch (activity.request.type) {
       case "job_start": {
         this.#stage = "reserved";
         const reason = new Failure("job_refused", refusal.reason);
@@ -189,13 +189,13 @@ export class ClientJob {
           return this.#wait({ name: "early", until: now + EARLY_FOLLOW_MS });
         }
         if (this.#stage !== "starting") {
-          return this.#endUnserved(followRefusalFailure(refusal, activity.question.type));
+          return this.#endUnserved(followRefusalFailure(refusal, activity.request.type));
         }
         // Any other code means that the worker knows the job, so it may have started (3).
         if (refusal.code === "unknown_job") this.#stage = "reserved";
         return this.#resume("reserved", now);
       default:
-        activity.question satisfies never;
+        activity.request satisfies never;
     }
   }
 
@@ -212,7 +212,7 @@ export class ClientJob {
     const { aim, state } = this.#options;
     const activity = this.#activity;
     // A reused link may still be subscribed to the job. The events that count follow the answer.
-    if (activity.name === "asking" && activity.question.type !== "job_start") return;
+    if (activity.name === "asking" && activity.request.type !== "job_start") return;
     if (activity.name === "early") return;
     try {
       state.apply(event);
@@ -220,9 +220,9 @@ export class ClientJob {
       return this.#abort(error, now);
     }
     if (event.type === "job_accepted") this.#settle();
-    const news = toProgressEvent(event);
-    if (news instanceof Failure) return this.#end({ type: "failed", reason: news });
-    this.#notify(news);
+    const progress = toProgressEvent(event);
+    if (progress instanceof Failure) return this.#end({ type: "failed", reason: progress });
+    this.#notify(progress);
     // The start is confirmed (6). Later events are left to the next client that follows the job.
     if (activity.name === "leaving") return this.#end(activity.end);
     if (event.type !== "job_done") return;
@@ -252,7 +252,7 @@ export class ClientJob {
         return this.#end(activity.end);
       case "asking":
         return this.#onLinkLost(
-          replyTimeoutFailure(`answer ${activity.question.type}`, ANSWER_MS),
+          replyTimeoutFailure(`answer ${activity.request.type}`, ANSWER_MS),
           now,
         );
       case "fetching":
@@ -287,13 +287,13 @@ export class ClientJob {
     const activity = this.#activity;
     if (activity.name === "leaving") return;
     const end = { type: "failed", reason } as const;
-    if (activity.name !== "asking" || activity.question.type !== "job_start") return this.#end(end);
+    if (activity.name !== "asking" || activity.request.type !== "job_start") return this.#end(end);
     this.#wait({ ...activity, name: "leaving", until: now + START_ANSWER_MS, end });
   }
 
   #end(end: ClientJobEnd): void {
     const activity = this.#activity;
-    const isAsked = activity.name === "asking" && activity.question.type === "job_reserve";
+    const isAsked = activity.name === "asking" && activity.request.type === "job_reserve";
     if (isAsked || this.#stage === "reserved" || this.#stage === "starting") {
       this.#send({ type: "job_release", job_id: this.#options.jobId });
     }
@@ -301,11 +301,11 @@ export class ClientJob {
     this.#effects.push({ type: "close" }, { type: "ended", end });
   }
 
-  #ask(asked: WithoutIds<Question>, now: Instant): void {
+  #ask(asked: WithoutIds<ClientRequest>, now: Instant): void {
     const { jobId: job_id, newRequestId } = this.#options;
-    const question: Question = { ...asked, request_id: newRequestId(), job_id };
-    this.#send(question);
-    this.#wait({ name: "asking", question, until: now + ANSWER_MS });
+    const request: ClientRequest = { ...asked, request_id: newRequestId(), job_id };
+    this.#send(request);
+    this.#wait({ name: "asking", request, until: now + ANSWER_MS });
   }
 
   #wait(activity: Extract<ClientActivity, { until: Instant }>): void {
@@ -317,8 +317,8 @@ export class ClientJob {
     this.#effects.push({ type: "say", message });
   }
 
-  #notify(news: JobProgressEvent): void {
-    this.#effects.push({ type: "tell", news });
+  #notify(event: JobProgressEvent): void {
+    this.#effects.push({ type: "tell", event });
   }
 }
 
@@ -332,7 +332,7 @@ function nextRequest(
   stage: JobStage,
   aim: JobOperation,
   sequence: number,
-): WithoutIds<Question> | undefined {
+): WithoutIds<ClientRequest> | undefined {
   switch (stage) {
     case "new":
     case "reserved":
@@ -350,7 +350,7 @@ function nextRequest(
 function firstRequest(
   aim: JobOperation,
   after_sequence: number,
-): WithoutIds<Question> | undefined {
+): WithoutIds<ClientRequest> | undefined {
   switch (aim.type) {
     case "run":
       return {

@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../base/time.ts";
 import type { ClientJobEnd } from "./client_effect.ts";
-import type { Question } from "./job_requests.ts";
+import type { ClientRequest } from "./job_requests.ts";
 
 /** The job's stage on its worker, as far as the client knows. It survives reconnects. */
 export type JobStage =
@@ -22,7 +22,7 @@ export type ClientActivity =
   /** Connecting to the worker. */
   | { readonly name: "linking" }
   /** Waiting for the reply to a request. */
-  | { readonly name: "asking"; readonly question: Question; readonly until: Instant }
+  | { readonly name: "asking"; readonly request: ClientRequest; readonly until: Instant }
   | { readonly name: "sending" }
   /** Waiting to ask again about a job that somebody else is about to start. */
   | { readonly name: "early"; readonly until: Instant }
@@ -38,7 +38,7 @@ export type ClientActivity =
   /** Aborted while `job_start` was outstanding, and waiting to learn whether the job started. */
   | {
     readonly name: "leaving";
-    readonly question: Question;
+    readonly request: ClientRequest;
     readonly until: Instant;
     readonly end: ClientJobEnd;
   }

@@ -5,7 +5,7 @@ import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import type { UnknownRequest } from "../../protocol/link/unknown_request.ts";
 
 /** A request that expects a reply. */
-export type Question = Extract<
+export type ClientRequest = Extract<
   JobFromClient,
   { type: "job_reserve" | "job_inquire" | "job_start" | "job_follow" | "job_cancel" | "job_stop" }
 >;
@@ -21,7 +21,7 @@ export type JobRefusedAnswer = Extract<JobFromWorker, { type: "job_refused" }>;
 export type JobSuitableAnswer = Extract<JobFromWorker, { type: "job_suitable" }>;
 
 /** A request before its request ID and job ID are filled in. */
-export type WithoutIds<Asked> = Asked extends Question ? Omit<Asked, "request_id" | "job_id">
+export type WithoutIds<Asked> = Asked extends ClientRequest ? Omit<Asked, "request_id" | "job_id">
   : never;
 
 /** Any message that a worker may send to the client of a job. */

@@ -46,10 +46,10 @@ export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
  */
 export function followRefusalFailure(
   { code, job_id, reason }: JobRefusedAnswer,
-  question: "job_follow" | "job_cancel" | "job_stop",
+  request: "job_follow" | "job_cancel" | "job_stop",
 ): Failure {
   if (code === "unknown_job") return new UnknownRun(`${job_id}: ${reason}`);
-  const isLost = question === "job_follow" && code === "over";
+  const isLost = request === "job_follow" && code === "over";
   if (!isLost) return new Failure("job_refused", `${job_id}: ${reason}`);
   return new LostRun(`${job_id} was lost: its worker stopped before the job finished`);
 }

@@ -37,20 +37,20 @@ export async function* diagnose(
   await using _linked = linked;
   const { session } = linked;
   const room = session.roomName ?? options.room.roomId;
-  const says = `Joined room ${room} as ${clientName(session.peerId)}`;
-  yield { part: "room", result: "ok", says };
+  const message = `Joined room ${room} as ${clientName(session.peerId)}`;
+  yield { part: "room", result: "ok", message };
   yield await checkUdp([...options.iceServers, ...session.iceServers]);
   const { workers } = (await session.discover({})).list;
   const present = workers.filter(({ status }) => status !== "left");
   const view = selectWorker(wanted, present);
   if (view === undefined) {
     const next = "run `sleap-rtc worker` on a computer with a GPU";
-    const says = `Room ${room} has no workers`;
-    return yield { part: "workers", result: "error", says, next, kind: "no_worker" };
+    const message = `Room ${room} has no workers`;
+    return yield { part: "workers", result: "error", message, next, kind: "no_worker" };
   }
   if (view instanceof Failure) {
     const next = "run `sleap-rtc discover` to list the workers";
-    return yield { part: "workers", result: "error", says: view.message, next, kind: view.kind };
+    return yield { part: "workers", result: "error", message: view.message, next, kind: view.kind };
   }
   yield healthOf(view);
   if (!view.alive) return;
@@ -68,13 +68,13 @@ function selectWorker(
 }
 
 /** Explains a failure to join the room after the server has passed the HTTP health check. */
-function joinFailure({ kind, message }: Failure, server: string): Finding {
+function joinFailure({ kind, message: cause }: Failure, server: string): Finding {
   if (kind !== "server_unreachable") {
     const next =
       "ask the room's owner for a new invite, or create a room with `sleap-rtc create-room`";
-    return { part: "room", result: "error", says: message, next, kind };
+    return { part: "room", result: "error", message: cause, next, kind };
   }
-  const says = `${server} responds, but the WebSocket connection failed`;
+  const message = `${server} responds, but the WebSocket connection failed`;
   const next = "make sure that proxies and firewalls allow WebSockets over HTTP/1.1";
-  return { part: "server", result: "error", says, next, kind };
+  return { part: "server", result: "error", message, next, kind };
 }

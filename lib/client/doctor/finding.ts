@@ -22,7 +22,7 @@ export type Figures = Readonly<Record<string, string | number>>;
 
 interface Found {
   readonly part: Part;
-  readonly says: string;
+  readonly message: string;
   readonly figures?: Figures;
 }
 

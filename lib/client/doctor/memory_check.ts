@@ -14,7 +14,7 @@ export function checkVirtualMemory(limits: string): Finding | undefined {
   return {
     part: "memory",
     result: "warning",
-    says: `Virtual memory is limited to ${gb} GB, so commands can abort with "out of memory"`,
+    message: `Virtual memory is limited to ${gb} GB, so commands can abort with "out of memory"`,
     next: "run `ulimit -v unlimited`, or use a computer without this limit",
   };
 }

@@ -29,8 +29,8 @@ export async function* checkPaths(
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const next = "check that the server runs the same version and has not reached its relay limit";
-    const says = `The connection through the server failed: ${error.message}`;
-    relayFault = { part: "relay", result: "warning", says, next };
+    const message = `The connection through the server failed: ${error.message}`;
+    relayFault = { part: "relay", result: "warning", message, next };
   }
   try {
     await using tried = await ProbeLink.open("webrtc", worker, linked, options);
@@ -46,23 +46,28 @@ export async function* checkPaths(
 }
 
 function webrtcBlocked(name: string): Finding {
-  const says = `Cannot connect to ${name} directly over WebRTC`;
+  const message = `Cannot connect to ${name} directly over WebRTC`;
   const next = "allow UDP in the firewall of this computer or the worker";
-  return { part: "webrtc", result: "warning", says, next };
+  return { part: "webrtc", result: "warning", message, next };
 }
 
-function workerUnreachable(name: string, { message, kind }: Failure): Finding {
-  const says = `Cannot reach ${name}, directly or through the server: ${message}`;
+function workerUnreachable(name: string, { message: cause, kind }: Failure): Finding {
+  const message = `Cannot reach ${name}, directly or through the server: ${cause}`;
   const next =
     "check the worker's computer; the worker may be frozen or disconnected from the server";
-  return { part: "worker", result: "error", says, next, kind };
+  return { part: "worker", result: "error", message, next, kind };
 }
 
 /** Tries to migrate the link to the TCP port that the worker announced, if any. */
 async function checkPort(name: string, tried: ProbeLink): Promise<Finding> {
   const { port } = tried;
   const next = "transfers still work, but they are faster on the lab's network or VPN";
-  const warning = (says: string): Finding => ({ part: "direct", result: "warning", says, next });
+  const warning = (message: string): Finding => ({
+    part: "direct",
+    result: "warning",
+    message,
+    next,
+  });
   if (port === undefined) return warning(`${name} has no open port for direct transfers`);
   const path = await dialPort(port);
   if (path === undefined) {
@@ -73,11 +78,11 @@ async function checkPort(name: string, tried: ProbeLink): Promise<Finding> {
     : warning(`Port ${port.port} on ${name} is open, but the connection failed`);
 }
 
-async function measurePath(part: Part, says: string, tried: ProbeLink): Promise<Finding> {
+async function measurePath(part: Part, message: string, tried: ProbeLink): Promise<Finding> {
   const { rttMs, bytesPerSecond } = await tried.pace();
   const pace = `round trip ${formatDuration(rttMs)}, ${diskAmount(bytesPerSecond)}/s`;
   const figures = { rtt_ms: rounded(rttMs), mb_per_s: rounded(bytesPerSecond / 1e6) };
-  return { part, result: "ok", says: `${says}, ${pace}`, figures };
+  return { part, result: "ok", message: `${message}, ${pace}`, figures };
 }
 
 function rounded(value: number): number {

@@ -31,7 +31,7 @@ export interface PathSpeed {
  */
 export async function measureSpeed(link: WorkerClient, sendingMs = SENDING_MS): Promise<PathSpeed> {
   let rttMs = Infinity;
-  for (let question = 0; question < RTT_SAMPLES; question++) {
+  for (let sample = 0; sample < RTT_SAMPLES; sample++) {
     rttMs = Math.min(rttMs, await answeredAfterMs(link, 0));
   }
   const startedAt = systemClock.now();

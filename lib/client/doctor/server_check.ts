@@ -62,16 +62,16 @@ export async function* checkServer(
   const { version, timestamp } = health.value;
   const tookMs = systemClock.now() - startedAt;
   const differs = version === SOFTWARE_VERSION ? "" : `, this computer has ${SOFTWARE_VERSION}`;
-  const says = `${server} responded in ${
+  const message = `${server} responded in ${
     formatDuration(tookMs)
   } (version ${version}${differs})${by}`;
-  yield { part: "server", result: "ok", says };
+  yield { part: "server", result: "ok", message };
   const aheadMs = systemClock.wallMs() - Date.parse(timestamp);
   if (Math.abs(aheadMs) <= CLOCK_SKEW_MAX_MS) return;
   yield {
     part: "clock",
     result: "warning",
-    says: `This computer's clock is ${skewText(aheadMs)}`,
+    message: `This computer's clock is ${skewText(aheadMs)}`,
     next: "correct the clock or turn on automatic time; invites and sign-ins depend on it",
   };
 }
@@ -112,9 +112,9 @@ async function proxyFault(proxy: Endpoint, signal: AbortSignal): Promise<Finding
   const fault = await portFault(proxy, signal);
   if (fault === undefined) return undefined;
   const next = "check that HTTPS_PROXY, HTTP_PROXY and NO_PROXY are correct for this network";
-  return broken(`Cannot reach the proxy: ${fault.says}`, next);
+  return broken(`Cannot reach the proxy: ${fault.message}`, next);
 }
 
-function broken(says: string, next: string): Finding {
-  return { part: "server", result: "error", says, next, kind: "server_unreachable" };
+function broken(message: string, next: string): Finding {
+  return { part: "server", result: "error", message, next, kind: "server_unreachable" };
 }

@@ -30,11 +30,11 @@ export async function askStun(
 ): Promise<readonly (UdpEndpoint | undefined)[]> {
   const isVersion6 = servers.some(({ host }) => host.includes(":"));
   const socket = createSocket(isVersion6 ? "udp6" : "udp4");
-  const questions = servers.map(question);
+  const requests = servers.map(bindingRequest);
   const answers = new Map<number, UdpEndpoint>();
   const done = Promise.withResolvers<void>();
   socket.on("message", (answer: Uint8Array) => {
-    const asked = questions.findIndex((question) => isAnswer(answer, question));
+    const asked = requests.findIndex((request) => isAnswer(answer, request));
     const seen = asked < 0 ? undefined : mappedAddress(answer);
     if (seen !== undefined) answers.set(asked, seen);
     if (answers.size === servers.length) done.resolve();
@@ -43,9 +43,9 @@ export async function askStun(
   socket.on("error", () => {});
   const ask = () => {
     for (const [index, { host, port }] of servers.entries()) {
-      const question = questions[index];
-      if (question !== undefined && !answers.has(index)) {
-        socket.send(question, port, host, () => {});
+      const request = requests[index];
+      if (request !== undefined && !answers.has(index)) {
+        socket.send(request, port, host, () => {});
       }
     }
   };
@@ -62,7 +62,7 @@ export async function askStun(
   }
 }
 
-function question(): Uint8Array {
+function bindingRequest(): Uint8Array {
   const bytes = new Uint8Array(HEADER_BYTES);
   const view = new DataView(bytes.buffer);
   view.setUint16(0, BINDING_REQUEST);
@@ -72,9 +72,9 @@ function question(): Uint8Array {
 }
 
 /** A response echoes the request's magic cookie and transaction ID. */
-function isAnswer(answer: Uint8Array, question: Uint8Array): boolean {
+function isAnswer(answer: Uint8Array, request: Uint8Array): boolean {
   return answer.length >= HEADER_BYTES && viewOf(answer).getUint16(0) === BINDING_SUCCESS &&
-    question.subarray(4).every((byte, index) => answer[4 + index] === byte);
+    request.subarray(4).every((byte, index) => answer[4 + index] === byte);
 }
 
 /**

@@ -17,7 +17,7 @@ export async function checkUdp(iceServers: readonly IceServer[]): Promise<Findin
     return {
       part: "udp",
       result: "warning",
-      says: "No STUN server is configured, so this computer's public address is unknown",
+      message: "No STUN server is configured, so this computer's public address is unknown",
       next:
         "start the server with --stun-port; otherwise it must relay connections between networks",
     };
@@ -34,27 +34,32 @@ export async function checkUdp(iceServers: readonly IceServer[]): Promise<Findin
     return {
       part: "udp",
       result: "warning",
-      says: `No UDP response from ${first.host}, port ${first.port}`,
+      message: `No UDP response from ${first.host}, port ${first.port}`,
       next: "allow outgoing UDP to that port; otherwise connections between networks use the " +
         "slower server relay",
     };
   }
   const { host, seen } = answer;
   if (routed.length === 0) {
-    const says = `UDP reaches ${host} directly (no NAT)`;
-    return { part: "udp", result: "ok", says, figures: { nat: "none" } };
+    const message = `UDP reaches ${host} directly (no NAT)`;
+    return { part: "udp", result: "ok", message, figures: { nat: "none" } };
   }
-  const says = `UDP reaches ${host} through a router with the public address ${seen.host}`;
-  if (routed.length < 2) return { part: "udp", result: "ok", says, figures: { nat: "unknown" } };
+  const message = `UDP reaches ${host} through a router with the public address ${seen.host}`;
+  if (routed.length < 2) return { part: "udp", result: "ok", message, figures: { nat: "unknown" } };
   const outside = new Set(routed.map(({ seen }) => `${seen.host} ${seen.port}`));
   if (outside.size === 1) {
     const more = "and a fixed port, so direct connections can work";
-    return { part: "udp", result: "ok", says: `${says} ${more}`, figures: { nat: "one_port" } };
+    return {
+      part: "udp",
+      result: "ok",
+      message: `${message} ${more}`,
+      figures: { nat: "one_port" },
+    };
   }
   return {
     part: "udp",
     result: "warning",
-    says: `${says}, which uses a different port for each destination (symmetric NAT)`,
+    message: `${message}, which uses a different port for each destination (symmetric NAT)`,
     next: "use a VPN if transfers are slow; workers behind a similar router are only reachable " +
       "through the server",
     figures: { nat: "port_each" },

@@ -18,31 +18,33 @@ export function healthOf(
   const name = workerName(peer_id);
   if (!alive) {
     const since = silentMs === null ? "" : ` for ${formatDuration(silentMs)}`;
-    const says = `${name} has not responded${since}`;
+    const message = `${name} has not responded${since}`;
     const next = "check that its computer is on and online, then restart `sleap-rtc worker` there";
-    return { part: "worker", result: "error", says, next, kind: "no_worker" };
+    return { part: "worker", result: "error", message, next, kind: "no_worker" };
   }
   const { gpu_fault: gpu, trainer_fault: trainer, gpu_model: model } = metadata.properties;
   for (const [part, fault] of [["GPU", gpu], ["trainer", trainer]] as const) {
     if (typeof fault !== "string") continue;
-    const says = `The ${part} on ${name} is not working: ${fault}`;
+    const message = `The ${part} on ${name} is not working: ${fault}`;
     const repair = part === "GPU"
       ? ""
       : " (`sleap-rtc trainer install` there tests sleap-nn and reinstalls it if needed)";
     const next = `ask the worker's owner to fix it${repair}; other workers can still run jobs`;
-    return { part: "worker", result: "error", says, next, kind: "no_worker" };
+    return { part: "worker", result: "error", message, next, kind: "no_worker" };
   }
   const broken = slots.find(({ properties }) => "gpu_fault" in properties)?.properties;
   if (broken !== undefined) {
-    const says = `GPU ${broken["gpu_index"]} on ${name} is out of service: ${broken["gpu_fault"]}`;
-    return { part: "worker", result: "warning", says, next: "ask the worker's owner to fix it" };
+    const message = `GPU ${broken["gpu_index"]} on ${name} is out of service: ${
+      broken["gpu_fault"]
+    }`;
+    return { part: "worker", result: "warning", message, next: "ask the worker's owner to fix it" };
   }
   if (isLockedByOthers(metadata.properties)) {
-    const says = `Another program is using the GPU on ${name} in exclusive mode`;
+    const message = `Another program is using the GPU on ${name} in exclusive mode`;
     return {
       part: "worker",
       result: "warning",
-      says,
+      message,
       next: "wait for it to end, or use another worker",
     };
   }
@@ -53,7 +55,7 @@ export function healthOf(
     : `${card}${Math.floor(memory / 1_000)} GB of GPU memory`;
   const count = metadata.properties["gpu_count"];
   const of = typeof count === "number" ? ` (the largest of ${count} GPUs)` : "";
-  return { part: "worker", result: "ok", says: `${name} is ${status}: ${has}${of}` };
+  return { part: "worker", result: "ok", message: `${name} is ${status}: ${has}${of}` };
 }
 
 /** Checks the worker's free space and mounts. */
@@ -61,18 +63,19 @@ export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   const { free_bytes: free, mounts } = report;
   const figures = { free_gb: Math.round(free / 1e8) / 10 };
   const amount = free < 1e9 ? diskAmount(free) : `${Math.round(free / 1e9)} GB`;
-  const says = `${name} has ${amount} of free space for job files`;
+  const message = `${name} has ${amount} of free space for job files`;
   const next = "ask the worker's owner to free some disk space";
   if (free === 0) {
     yield {
       part: "disk",
       result: "error",
-      says: `The disk on ${name} is full`,
+      message: `The disk on ${name} is full`,
       next,
       kind: "no_worker",
     };
-  } else if (free < FREE_BYTES_MIN) yield { part: "disk", result: "warning", says, next, figures };
-  else yield { part: "disk", result: "ok", says, figures };
+  } else if (free < FREE_BYTES_MIN) {
+    yield { part: "disk", result: "warning", message, next, figures };
+  } else yield { part: "disk", result: "ok", message, figures };
   for (const { label, fault } of mounts) {
     if (fault === null) continue;
     const next =
@@ -80,11 +83,11 @@ export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
     yield {
       part: "mounts",
       result: "warning",
-      says: `The mount \`${label}\` on ${name} ${fault}`,
+      message: `The mount \`${label}\` on ${name} ${fault}`,
       next,
     };
   }
   const read = mounts.filter(({ fault }) => fault === null).map(({ label }) => label);
   if (read.length === 0) return;
-  yield { part: "mounts", result: "ok", says: `${name} can read videos in ${read.join(", ")}` };
+  yield { part: "mounts", result: "ok", message: `${name} can read videos in ${read.join(", ")}` };
 }

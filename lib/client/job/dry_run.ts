@@ -27,7 +27,7 @@ import { chooseWorkers, mismatchOf, needsOf } from "./worker_choice.ts";
 export interface DryRunAnswer {
   readonly worker: PeerId;
   /** Why it would not run the job, or `undefined` if it would. */
-  readonly objection: string | undefined;
+  readonly refusal: string | undefined;
   readonly missing: readonly MissingFile[];
 }
 
@@ -67,9 +67,9 @@ export async function dryRun(
   const { spec } = request;
   const ask = (worker: PeerId) =>
     askEligibility(worker, { session, backend, options, spec, inputs });
-  const answers = [...unfit].map(([worker, objection]): DryRunAnswer => ({
+  const answers = [...unfit].map(([worker, refusal]): DryRunAnswer => ({
     worker,
-    objection,
+    refusal,
     missing: [],
   }));
   const refusing = new Set<PeerId>();
@@ -82,20 +82,20 @@ export async function dryRun(
   }
   const previousWorker = await previousWorkerOf(request, options);
   const willing = new Set(
-    answers.flatMap(({ worker, objection }) => objection === undefined ? [worker] : []),
+    answers.flatMap(({ worker, refusal }) => refusal === undefined ? [worker] : []),
   );
   const ranked = byCachedBytes(candidates, cachedBytes, previousWorker);
   const chosen = preferredFirst(ranked, preferredTrainer)
     .find(({ peer_id }) => willing.has(peer_id))?.peer_id;
   const servers = eligibleWorkers({ workers }, needsOf(constraints));
   for (const view of workers) {
-    const objection = mismatchOf(view, constraints);
-    if (objection === undefined) continue;
+    const mismatch = mismatchOf(view, constraints);
+    if (mismatch === undefined) continue;
     // A permanent refusal is more useful to report than "busy".
     const refusal = servers.includes(view) ? lastingRefusal(await ask(view.peer_id)) : undefined;
     if (refusal !== undefined) refusing.add(view.peer_id);
     answers.push(
-      refusal === undefined ? refusedUnasked(view, objection) : answerOf(view.peer_id, refusal),
+      refusal === undefined ? refusedUnasked(view, mismatch) : answerOf(view.peer_id, refusal),
     );
   }
   const isForLater = servers.some(({ peer_id }) => !refusing.has(peer_id));
@@ -111,11 +111,11 @@ function queueStatusAtEnd(list: WorkerList, needs: Needs): QueueStatus {
 }
 
 function answerOf(worker: PeerId, answer: EligibilityAnswer): DryRunAnswer {
-  if (answer instanceof Failure) return { worker, objection: answer.message, missing: [] };
-  if (answer.type === "job_suitable") return { worker, objection: undefined, missing: [] };
-  return { worker, objection: refusalReason(answer), missing: answer.missing ?? [] };
+  if (answer instanceof Failure) return { worker, refusal: answer.message, missing: [] };
+  if (answer.type === "job_suitable") return { worker, refusal: undefined, missing: [] };
+  return { worker, refusal: refusalReason(answer), missing: answer.missing ?? [] };
 }
 
-function refusedUnasked({ peer_id: worker }: WorkerView, objection: string): DryRunAnswer {
-  return { worker, objection, missing: [] };
+function refusedUnasked({ peer_id: worker }: WorkerView, refusal: string): DryRunAnswer {
+  return { worker, refusal, missing: [] };
 }

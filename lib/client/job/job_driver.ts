@@ -176,7 +176,7 @@ class JobDriver {
         if (settled !== undefined) this.#settled = this.#settle(settled);
         return;
       case "tell":
-        return this.#notify(effect.news);
+        return this.#notify(effect.event);
       case "wake":
         return this.#wake(effect.at, now);
       case "ended":
@@ -238,9 +238,9 @@ class JobDriver {
   }
 
   /** Notifies the observer. If it throws, the operation is aborted. */
-  #notify(news: JobProgressEvent): void {
+  #notify(event: JobProgressEvent): void {
     try {
-      this.#parts.options.watch(news);
+      this.#parts.options.watch(event);
     } catch (reason) {
       this.push({ type: "given_up", reason });
     }

@@ -65,8 +65,8 @@ export type RequestInfo = z.infer<typeof requestFactsSchema>;
 const typesSchema = z.array(z.string()).catch([]);
 
 /** Returns the model types that a training was submitted with, in order. */
-export function modelTypes(facts: RequestInfo | undefined): string[] {
-  return typesSchema.parse(facts?.options["model_types"]);
+export function modelTypes(info: RequestInfo | undefined): string[] {
+  return typesSchema.parse(info?.options["model_types"]);
 }
 
 /** A worker's id, with its name, GPU and software versions at the time of the job. */
@@ -95,7 +95,7 @@ export function provenancePathOf(result: string): string {
 }
 
 /** Selects the properties of a worker that can affect results. */
-export function workerFactsOf(id: PeerId, properties: Properties): WorkerInfo {
+export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {
   // Of several versions of sleap-nn, only the run itself can say which one it used.
   const hasSeveral = "sleap_nn_versions" in properties;
   const kept = Object.entries(properties).filter(([name]) =>
@@ -120,7 +120,7 @@ export async function saveProvenance(
   // A job from an earlier release has no details to record, and downloads as it did then.
   if (known.request_facts === undefined) return;
   const { records_completion: recordsCompletion, ...request } = known.request_facts;
-  const facts = {
+  const info = {
     format: 1,
     job_id: jobId,
     request,
@@ -146,7 +146,7 @@ export async function saveProvenance(
       // An earlier release's good training downloads as it did then, byte for byte.
       const isRecorded = ending && (ending !== "completed" || recordsCompletion);
       await write(isResult ? wanted.replace(/json$/, `${jobId}.json`) : wanted, {
-        ...facts,
+        ...info,
         ...(isRecorded && { outcome: ending }),
         ...(reductions.length > 0 && { batch_size_reductions: reductions }),
         results,

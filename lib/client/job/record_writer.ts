@@ -6,7 +6,7 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobState } from "../core/job_state.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
-import { workerFactsOf } from "./provenance.ts";
+import { workerInfoOf } from "./provenance.ts";
 
 /** Minimum interval between writes. Higher: more events are repeated after a crash. */
 const WRITE_EVERY_MS = SECOND_MS;
@@ -40,7 +40,7 @@ export class RecordWriter {
   greeted({ peer_id: id, metadata }: Hello): void {
     const { worker, request_facts: request, worker_facts: known } = this.#record;
     if (request === undefined || id !== worker || id === known?.id) return;
-    this.#record = { ...this.#record, worker_facts: workerFactsOf(id, metadata.properties) };
+    this.#record = { ...this.#record, worker_facts: workerInfoOf(id, metadata.properties) };
   }
 
   /** Saves the progress after an event, unless a write was too recent. */

@@ -20,7 +20,7 @@ import {
   versionFault,
 } from "../../sleap/runner/sleap_nn_version.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
-import { trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
 import { inputFiles, type JobRequest, type OriginalJob } from "./job_request.ts";
 import { modelConfigs } from "./saved_configs.ts";
 
@@ -42,21 +42,21 @@ export async function trainerRefusals(
   request: Omit<JobRequest, "worker">,
   workers: readonly WorkerView[],
 ): Promise<ReadonlyMap<PeerId, string>> {
-  const objections = new Map<PeerId, string>();
-  if (request.spec.runner !== sleapNn.name) return objections;
+  const refusals = new Map<PeerId, string>();
+  if (request.spec.runner !== sleapNn.name) return refusals;
   let crowding: Promise<string | undefined> | undefined;
   let heads: Promise<string[]> | undefined;
   const pinned = pinnedVersion(request.spec);
   for (const { peer_id, metadata } of workers) {
     if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
-      objections.set(peer_id, NO_AUTO_BATCH_SIZE);
+      refusals.set(peer_id, NO_AUTO_BATCH_SIZE);
       continue;
     }
     if (rendersVideo(request.spec) && !isCapable(metadata, "rendering")) {
-      objections.set(peer_id, NO_RENDERING);
+      refusals.set(peer_id, NO_RENDERING);
       continue;
     }
-    const { version: newest, versions } = trainerFactsOf(metadata);
+    const { version: newest, versions } = trainerInfoOf(metadata);
     const version = versions.find((one) => one === pinned) ?? newest;
     const hasTable = isCapable(metadata, "trainer_table");
     let fault = hasTable || pinned === undefined ? undefined : CANNOT_PIN;
@@ -72,9 +72,9 @@ export async function trainerRefusals(
         fault ??= await (crowding ??= crowdingFault(request.original ?? request));
       }
     }
-    if (fault !== undefined) objections.set(peer_id, fault);
+    if (fault !== undefined) refusals.set(peer_id, fault);
   }
-  return objections;
+  return refusals;
 }
 
 async function modelHeads(job: OriginalJob): Promise<string[]> {

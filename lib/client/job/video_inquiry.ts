@@ -5,7 +5,7 @@ import { MISSING_MAX } from "../../protocol/link/job_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
-import { trainerFactsOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { Session } from "../room/session.ts";
 import { askEligibility, requestFault } from "./eligibility_check.ts";
@@ -58,7 +58,7 @@ export async function inquireVideoSupport(
     );
     const room = {
       hasLegacyPredictor: fitting.some(({ metadata }) =>
-        [trainerFactsOf(metadata).version, ...trainerFactsOf(metadata).versions]
+        [trainerInfoOf(metadata).version, ...trainerInfoOf(metadata).versions]
           .some((version) => predictionProgramOf(version) === "track")
       ),
       ask: (request: JobRequest) => askWorkers(mounted, request, options),

@@ -37,7 +37,7 @@ export interface WorkerChoice {
   /** Each with the properties of the GPU that the job would get. */
   readonly candidates: readonly WorkerView[];
   /** One sentence per reason, or a statement that the room has no workers. */
-  readonly objections: readonly string[];
+  readonly refusals: readonly string[];
 }
 
 /**
@@ -51,22 +51,22 @@ export function chooseWorkers(
   const candidates: WorkerView[] = [];
   const mismatches: WorkerRemark[] = [];
   for (const worker of workers) {
-    const objection = mismatchOf(worker, constraints, nowMs);
-    if (objection === undefined) candidates.push(awaitedSlotOf(worker, needsOf(constraints)));
-    else mismatches.push({ worker: worker.peer_id, text: objection });
+    const refusal = mismatchOf(worker, constraints, nowMs);
+    if (refusal === undefined) candidates.push(awaitedSlotOf(worker, needsOf(constraints)));
+    else mismatches.push({ worker: worker.peer_id, text: refusal });
   }
-  const objections = [...groupedSentences(mismatches, workers.map(({ peer_id }) => peer_id))];
-  if (workers.length === 0) objections.push("the room has no workers");
+  const refusals = [...groupedSentences(mismatches, workers.map(({ peer_id }) => peer_id))];
+  if (workers.length === 0) refusals.push("the room has no workers");
   else if (
     constraints.worker !== undefined &&
     !workers.some(({ peer_id }) => peer_id === constraints.worker)
   ) {
-    objections.unshift(`${constraints.worker} is not in the room`);
+    refusals.unshift(`${constraints.worker} is not in the room`);
   }
   candidates.sort((one, other) => gpuMemoryMb(other.metadata) - gpuMemoryMb(one.metadata));
   const isShared = ({ metadata }: WorkerView) => isUsedByOthers(metadata.properties);
   const alone = candidates.filter((worker) => !isShared(worker));
-  return { candidates: [...alone, ...candidates.filter(isShared)], objections };
+  return { candidates: [...alone, ...candidates.filter(isShared)], refusals };
 }
 
 /** Converts the constraints to their wire format. */

@@ -292,7 +292,7 @@ export function linkedEvent(
   isNear: boolean,
   tookMs: number,
 ): LinkedEvent {
-  const { path } = link.facts();
+  const { path } = link.info();
   return { type: "linked", backend, path: path === "host" && isNear ? "machine" : path, tookMs };
 }
 

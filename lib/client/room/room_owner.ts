@@ -109,8 +109,8 @@ export class RoomOwner {
     const token = newRoomSecret();
     const { name, uses } = invitation;
     const expires_at = encodeTerms(invitation);
-    const facts = { name, uses, expires_at, room_id, key: roomKeyOf(token).publicKey, made_at };
-    const pass = signPass(facts, this.#key);
+    const info = { name, uses, expires_at, room_id, key: roomKeyOf(token).publicKey, made_at };
+    const pass = signPass(info, this.#key);
     await addPass(this.#room, pass, this.#signal);
     this.#memory.addMembers({ passes: [{ pass, machines: [] }], removals: [] });
     return { server, room_id, token, secret, room_key: this.#key.publicKey };
@@ -165,9 +165,9 @@ export class RoomOwner {
     });
     const members = await addClients?.(registered) ?? registered;
     // Resolve all names first, so that a typo changes nothing.
-    const facts = names.flatMap((name) => removalsOf(name, members));
+    const info = names.flatMap((name) => removalsOf(name, members));
     const at = nowSeconds();
-    const outcome = await this.#remove(facts.map((each) => ({ ...each, at })));
+    const outcome = await this.#remove(info.map((each) => ({ ...each, at })));
     const removed = members.present.filter(({ peer_id: client_id, member_key }) => {
       const pass = members.passes.find(({ pass }) => pass.key === member_key)?.pass;
       return isPeerRevoked({ client_id, pass }, outcome.removals);
@@ -202,9 +202,9 @@ export class RoomOwner {
   }
 
   async #remove(
-    facts: readonly Pick<Removal, "key" | "at" | "staying">[],
+    info: readonly Pick<Removal, "key" | "at" | "staying">[],
   ): Promise<RemovalOutcome> {
-    const removals = facts.map((each) =>
+    const removals = info.map((each) =>
       signRemoval({ room_id: this.#room.roomId, ...each }, this.#key)
     );
     this.#memory.addMembers({ passes: [], removals });

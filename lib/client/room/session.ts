@@ -98,7 +98,7 @@ export class Session {
   readonly #closed = new AbortController();
   /** Why the server is unavailable. `undefined` while registered, and before the first outcome. */
   #outage: Failure | undefined;
-  readonly #questions = new AdminQueries((message) => this.#send(message));
+  readonly #queries = new AdminQueries((message) => this.#send(message));
   readonly #links = new Map<LinkId, LinkListener>();
   readonly #relay: ServerRelay;
   readonly #mark: string;
@@ -378,7 +378,7 @@ export class Session {
     const { room, identity, signal, log } = this.#options;
     using _warning = warnIfSlow(this.#options);
     const answer = this.#keepsRegistry
-      ? await this.#questions.ask(filters, signal)
+      ? await this.#queries.ask(filters, signal)
       : new Failure("protocol", "The room has no admin worker because its registry is turned off");
     signal.throwIfAborted();
     if (!(answer instanceof Failure)) return { list: answer, via: "admin" };
@@ -475,7 +475,7 @@ export class Session {
   /** Leaves the room. */
   async close(): Promise<void> {
     this.#closed.abort(new Failure("protocol", "The session ended before a response arrived"));
-    this.#questions.close();
+    this.#queries.close();
     await this.#relay.dispose();
     await (this.#directEnded ??= this.#direct?.[Symbol.asyncDispose]());
     await this.#signaling?.stop();
@@ -498,7 +498,7 @@ export class Session {
         for (const peer of message.peers) this.#notePeer(peer);
         return this.#registered.resolve(undefined);
       case "worker_list":
-        return this.#questions.answered(message);
+        return this.#queries.answered(message);
       case "mesh_answer":
       case "ice_candidate":
         return this.#links.get(message.link_id)?.signal(signalOf(message));
@@ -518,7 +518,7 @@ export class Session {
         if (message.link_id !== undefined) {
           this.#links.get(message.link_id)?.undeliverable(message.message);
         } else if (message.request_id !== undefined) {
-          this.#questions.refused(message.request_id, message.message);
+          this.#queries.refused(message.request_id, message.message);
         }
         return;
       default:

@@ -72,7 +72,7 @@ export interface OpenOptions extends Subscriber, Pick<WorkerLinkHandlers, "portO
 /** A task with its files, as a keeper stores it. */
 export interface OfferedTask {
   readonly mandate: { readonly job_id: JobId };
-  readonly facts: Pick<
+  readonly info: Pick<
     Extract<FromClient, { type: "task_offer" }>,
     "spec" | "inputs" | "checkpoints" | "epochs" | "is_fresh"
   >;
@@ -203,7 +203,7 @@ export class WorkerClient implements AsyncDisposable {
     const answer = await this.#wait(
       (message) =>
         "request_id" in message && message.request_id === request_id ? message : undefined,
-      { question: { ...request, request_id }, limitMs: REQUEST_MS },
+      { request: { ...request, request_id }, limitMs: REQUEST_MS },
     );
     if (isOfType(answer, type)) return answer;
     const name = workerName(this.worker);
@@ -225,11 +225,11 @@ export class WorkerClient implements AsyncDisposable {
    * @throws {Failure} If the worker refuses, is lost, or takes too long.
    */
   ask<Type extends FromWorker["type"]>(
-    question: FromClient,
+    request: FromClient,
     type: Type,
     limitMs = ANSWER_MS,
   ): Promise<OfType<Type>> {
-    return this.#wait((message) => ofType(message, type), { question, limitMs });
+    return this.#wait((message) => ofType(message, type), { request, limitMs });
   }
 
   /**
@@ -263,7 +263,7 @@ export class WorkerClient implements AsyncDisposable {
   ): Promise<void> {
     await this.#wait(
       (message) => message.type === "task_synced" && message.query === query ? true : undefined,
-      { question: { type: "task_query", query, jobs, known }, limitMs: OFFER_MS },
+      { request: { type: "task_query", query, jobs, known }, limitMs: OFFER_MS },
     );
   }
 
@@ -311,12 +311,12 @@ export class WorkerClient implements AsyncDisposable {
    * @throws {Error} If the worker is lost, or `onEvent` throws.
    */
   follow(
-    question: Unsent<Extract<JobFromClient, { type: "job_follow" | "job_stop" | "job_cancel" }>>,
+    request: Unsent<Extract<JobFromClient, { type: "job_follow" | "job_stop" | "job_cancel" }>>,
     onEvent?: (event: JobEvent) => void,
     onFollowing?: (answer: Extract<FromWorker, { type: "job_following" }>) => void,
   ): Promise<JobVerdict | JobRefusedAnswer> {
     let isFollowing = false;
-    return this.#exchange({ ...question, request_id: newRequestId() }, ANSWER_MS, (message) => {
+    return this.#exchange({ ...request, request_id: newRequestId() }, ANSWER_MS, (message) => {
       if (message.type === "job_refused") return message;
       if (message.type === "job_following") onFollowing?.(message);
       isFollowing ||= message.type === "job_following";
@@ -331,8 +331,8 @@ export class WorkerClient implements AsyncDisposable {
    *
    * @throws {Failure} If the worker refuses, is lost, or does not know the request.
    */
-  peek(question: Omit<JobPeek, "type" | "request_id">): Promise<JobPeeked> {
-    return this.request({ type: "job_peek", ...question }, "job_peeked");
+  peek(request: Omit<JobPeek, "type" | "request_id">): Promise<JobPeeked> {
+    return this.request({ type: "job_peek", ...request }, "job_peeked");
   }
 
   /**
@@ -398,7 +398,7 @@ export class WorkerClient implements AsyncDisposable {
     record: TaskRecord,
     options: OfferOptions,
   ): Promise<TaskRecord> {
-    const { spec, inputs, checkpoints, epochs, is_fresh } = copy.facts;
+    const { spec, inputs, checkpoints, epochs, is_fresh } = copy.info;
     const { manifest, pathOf } = copy.files;
     const { job_id } = copy.mandate;
     const offer = {
@@ -488,21 +488,21 @@ export class WorkerClient implements AsyncDisposable {
 
   /** Passes messages about a request's job to `take`. The deadline is for the first of them. */
   #exchange<T>(
-    question: Extract<FromClient, { job_id: JobId }>,
+    request: Extract<FromClient, { job_id: JobId }>,
     limitMs: number,
     take: (message: FromWorker) => T | undefined,
   ): Promise<T> {
     return this.#wait((message, answered) => {
-      if (!("job_id" in message) || message.job_id !== question.job_id) return undefined;
+      if (!("job_id" in message) || message.job_id !== request.job_id) return undefined;
       answered();
       return take(message);
-    }, { question, limitMs });
+    }, { request, limitMs });
   }
 
   /** Sends `question`, and passes messages to `take` until that returns a value or throws. */
   async #wait<T>(
     take: (message: FromWorker, answered: () => void) => T | undefined,
-    { question, limitMs }: { readonly question?: FromClient; readonly limitMs: number },
+    { request, limitMs }: { readonly request?: FromClient; readonly limitMs: number },
   ): Promise<T> {
     if (!this.isOpen) throw await this.lost;
     const { promise, resolve, reject } = Promise.withResolvers<T>();
@@ -522,7 +522,7 @@ export class WorkerClient implements AsyncDisposable {
       lost: reject,
     });
     try {
-      if (question !== undefined) this.say(question);
+      if (request !== undefined) this.say(request);
       return await promise;
     } finally {
       answered();

@@ -203,8 +203,8 @@ export class WorkerWatch {
 
   #logged(acceptance: Acceptance): Acceptance {
     for (const reason of acceptance.refused) {
-      const facts = { from_peer_id: this.worker };
-      this.#options.log.write("warning", `Change refused: ${reason}`, facts);
+      const info = { from_peer_id: this.worker };
+      this.#options.log.write("warning", `Change refused: ${reason}`, info);
     }
     return acceptance;
   }

@@ -50,7 +50,7 @@ export class Handover {
   /** Whether the task should be offered to another worker. */
   readonly isWanted: boolean;
   readonly #task: Task;
-  readonly #facts: DepartureInfo;
+  readonly #info: DepartureInfo;
   /** Whether the task has failed without files. Its record is passed on, but not missed. */
   readonly #isBareFailure: boolean;
   /** Whether this worker has something that the room still needs. */
@@ -59,10 +59,10 @@ export class Handover {
   readonly #complete: readonly PeerId[];
   readonly #needsOne: boolean;
 
-  constructor(task: Task, facts: DepartureInfo) {
-    const { self, presence, departure } = facts;
+  constructor(task: Task, info: DepartureInfo) {
+    const { self, presence, departure } = info;
     this.#task = task;
-    this.#facts = facts;
+    this.#info = info;
     const { holders } = task.record;
     const [all, withResult] = [keepersOf(task), resultHolders(task)];
     const hasResult = withResult.includes(self);
@@ -88,7 +88,7 @@ export class Handover {
 
   /** Returns whether another worker could keep the task, and has neither said that it leaves nor stayed silent. */
   mayStay(worker: PeerId): boolean {
-    const { self, presence, isPast } = this.#facts;
+    const { self, presence, isPast } = this.#info;
     const seen = worker === self ? undefined : presence.get(worker);
     const isAble = this.#task.info.model
       ? presence.keepsModels(worker)
@@ -101,9 +101,7 @@ export class Handover {
   /** Returns the state, given the task's operations; `undefined` if nothing is left to do or report. */
   state(operations: readonly TaskOperation[]): HandoverState | undefined {
     if (!this.#isHeld) return undefined;
-    const confirmed = this.#complete.filter((worker) =>
-      this.#facts.presence.intentOf(worker).stays
-    );
+    const confirmed = this.#complete.filter((worker) => this.#info.presence.intentOf(worker).stays);
     const isLastCopy = confirmed.length === 0;
     if (!isLastCopy && this.#needsOne) return undefined;
     const isPending = (isLastCopy && this.#mayBeFetched()) ||
@@ -116,7 +114,7 @@ export class Handover {
 
   /** A drained keeper is better than none, so it gets the time to fetch a result that only this worker has. */
   #mayBeFetched(): boolean {
-    const { self, presence, isPast } = this.#facts;
+    const { self, presence, isPast } = this.#info;
     const copies = resultHolders(this.#task);
     const others = presence.workers.map(({ peer_id }) => peer_id)
       .filter((worker) => worker !== self && presence.keepsTasks(worker));

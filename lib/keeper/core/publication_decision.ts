@@ -27,8 +27,8 @@ export const PUBLICATIONS_PER_PERSON = 500;
 const RECORD_HOLDERS_MAX = HOLDERS_MAX / 2;
 
 /** Returns what a keeper should do about a publication. A client only mirrors the record. */
-export function decidePublication(task: KeptTask, facts: DecisionInfo): NextSteps {
-  const { self, presence, now, departure } = facts;
+export function decidePublication(task: KeptTask, details: DecisionInfo): NextSteps {
+  const { self, presence, now, departure } = details;
   const { info, record, hasInputs, passedOver } = task;
   const isReleased = isClosedTask(task);
   let wakeAt: Instant = Infinity;

@@ -62,7 +62,7 @@ export type SchedulerInput =
   }
   /** New facts about a task: the record of the holder `from`, or this keeper's own findings. */
   | {
-    readonly type: "news";
+    readonly type: "record_update";
     readonly id: JobId;
     readonly record: Partial<TaskRecord>;
     readonly from?: PeerId;
@@ -115,7 +115,7 @@ export type SchedulerEffect =
   | { readonly type: "save"; readonly task: Task }
   /** Send the task's record to a worker. */
   | { readonly type: "tell"; readonly worker: PeerId; readonly task: Task }
-  /** Ask a worker for its records of these tasks. It answers with `news`, then `synced`. Query 0 is about
+  /** Ask a worker for its records of these tasks. It answers with `record_update`, then `synced`. Query 0 is about
    * new tasks only, so its answer does not count as a sync. */
   | {
     readonly type: "query";
@@ -287,7 +287,7 @@ export class TaskScheduler {
         return this.#touch(this.presence.see(input.workers, now));
       case "task":
         return this.#add(input, now);
-      case "news":
+      case "record_update":
         return this.#learn(input, now);
       case "relinked":
         this.presence.unsync(input.worker);
@@ -408,7 +408,10 @@ export class TaskScheduler {
     this.#touch("all");
   }
 
-  #learn({ id, record, from }: Extract<SchedulerInput, { type: "news" }>, now: Instant): void {
+  #learn(
+    { id, record, from }: Extract<SchedulerInput, { type: "record_update" }>,
+    now: Instant,
+  ): void {
     const entry = this.#tasks.get(id);
     if (entry === undefined) return;
     this.#merge(entry, record, now);

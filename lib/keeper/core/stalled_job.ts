@@ -47,15 +47,15 @@ export class StalledJobs {
    */
   check(
     jobs: () => ReadonlyMap<JobId, readonly Task[]>,
-    facts: StallInfo,
+    info: StallInfo,
     now: Instant,
   ): StallChange[] {
     if (now < this.#checkAt) return [];
     this.#checkAt = now + HOUR_MS;
     const earlier = this.#counts;
     this.#counts = new Map();
-    return [...facts.isWatching ? jobs() : []].flatMap(([jobId, tasks]) => {
-      const changes = endingChanges(tasks, facts);
+    return [...info.isWatching ? jobs() : []].flatMap(([jobId, tasks]) => {
+      const changes = endingChanges(tasks, info);
       const count = (earlier.get(jobId) ?? 0) + 1;
       if (changes.length > 0) this.#counts.set(jobId, count);
       return count > CHECKS_MIN ? changes : [];

@@ -104,8 +104,8 @@ export function copyKey(run: Run, worker: PeerId): string {
   return `${runKey(run)} ${worker}`;
 }
 
-export function decideTask(task: KeptTask, facts: DecisionInfo): NextSteps {
-  return new TaskDecision(task, facts).decide();
+export function decideTask(task: KeptTask, info: DecisionInfo): NextSteps {
+  return new TaskDecision(task, info).decide();
 }
 
 /**
@@ -184,31 +184,31 @@ export function isOutdated(run: Run, dependencies: readonly (Task | undefined)[]
 
 class TaskDecision {
   readonly #task: KeptTask;
-  readonly #facts: DecisionInfo;
+  readonly #info: DecisionInfo;
   readonly #state: TaskState;
   readonly #newest: Run | undefined;
   readonly #results: readonly Run[];
   readonly #isClosed: boolean;
   #wakeAt: Instant = Infinity;
 
-  constructor(task: KeptTask, facts: DecisionInfo) {
+  constructor(task: KeptTask, info: DecisionInfo) {
     this.#task = task;
-    this.#facts = facts;
+    this.#info = info;
     this.#state = taskState(task);
     this.#newest = newestRun(task.record);
-    this.#results = validResults(task, facts.dependencies);
+    this.#results = validResults(task, info.dependencies);
     this.#isClosed = isClosedTask(task);
   }
 
   decide(): NextSteps {
     const isReleased = this.#isReleased();
-    const isActive = !this.#isClosed || this.#facts.isAwaited;
+    const isActive = !this.#isClosed || this.#info.isAwaited;
     const handover = isActive ? this.#handover() : undefined;
-    if (!this.#facts.presence.isWatching) {
+    if (!this.#info.presence.isWatching) {
       const state = handover?.state([]);
       return { operations: [], isReleased, peers: [], wakeAt: Infinity, handover: state };
     }
-    const peers = isOpenTask(this.#task, this.#facts) ? this.#peers() : [];
+    const peers = isOpenTask(this.#task, this.#info) ? this.#peers() : [];
     const isInformed = this.#isInformed(peers);
     const operations = [...this.#endings(), ...this.#collection(isActive), ...this.#mirroring()];
     const change = isActive && isInformed ? this.#conclusion() : undefined;
@@ -218,13 +218,13 @@ class TaskDecision {
       const replication = handover === undefined ? this.#replication() : [];
       operations.push(...replication);
       // The owner's computer starts a run only if no worker takes the task.
-      if (this.#facts.self !== undefined || replication.length === 0) {
+      if (this.#info.self !== undefined || replication.length === 0) {
         operations.push(...this.#start());
       }
     }
     // The outcome of its own run is not in the record yet.
     const isCollecting = handover !== undefined &&
-      operations.some((one) => one.type === "collect" && one.run.worker === this.#facts.self);
+      operations.some((one) => one.type === "collect" && one.run.worker === this.#info.self);
     const recordOffers = isActive ? [] : this.#recordOffers();
     operations.push(...recordOffers);
     const state = isCollecting || recordOffers.length > 0
@@ -236,13 +236,13 @@ class TaskDecision {
 
   /** A worker that stays needs the record of a closed task, or nobody sees the rest of its job end. */
   #recordOffers(): TaskOperation[] {
-    const handover = this.#facts.isOfOpenJob ? this.#handover() : undefined;
+    const handover = this.#info.isOfOpenJob ? this.#handover() : undefined;
     const isKnown = this.#task.record.holders.some(({ worker }) => handover?.mayStay(worker));
     return handover === undefined || isKnown ? [] : this.#offers([], handover);
   }
 
   #handover(): Handover | undefined {
-    const { self, presence, departure, isKeptByOldWorker } = this.#facts;
+    const { self, presence, departure, isKeptByOldWorker } = this.#info;
     if (self === undefined || departure === undefined || isKeptByOldWorker) return undefined;
     return new Handover(this.#task, {
       self,
@@ -254,7 +254,7 @@ class TaskDecision {
 
   /** A task keeps its inputs until the download if a dependency may run again, since it then must too. */
   #isReleased(): boolean {
-    const { self } = this.#facts;
+    const { self } = this.#info;
     if (this.#isClosed || this.#state === "failed") return !this.#isUnreportedFailure();
     return self !== undefined && this.#state === "succeeded" &&
       this.#task.info.after.every(isPublicationId) &&
@@ -264,7 +264,7 @@ class TaskDecision {
   /** The keeper of a job's other tasks must hear that this one has failed, or it never sees the job end. */
   #isUnreportedFailure(): boolean {
     const { info, record, hasInputs, inputLoss } = this.#task;
-    return this.#facts.self === undefined && (hasInputs || inputLoss !== undefined) &&
+    return this.#info.self === undefined && (hasInputs || inputLoss !== undefined) &&
       this.#state === "failed" && info.count > 1 && !info.after.some((id) => this.#isPart(id)) &&
       record.runs.length === 0 && record.holders.length === 0;
   }
@@ -276,7 +276,7 @@ class TaskDecision {
 
   /** A worker asks everybody: the holders that it knows may have been replaced while it was away. */
   #peers(): PeerId[] {
-    const { self, presence } = this.#facts;
+    const { self, presence } = this.#info;
     const all = () =>
       presence.workers.map(({ peer_id }) => peer_id)
         .filter((worker) => worker !== self && presence.keepsTasks(worker));
@@ -291,7 +291,7 @@ class TaskDecision {
 
   /** Whether every worker that could know more has either said so or stayed silent for long. */
   #isInformed(peers: readonly PeerId[]): boolean {
-    const { self, presence } = this.#facts;
+    const { self, presence } = this.#info;
     const answers = peers.map((worker) => {
       if (presence.isSynced(worker)) return true;
       const pending = presence.pendingSync(worker);
@@ -324,7 +324,7 @@ class TaskDecision {
 
   /** Every holder copies the outcome. A client only asks for it, and only if no holder can. */
   #collection(isActive: boolean): TaskOperation[] {
-    const { self, presence } = this.#facts;
+    const { self, presence } = this.#info;
     const { info: { id: task }, runSeenAt } = this.#task;
     const collect = (run: Run): TaskOperation[] => {
       const pool = presence.poolOf(run.worker);
@@ -354,11 +354,11 @@ class TaskDecision {
   #mirroring(): TaskOperation[] {
     const { info, hasInputs } = this.#task;
     const run = this.#newest;
-    const { self } = this.#facts;
+    const { self } = this.#info;
     const isWorthIt = hasInputs && info.kind === "train" && info.runs_max > 1 &&
       this.#state === "running" && !this.#isClosed;
     if (!isWorthIt || run === undefined || self === undefined || run.worker === self) return [];
-    const isRunning = this.#canReach(run.worker) && this.#facts.presence.lists(info.id, run);
+    const isRunning = this.#canReach(run.worker) && this.#info.presence.lists(info.id, run);
     return isRunning ? [{ type: "mirror", task: info.id, run }] : [];
   }
 
@@ -376,9 +376,9 @@ class TaskDecision {
     if (this.#state !== "queued") return undefined;
     const isOnlyKeeper = () =>
       this.#task.hasInputs && !this.#task.isNew &&
-      this.#holders().every((worker) => worker === this.#facts.self || this.#isGone(worker));
+      this.#holders().every((worker) => worker === this.#info.self || this.#isGone(worker));
     for (const [at, id] of this.#task.info.after.entries()) {
-      const dependency = this.#facts.dependencies[at];
+      const dependency = this.#info.dependencies[at];
       if (dependency === undefined) {
         if (!isOnlyKeeper()) continue;
         return { failure: missingResults(id) };
@@ -404,7 +404,7 @@ class TaskDecision {
 
   /** A task fails when it needs a run and no keeper can start one. A live run needs no inputs. */
   #inputFailure(): string | undefined {
-    const { self } = this.#facts;
+    const { self } = this.#info;
     const { hasInputs, inputLoss, record } = this.#task;
     if (hasInputs || !inputLoss || this.#state === "succeeded" || !this.#needsRun()) {
       return undefined;
@@ -418,7 +418,7 @@ class TaskDecision {
   }
 
   #replication(): TaskOperation[] {
-    const { self } = this.#facts;
+    const { self } = this.#info;
     const { info, hasInputs, runSeenAt, record } = this.#task;
     const keepers = keepersOf(this.#task).filter((worker) => !this.#isGone(worker));
     const run = this.#newest;
@@ -432,12 +432,12 @@ class TaskDecision {
       const isJustStarted = isRunning && run.number === 1 && record.holders.length === 1;
       if (isJustStarted && info.count === 1 && !this.#isPast(runSeenAt + COPY_AFTER_MS)) return [];
     }
-    return this.#facts.isKeptByOldWorker ? [] : this.#offers(keepers);
+    return this.#info.isKeptByOldWorker ? [] : this.#offers(keepers);
   }
 
   /** Offers the task to one more worker if `keepers` are too few, after any dependency that it lacks. */
   #offers(keepers: readonly PeerId[], handover?: Handover): TaskOperation[] {
-    const { self, presence, dependencies } = this.#facts;
+    const { self, presence, dependencies } = this.#info;
     const { info, hasInputs, record } = this.#task;
     const run = this.#newest;
     if (self !== undefined && record.holders.length >= HOLDERS_MAX) return [];
@@ -484,7 +484,7 @@ class TaskDecision {
 
   /** The first holder that has the inputs and is not gone starts the runs. */
   #start(): TaskOperation[] {
-    const { self, dependencies, isKeptByOldWorker } = this.#facts;
+    const { self, dependencies, isKeptByOldWorker } = this.#info;
     const { info, hasInputs, record } = this.#task;
     if (!hasInputs || isKeptByOldWorker || !this.#needsRun()) return [];
     const leader = record.holders.find(({ worker, has }) =>
@@ -507,7 +507,7 @@ class TaskDecision {
 
   #isReachable(task: KeptTask, results: readonly Run[]): boolean {
     return results.some((run) =>
-      this.#facts.presence.poolOf(run.worker) !== undefined ||
+      this.#info.presence.poolOf(run.worker) !== undefined ||
       workersWith(task, run).some((source) => !this.#isGone(source))
     );
   }
@@ -518,7 +518,7 @@ class TaskDecision {
       (newestRun(task.record)?.number ?? 0) >= task.info.runs_max;
     return taskState(task) === "succeeded" && isLast &&
       resultRuns(task.record).every((run) =>
-        this.#facts.presence.poolOf(run.worker) === undefined && workersWith(task, run).length === 0
+        this.#info.presence.poolOf(run.worker) === undefined && workersWith(task, run).length === 0
       );
   }
 
@@ -528,18 +528,18 @@ class TaskDecision {
 
   /** Workers of earlier releases answer only a job's owner. */
   #canReach(worker: PeerId): boolean {
-    const { self, presence } = this.#facts;
+    const { self, presence } = this.#info;
     return self === undefined ? presence.isAlive(worker) : presence.keepsTasks(worker);
   }
 
   #isGone(worker: PeerId): boolean {
-    const { self, presence } = this.#facts;
+    const { self, presence } = this.#info;
     return worker !== self && this.#isPast(presence.goneAt(worker, this.#task.info.grace_ms));
   }
 
   /** Every look at the time goes through here, so that the decision is renewed when it changes. */
   #isPast(at: Instant): boolean {
-    if (this.#facts.now >= at) return true;
+    if (this.#info.now >= at) return true;
     this.#wakeAt = Math.min(this.#wakeAt, at);
     return false;
   }

@@ -63,9 +63,9 @@ export function isSameRecord(one: TaskRecord, other: Partial<TaskRecord>): boole
 /** Returns a change that adds `facts` to one run. */
 export function runChange(
   { number, worker, at_ms }: Pick<Run, "number" | "worker" | "at_ms">,
-  facts: Partial<Run> = {},
+  info: Partial<Run> = {},
 ): Partial<TaskRecord> {
-  return { runs: [{ number, worker, at_ms, copies: [], ...facts }] };
+  return { runs: [{ number, worker, at_ms, copies: [], ...info }] };
 }
 
 /** Identifies a run among those of its task. */

@@ -110,10 +110,10 @@ export class Accounting {
         if (this.#pulls.links.has(linkId)) return this.#merge([message.record], time);
         // Any machine key can sign a run or a hold, so accept only the owner's limits from a
         // client.
-        const news = this.#options.ledger.mergeLimits([message.record], time.wallMs);
-        this.#save(news, time);
+        const changed = this.#options.ledger.mergeLimits([message.record], time.wallMs);
+        this.#save(changed, time);
         // Workers broadcast their own records, but the owner sends limits to only one worker.
-        if (news.length > 0) this.#broadcast(message.record);
+        if (changed.length > 0) this.#broadcast(message.record);
         return;
       }
     }
@@ -193,11 +193,11 @@ export class Accounting {
     this.#save(this.#options.ledger.merge(records, time.wallMs), time);
   }
 
-  #save(news: readonly FiledRecord[], { now }: ClockPair): void {
-    for (const day of new Set(news.map(({ day }) => day))) {
+  #save(changed: readonly FiledRecord[], { now }: ClockPair): void {
+    for (const day of new Set(changed.map(({ day }) => day))) {
       this.#effects.push({ type: "save", day });
     }
-    if (news.length > 0) this.#nextAt = Math.min(this.#nextAt, now + SETTLE_MS);
+    if (changed.length > 0) this.#nextAt = Math.min(this.#nextAt, now + SETTLE_MS);
   }
 
   #publish(records: readonly LedgerRecord[], { now, wallMs }: ClockPair): void {

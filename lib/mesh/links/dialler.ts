@@ -66,8 +66,8 @@ export class Dialler {
     const attempts = dials.retries.get(peerId)?.attempts ?? 0;
     if (attempts === 0) return;
     const message = `Reconnecting to ${peerId} (failed or lost connections so far: ${attempts})`;
-    const facts = { peer_id: peerId, attempts, retry_tasks: dials.retries.size };
-    outbox.log(attempts === limitsTried ? "warning" : "debug", "dial_retry", message, facts);
+    const info = { peer_id: peerId, attempts, retry_tasks: dials.retries.size };
+    outbox.log(attempts === limitsTried ? "warning" : "debug", "dial_retry", message, info);
   }
 
   /** When {@linkcode Dialler.reconcile} must run next even without an input. */

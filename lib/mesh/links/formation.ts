@@ -41,9 +41,9 @@ export class Formation {
     if (linked < living) {
       this.#since ??= now;
       if (!isFurther) return;
-      const facts = { links: linked, links_wanted: living };
+      const info = { links: linked, links_wanted: living };
       const message = `Connected to ${linked} of ${living} workers`;
-      return this.#parts.outbox.log("info", "mesh_forming", message, facts);
+      return this.#parts.outbox.log("info", "mesh_forming", message, info);
     }
     const links = this.#parts.links.peers.length;
     // A death removes a link and leaves the mesh complete. A returning worker may be linked as soon
@@ -53,9 +53,9 @@ export class Formation {
     const took_ms = Math.round(now - (this.#since ?? now));
     this.#since = undefined;
     this.#links = links;
-    const facts = { workers: links + 1, links, took_ms };
+    const details = { workers: links + 1, links, took_ms };
     const message = "Connected to every worker in the room";
-    this.#parts.outbox.log("info", "mesh_complete", message, facts);
+    this.#parts.outbox.log("info", "mesh_complete", message, details);
   }
 
   /** Counts the other workers that are not known to be gone, and those of them with a link. */

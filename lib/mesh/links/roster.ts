@@ -147,8 +147,8 @@ export class Roster {
     const { suspected, died } = membership.advance(now, this.#canCheck);
     for (const { peerId } of suspected) failureDetector.probe(peerId);
     for (const { peerId, evidenceAt } of died) {
-      const facts = { peer_id: peerId, silent_ms: Math.round(now - (evidenceAt ?? now)) };
-      outbox.log("warning", "peer_dead", `${peerId} is not responding`, facts);
+      const info = { peer_id: peerId, silent_ms: Math.round(now - (evidenceAt ?? now)) };
+      outbox.log("warning", "peer_dead", `${peerId} is not responding`, info);
       const link = links.to(peerId);
       if (link !== undefined) this.drop(link.linkId, "The worker is not responding");
     }

@@ -109,12 +109,12 @@ export class SignalRouter {
       if (!stranger && dials.offersTo(from)) return;
       const attempts = dials.offered(from, linkId, route, stranger);
       if (attempts === undefined) {
-        const facts = { from_peer_id: from };
+        const info = { from_peer_id: from };
         return outbox.log(
           "debug",
           "offer_ignored",
           "Too many connection offers are pending",
-          facts,
+          info,
         );
       }
       for (const replaced of attempts) {

@@ -139,20 +139,20 @@ export class OwnRequests {
   }
 
   /** Returns the row changes that are due. Once they are written, another call returns none. */
-  reconcile(facts: RequestContext, now: Instant): RowChanges {
+  reconcile(info: RequestContext, now: Instant): RowChanges {
     const changes = new Map<JobId, QueueRow | undefined>();
     for (const linkId of this.#waiters.keys()) {
-      if (!facts.watches(linkId)) this.#waiters.delete(linkId);
+      if (!info.watches(linkId)) this.#waiters.delete(linkId);
     }
-    for (const request of facts.requests) this.#reconcileRow(request, facts, changes, now);
+    for (const request of info.requests) this.#reconcileRow(request, info, changes, now);
     this.#withdrawn.clear();
     for (const jobId of this.#awaySince.keys()) {
-      if (!facts.requests.some(({ job_id }) => job_id === jobId)) this.#awaySince.delete(jobId);
+      if (!info.requests.some(({ job_id }) => job_id === jobId)) this.#awaySince.delete(jobId);
     }
-    let ticket = nextQueueNumber(facts.requests);
+    let ticket = nextQueueNumber(info.requests);
     for (const { client, pass, jobId, needs, wallMs } of this.#waiters.values()) {
-      if (facts.requests.some((request) => isOf(request, jobId, client))) continue;
-      const handedOver = facts.requests
+      if (info.requests.some((request) => isOf(request, jobId, client))) continue;
+      const handedOver = info.requests
         .find((request) => request.job_id === jobId && this.#rowOf(request) !== undefined);
       changes.set(jobId, {
         client_id: client,

@@ -93,23 +93,23 @@ export class SlotHold {
   }
 
   /** Updates the holds from `facts`. Idempotent. */
-  reconcile(facts: HoldInfo, now: Instant): readonly HoldChange[] {
-    const jobs = jobsOf(facts.self);
+  reconcile(info: HoldInfo, now: Instant): readonly HoldChange[] {
+    const jobs = jobsOf(info.self);
     const late = this.#holds.flatMap(({ job, until }) => now >= until ? [job] : []);
     // Skip jobs that gave up a lease without starting, and jobs whose hold expired.
     const passed = [...this.#served, ...late]
       .filter((job) => !jobs.some(({ job_id }) => job_id === job.job_id))
-      .flatMap((job) => this.#passOver(job, facts, now));
+      .flatMap((job) => this.#passOver(job, info, now));
     this.#served = jobs.filter(({ isStarted }) => !isStarted);
-    this.#holds = this.#holds.filter((hold) => now < hold.until && this.#keeps(hold, facts));
+    this.#holds = this.#holds.filter((hold) => now < hold.until && this.#keeps(hold, info));
     this.#passedOver = this.#passedOver.filter(({ job, until }) =>
-      now < until && facts.requests.some((request) => isJobOfRequest(job, request))
+      now < until && info.requests.some((request) => isJobOfRequest(job, request))
     );
-    this.#line = eligibleRequests(facts).filter((request) =>
+    this.#line = eligibleRequests(info).filter((request) =>
       !this.#passedOver.some(({ job }) => isJobOfRequest(job, request))
     );
     this.#saved.clear();
-    return [...passed, ...this.#line.flatMap((request) => this.#serve(request, facts, now))];
+    return [...passed, ...this.#line.flatMap((request) => this.#serve(request, info, now))];
   }
 
   /** Returns why this job may not take the free `slot` now, or `undefined` if it may. */

@@ -52,9 +52,9 @@ export interface QueueInfo {
 }
 
 /** Returns the open requests in queue order, followed by those that are over. */
-export function requestsIn(facts: QueueInfo): readonly QueuedRequest[] {
-  const { entries, isLiving, shares } = facts;
-  const requests = byArrival(facts);
+export function requestsIn(info: QueueInfo): readonly QueuedRequest[] {
+  const { entries, isLiving, shares } = info;
+  const requests = byArrival(info);
   if (shares === undefined) return requests;
   const living = [...entries.values()].filter(({ peer_id }) => isLiving(peer_id));
   const open = requests.filter(({ isOver }) => !isOver);
@@ -108,8 +108,8 @@ function byArrival({ rows, entries, isLiving }: QueueInfo): readonly QueuedReque
 }
 
 /** Returns the open requests as queries report them. */
-export function waitingIn(facts: QueueInfo): readonly Waiting[] {
-  return requestsIn(facts).filter(({ isOver }) => !isOver).map(
+export function waitingIn(info: QueueInfo): readonly Waiting[] {
+  return requestsIn(info).filter(({ isOver }) => !isOver).map(
     ({ rows: _rows, isOver: _isOver, ...waiting }) => waiting,
   );
 }

@@ -27,10 +27,10 @@ export function verifyChange(
   if (!signer.verify(change.author, change.public_key, bytes, change.signature)) {
     return "a signature by the key that owns the peer id";
   }
-  const facts = decode(change.change);
-  if (facts === undefined) return "an uncompressed Automerge change";
-  if (facts.actor !== signer.actorOf(change.author, change.incarnation)) {
+  const info = decode(change.change);
+  if (info === undefined) return "an uncompressed Automerge change";
+  if (info.actor !== signer.actorOf(change.author, change.incarnation)) {
     return "an actor ID that belongs to the author";
   }
-  return facts;
+  return info;
 }

@@ -68,13 +68,13 @@ export class ChangeIntake {
    * Applies an already validated change. The first change of a generation replaces its author's
    * history.
    */
-  add(change: SignedChange, facts: ChangeInfo): void {
+  add(change: SignedChange, info: ChangeInfo): void {
     const { author } = change;
-    if (this.#beginsGeneration(author, facts)) this.drop(author, facts.generation);
-    this.#log.add(change, facts);
-    this.#documents.apply(author, facts);
+    if (this.#beginsGeneration(author, info)) this.drop(author, info.generation);
+    this.#log.add(change, info);
+    this.#documents.apply(author, info);
     const touched = this.#written.get(author) ?? { entry: false, rows: false };
-    for (const { object } of facts.operations) {
+    for (const { object } of info.operations) {
       touched[object === ROOT_OBJECT ? "rows" : "entry"] = true;
     }
     this.#written.set(author, touched);
@@ -116,14 +116,14 @@ export class ChangeIntake {
     if (judgement.verdict === "lie") this.#ban([judgement.twin, change]);
     if (judgement.verdict === "refused") this.#refused.push(judgement.reason);
     if (judgement.verdict !== "fitting") return false;
-    const { facts } = judgement;
-    if (!this.#log.hasAll(facts.deps)) {
-      this.#log.buffer(change, facts);
+    const { info } = judgement;
+    if (!this.#log.hasAll(info.deps)) {
+      this.#log.buffer(change, info);
       return false;
     }
-    const history = this.#beginsGeneration(author, facts) ? new ChangeLog() : this.#log;
-    const violation = structureError(facts, author, history) ?? this.#adopt(change, facts);
-    if (violation === undefined) this.add(change, facts);
+    const history = this.#beginsGeneration(author, info) ? new ChangeLog() : this.#log;
+    const violation = structureError(info, author, history) ?? this.#adopt(change, info);
+    if (violation === undefined) this.add(change, info);
     else this.#refused.push(`Rejected a change from ${author}: the registry requires ${violation}`);
     return violation === undefined;
   }
@@ -132,8 +132,8 @@ export class ChangeIntake {
    * Lets the writer build on a change by another incarnation of ours. Returns the failed
    * requirement if it cannot.
    */
-  #adopt(change: SignedChange, facts: ChangeInfo): string | undefined {
-    if (change.author !== this.#reader.peerId || this.#writer.adopt(change, facts)) {
+  #adopt(change: SignedChange, info: ChangeInfo): string | undefined {
+    if (change.author !== this.#reader.peerId || this.#writer.adopt(change, info)) {
       return undefined;
     }
     return "a change that Automerge can apply";

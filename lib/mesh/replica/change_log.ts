@@ -15,7 +15,7 @@ const GENESIS_REACH = 1;
 
 interface Held {
   readonly change: SignedChange;
-  readonly facts: ChangeInfo;
+  readonly info: ChangeInfo;
 }
 
 interface Placed extends Held {
@@ -106,21 +106,21 @@ export class ChangeLog {
   }
 
   /** Stores a validated change. All its ancestors must be stored. */
-  add(change: SignedChange, facts: ChangeInfo): void {
-    const { deps, operations, startOp } = facts;
+  add(change: SignedChange, info: ChangeInfo): void {
+    const { deps, operations, startOp } = info;
     const last = startOp + operations.length - 1;
     const reach = Math.max(last, ...deps.map((hash) => this.reachOf(hash)));
-    this.#changes.set(facts.hash, { change, facts, reach });
-    this.#named.set(versionName(facts.hash), facts.hash);
+    this.#changes.set(info.hash, { change, info, reach });
+    this.#named.set(versionName(info.hash), info.hash);
     this.#signed.set(change.signature, change.change);
     this.#reach = Math.max(this.#reach, reach);
     for (const { action, id, object } of operations) {
       if (action.startsWith("make")) this.#depths.set(id, (this.#depths.get(object) ?? 0) + 1);
     }
-    this.#authors.set(facts.actor, change.author);
-    const sequences = this.#sequences.get(facts.actor) ?? new Map<number, string>();
-    sequences.set(facts.seq, facts.hash);
-    this.#sequences.set(facts.actor, sequences);
+    this.#authors.set(info.actor, change.author);
+    const sequences = this.#sequences.get(info.actor) ?? new Map<number, string>();
+    sequences.set(info.seq, info.hash);
+    this.#sequences.set(info.actor, sequences);
   }
 
   /**
@@ -129,7 +129,7 @@ export class ChangeLog {
    */
   drop(author: PeerId, generation: number): void {
     this.#reach = GENESIS_REACH;
-    for (const [hash, { change, facts, reach }] of this.#changes) {
+    for (const [hash, { change, info, reach }] of this.#changes) {
       if (change.author !== author) {
         this.#reach = Math.max(this.#reach, reach);
         continue;
@@ -137,10 +137,10 @@ export class ChangeLog {
       this.#changes.delete(hash);
       this.#signed.delete(change.signature);
       this.#named.delete(versionName(hash));
-      for (const { id } of facts.operations) this.#depths.delete(id);
+      for (const { id } of info.operations) this.#depths.delete(id);
     }
-    for (const [hash, { change, facts }] of this.#waiting) {
-      if (change.author === author && (facts.generation ?? 0) < generation) {
+    for (const [hash, { change, info }] of this.#waiting) {
+      if (change.author === author && (info.generation ?? 0) < generation) {
         this.#waiting.delete(hash);
       }
     }
@@ -152,17 +152,17 @@ export class ChangeLog {
   }
 
   /** Buffers a change until its dependencies arrive. A full buffer evicts the oldest. */
-  buffer(change: SignedChange, facts: ChangeInfo): void {
+  buffer(change: SignedChange, info: ChangeInfo): void {
     if (this.#waiting.size >= WAITING_MAX) {
       const [oldest] = this.#waiting.keys();
       if (oldest !== undefined) this.#waiting.delete(oldest);
     }
-    this.#waiting.set(facts.hash, { change, facts });
+    this.#waiting.set(info.hash, { change, info });
   }
 
   /** Removes and returns the buffered changes whose dependencies have arrived. */
   takeReady(): SignedChange[] {
-    const ready = [...this.#waiting].filter(([, { facts }]) => this.hasAll(facts.deps));
+    const ready = [...this.#waiting].filter(([, { info }]) => this.hasAll(info.deps));
     for (const [hash] of ready) this.#waiting.delete(hash);
     return ready.map(([, { change }]) => change);
   }
@@ -192,13 +192,13 @@ export class ChangeLog {
     for (let hash = open.pop(); hash !== undefined; hash = open.pop()) {
       if (had.has(hash)) continue;
       had.add(hash);
-      open.push(...(this.#changes.get(hash)?.facts.deps ?? []));
+      open.push(...(this.#changes.get(hash)?.info.deps ?? []));
     }
     const lacked: SignedChange[] = [];
-    for (const [hash, { change, facts }] of this.#changes) {
+    for (const [hash, { change, info }] of this.#changes) {
       if (lacked.length >= limit) break;
       if (retired.has(change.author)) continue;
-      const isLacked = !had.has(hash) && facts.seq > (held[facts.actor] ?? 0);
+      const isLacked = !had.has(hash) && info.seq > (held[info.actor] ?? 0);
       if (isLacked || wants.includes(versionName(hash))) lacked.push(change);
     }
     return lacked;

@@ -17,11 +17,11 @@ const ACTIONS: ReadonlySet<string> = new Set(["set", "del", "makeMap", "makeList
  * agrees.
  */
 export function structureError(
-  facts: ChangeInfo,
+  info: ChangeInfo,
   author: string,
   log: ChangeLog,
 ): string | undefined {
-  const { operations, startOp, deps } = facts;
+  const { operations, startOp, deps } = info;
   // Without dependencies between authors, an equivocator cannot make honest changes depend on one
   // of its forks.
   if (deps.some((hash) => !log.isBy(hash, author))) {
@@ -31,7 +31,7 @@ export function structureError(
   // numbers for later changes.
   const next = 1 + Math.max(0, ...deps.map((hash) => log.reachOf(hash)));
   if (startOp !== next) return `operations that start at ${next}, not ${startOp}`;
-  if (!log.isNext(facts)) return "a change that can be applied";
+  if (!log.isNext(info)) return "a change that can be applied";
   const depths = new Map<string, number>();
   for (const operation of operations) {
     const { action, object, id } = operation;
@@ -42,13 +42,13 @@ export function structureError(
       if (depth >= DEPTH_MAX) return `an entry of at most ${DEPTH_MAX} levels`;
       depths.set(id, depth + 1);
     }
-    const foreign = operation.pred.find((replaced) => !isOwn(replaced, author, facts, log));
+    const foreign = operation.pred.find((replaced) => !isOwn(replaced, author, info, log));
     if (foreign !== undefined) return `that authors replace only their own values, not ${foreign}`;
   }
   return undefined;
 }
 
-function isOwn(replaced: string, author: string, facts: ChangeInfo, log: ChangeLog): boolean {
+function isOwn(replaced: string, author: string, info: ChangeInfo, log: ChangeLog): boolean {
   const actor = replaced.split("@")[1] ?? "";
-  return actor === facts.actor || log.authorOf(actor) === author;
+  return actor === info.actor || log.authorOf(actor) === author;
 }

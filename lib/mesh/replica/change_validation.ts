@@ -16,7 +16,7 @@ import { isRowKey } from "./row_key.ts";
 
 /** The outcome of the first stage. */
 export type ChangeValidation =
-  | { readonly verdict: "fitting"; readonly facts: ChangeInfo }
+  | { readonly verdict: "fitting"; readonly info: ChangeInfo }
   /** Already stored, or compacted away. */
   | { readonly verdict: "known" }
   /** Equivocation: the author also signed `twin`, with the same actor and sequence number. */
@@ -38,27 +38,25 @@ export function validateChange(
     reason: `Rejected a change from ${change.author}: the registry requires ${requirement}`,
   });
   if (log.holds(change)) return { verdict: "known" };
-  const facts = verifyChange(change, author);
-  if (typeof facts === "string") return refuse(facts);
-  if (log.has(facts.hash) || document.supersedes(facts, change.incarnation)) {
+  const info = verifyChange(change, author);
+  if (typeof info === "string") return refuse(info);
+  if (log.has(info.hash) || document.supersedes(info, change.incarnation)) {
     return { verdict: "known" };
   }
-  const twin = log.at(facts.actor, facts.seq);
+  const twin = log.at(info.actor, info.seq);
   if (twin !== undefined) return { verdict: "lie", twin };
-  const foreign = facts.operations.find((operation) =>
-    !isOwn(operation, change.author, log, facts)
-  );
+  const foreign = info.operations.find((operation) => !isOwn(operation, change.author, log, info));
   if (foreign !== undefined) {
     return refuse(`operations on the author's own entry, not on ${foreign.key}`);
   }
-  return { verdict: "fitting", facts };
+  return { verdict: "fitting", info };
 }
 
 /**
  * Invariant 2 of `RoomState`. An object belongs to the author if one of the author's actors created
  * it.
  */
-function isOwn(operation: Operation, author: string, log: ChangeLog, facts: ChangeInfo): boolean {
+function isOwn(operation: Operation, author: string, log: ChangeLog, info: ChangeInfo): boolean {
   if (operation.object === ROOT_OBJECT) {
     return isOwnRow(operation, author) || isTerm(operation);
   }
@@ -66,7 +64,7 @@ function isOwn(operation: Operation, author: string, log: ChangeLog, facts: Chan
     return operation.key === author && operation.action === "makeMap";
   }
   const actor = operation.object.split("@")[1] ?? "";
-  return actor === facts.actor || log.authorOf(actor) === author;
+  return actor === info.actor || log.authorOf(actor) === author;
 }
 
 /** Whether the operation sets `admin_term`. */

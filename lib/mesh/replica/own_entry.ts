@@ -33,15 +33,15 @@ export interface OwnInfo {
 }
 
 export class OwnEntry {
-  #facts: OwnInfo;
+  #info: OwnInfo;
   /** The actual state of each slot. The entry also shows the queue's holds on free slots. */
   #work: readonly SlotWork[];
   #held: ReadonlyMap<number, CurrentJob> = new Map();
   #entry: WorkerEntry;
 
-  constructor(facts: OwnInfo) {
-    this.#facts = facts;
-    this.#work = facts.gpus?.map(() => FREE_SLOT) ?? [FREE_SLOT];
+  constructor(info: OwnInfo) {
+    this.#info = info;
+    this.#work = info.gpus?.map(() => FREE_SLOT) ?? [FREE_SLOT];
     this.#entry = this.#compose();
   }
 
@@ -84,12 +84,12 @@ export class OwnEntry {
 
   /** Replaces the metadata. */
   setMetadata(metadata: Metadata, gpus: OwnInfo["gpus"]): void {
-    this.#facts = { ...this.#facts, metadata, gpus };
+    this.#info = { ...this.#info, metadata, gpus };
     this.#entry = this.#compose();
   }
 
   #compose(held = this.#held): WorkerEntry {
-    const { peerId: peer_id, incarnation, metadata, gpus } = this.#facts;
+    const { peerId: peer_id, incarnation, metadata, gpus } = this.#info;
     const slots = this.#work.map((work, slot): SlotEntry => {
       const job = held.get(slot);
       const shown: SlotWork = job === undefined ? work : { status: "reserved", current_job: job };

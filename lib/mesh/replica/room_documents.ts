@@ -64,9 +64,9 @@ export class RoomDocuments {
   }
 
   /** Applies a change. Its dependencies must have been applied already. */
-  apply(author: PeerId, facts: ChangeInfo): void {
-    const document = this.#written.get(author) ?? new AuthorDocument(facts);
-    document.apply(facts);
+  apply(author: PeerId, info: ChangeInfo): void {
+    const document = this.#written.get(author) ?? new AuthorDocument(info);
+    document.apply(info);
     this.#written.delete(author);
     this.#written.set(author, document);
     this.#changed();

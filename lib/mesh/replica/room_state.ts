@@ -268,9 +268,9 @@ export class RoomState {
     const change = this.#writer.write(generation, write);
     if (change === undefined) return undefined;
     const { decode = decodeChange } = this.#author;
-    const facts = decode(change.change);
-    if (facts === undefined) throw new Error("Automerge cannot read its own change");
-    this.#intake.add(change, facts);
+    const info = decode(change.change);
+    if (info === undefined) throw new Error("Automerge cannot read its own change");
+    this.#intake.add(change, info);
     this.#read();
     return change;
   }

@@ -139,8 +139,8 @@ export class Path {
   }
 
   /** Returns the transport's statistics. */
-  facts(): LinkInfo {
-    return this.#link.facts();
+  info(): LinkInfo {
+    return this.#link.info();
   }
 
   /**

@@ -189,15 +189,15 @@ export class PathSet {
   }
 
   /** Returns the current path's statistics, with byte counts over all paths. */
-  facts(): LinkInfo {
-    const facts = this.#newest.facts();
+  info(): LinkInfo {
+    const info = this.#newest.info();
     let { sent, received } = this.#past;
     for (const path of this.#paths) {
-      const { bytesSent, bytesReceived } = path.facts();
+      const { bytesSent, bytesReceived } = path.info();
       sent += bytesSent;
       received += bytesReceived;
     }
-    return { ...facts, bytesSent: sent, bytesReceived: received };
+    return { ...info, bytesSent: sent, bytesReceived: received };
   }
 
   /** Closes the link and tells the peer the reason. `closed` follows. */
@@ -219,7 +219,7 @@ export class PathSet {
   }
 
   get #isBusy(): boolean {
-    const { bytesSent, bytesReceived } = this.facts();
+    const { bytesSent, bytesReceived } = this.info();
     return bytesSent + bytesReceived >= BUSY_BYTES_MIN;
   }
 
@@ -357,7 +357,7 @@ export class PathSet {
   }
 
   #closed(path: Path, reason: string, isDeliberate: boolean): void {
-    const { bytesSent, bytesReceived } = path.facts();
+    const { bytesSent, bytesReceived } = path.info();
     this.#past.sent += bytesSent;
     this.#past.received += bytesReceived;
     const isCutShort = path === this.#previous && !this.#choice.finished.has(path);

@@ -201,8 +201,8 @@ export class PeerLink {
   }
 
   /** Returns the link's statistics. */
-  facts(): LinkInfo {
-    return this.#paths.facts();
+  info(): LinkInfo {
+    return this.#paths.info();
   }
 
   /**

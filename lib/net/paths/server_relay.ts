@@ -77,7 +77,7 @@ class RelayedLink implements Link {
     return this.#life.drainedTo(bytes);
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.#life;
     const path = phase === "open" ? "relay" : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

@@ -121,7 +121,7 @@ class StreamLink implements Link {
     return this.#life.drainedTo(bytes);
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.#life;
     const path = phase === "open" ? this.#stream.path : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

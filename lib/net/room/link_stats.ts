@@ -72,7 +72,7 @@ export class LinkStats {
 export function rowOf(link: PeerLink): readonly LinkRow[] {
   const { hello } = link;
   if (hello === undefined) return [];
-  const { path, rttMs, bytesSent, bytesReceived } = link.facts();
+  const { path, rttMs, bytesSent, bytesReceived } = link.info();
   return [{
     peer_id: hello.peer_id,
     role: hello.role,

@@ -366,8 +366,8 @@ export class MeshPeer {
     const { log, room, handlers, peerId } = this.#options;
     if (isMissing) this.#memberSync.request(true);
     if (!isMissing) {
-      const facts = { event: "server_lost", next };
-      log.write("warning", `Cannot reach the signaling server: ${reason}`, facts);
+      const info = { event: "server_lost", next };
+      log.write("warning", `Cannot reach the signaling server: ${reason}`, info);
     } else if (!this.#isWaitingForRoom) {
       const text = `Waiting for the room to be restored on ${room.server}. ${reason}`;
       log.write("warning", text, { event: "room_missing" });
@@ -405,8 +405,8 @@ export class MeshPeer {
   #refused(code: RefusalCode, message: string): void {
     if (code === "REPLACED") return this.#runner.push({ type: "replaced" });
     if (code === "ROOM_REFUSED") this.#memory.refused();
-    const facts = { event: "server_refused", code };
-    this.#options.log.write("error", `The server denied access: ${message}`, facts);
+    const info = { event: "server_refused", code };
+    this.#options.log.write("error", `The server denied access: ${message}`, info);
     this.#options.handlers.failed(registrationFailure(code, message));
   }
 }

@@ -10,7 +10,7 @@ export class ServerStatus {
   readonly #isRegistered: () => boolean;
   readonly #view: () => Pick<MeshView, "self" | "liveness">;
   /** `undefined` before the first registration, and once the room is closed. */
-  #facts: ServerReport | undefined;
+  #info: ServerReport | undefined;
   #admin: PeerId | null = null;
   /** `undefined` if the server is too old to say. */
   #hasStandalone: boolean | undefined;
@@ -29,17 +29,17 @@ export class ServerStatus {
     const { self, liveness } = this.#view();
     const isAdmin = this.#isRegistered() && this.#admin === self;
     const hearsAll = liveness.values().every((state) => state === "alive" || state === "left");
-    return isAdmin && hearsAll && this.#hasStandalone === false ? this.#facts : undefined;
+    return isAdmin && hearsAll && this.#hasStandalone === false ? this.#info : undefined;
   }
 
   hear(message: FromServer): void {
     if (message.type === "registered_auth") {
       const { room_name, version: server_version } = message;
-      this.#facts = { type: "server_report", room_name, server_version };
+      this.#info = { type: "server_report", room_name, server_version };
       this.#admin = message.admin_peer_id;
       this.#hasStandalone = message.has_standalone;
     } else if (message.type === "admin_changed") this.#admin = message.admin_peer_id;
     else if (message.type === "standalone_changed") this.#hasStandalone = message.has_standalone;
-    else if (message.type === "room_closed") this.#facts = undefined;
+    else if (message.type === "room_closed") this.#info = undefined;
   }
 }

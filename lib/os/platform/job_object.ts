@@ -60,15 +60,15 @@ export class JobObject {
   closeIfEmpty(): boolean {
     if (this.#handle === null) return true;
     const { CloseHandle, QueryInformationJobObject } = this.#library.symbols;
-    const facts = new DataView(new ArrayBuffer(ACCOUNTING.bytes));
+    const info = new DataView(new ArrayBuffer(ACCOUNTING.bytes));
     const isQueried = QueryInformationJobObject(
       this.#handle,
       ACCOUNTING.class,
-      facts.buffer,
+      info.buffer,
       ACCOUNTING.bytes,
       null,
     ) !== 0;
-    if (!isQueried || facts.getUint32(ACCOUNTING.activeAt, true) > 0) return false;
+    if (!isQueried || info.getUint32(ACCOUNTING.activeAt, true) > 0) return false;
     CloseHandle(this.#handle);
     this.#handle = null;
     this.#library.close();

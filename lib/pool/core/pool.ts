@@ -263,8 +263,8 @@ export class Pool {
 }
 
 /** Returns the status that matters most to someone whose job is waiting. */
-function poolStatusOf(facts: PoolInfo): Status {
-  const { scheduler, workersMax, allocations, awaited, pauseReason, outage } = facts;
+function poolStatusOf(info: PoolInfo): Status {
+  const { scheduler, workersMax, allocations, awaited, pauseReason, outage } = info;
   if (outage !== undefined) return status(`cannot reach ${scheduler}: ${outage}`);
   if (pauseReason !== undefined) return status(`is paused: ${pauseReason}`);
   const pending = awaited.filter(({ state }) => state === "pending");
@@ -276,8 +276,8 @@ function poolStatusOf(facts: PoolInfo): Status {
     return status(`has ${workers(pending.length)} pending in ${scheduler}`, next);
   }
   if (allocations >= workersMax) return status(`is at its limit of ${workers(workersMax)}`);
-  if (facts.isLimited) return status(`is waiting: its user is at ${scheduler}'s job limit`);
-  if (facts.isRoomFull) return status("cannot start a worker: the room is full");
+  if (info.isLimited) return status(`is waiting: its user is at ${scheduler}'s job limit`);
+  if (info.isRoomFull) return status("cannot start a worker: the room is full");
   return status(`can start ${workers(workersMax - allocations)} in ${scheduler}`);
 }
 

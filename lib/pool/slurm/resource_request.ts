@@ -55,23 +55,23 @@ export interface ResourceInfo {
  * Returns the `sbatch` options to add. They never lower a default, and never exceed the share of
  * the job's GPUs in the partition's smallest GPU node, so they exclude no node.
  */
-export function resourceOptions(facts: ResourceInfo): string[] {
-  const { options, environment, gpus, partition, config } = facts;
+export function resourceOptions(info: ResourceInfo): string[] {
+  const { options, environment, gpus, partition, config } = info;
   const userSets = (option: RegExp, variable: RegExp) =>
     options.some((word) => option.test(word)) ||
     Object.entries(environment).some(([name, value]) => variable.test(name) && value !== "");
   const siteSets = (name: string) =>
     (setting(partition, name) ?? setting(config, name)) !== undefined;
-  const share = sharePerGpu(facts.nodes);
+  const share = sharePerGpu(info.nodes);
   const areCpusSet = userSets(CPU_OPTION, CPU_VARIABLE) || siteSets("DefCpuPerGPU");
   // More than one core that nobody asked for comes from a site's plugin, which sizes jobs itself.
-  if (share === undefined || (!areCpusSet && facts.cpus > ONE_CORE_CPUS)) return [];
+  if (share === undefined || (!areCpusSet && info.cpus > ONE_CORE_CPUS)) return [];
 
   const wantedCpus = Math.floor(Math.min(
     gpus * Math.min(CPUS_PER_GPU, share.cpus),
     setting(partition, "MaxCPUsPerNode") ?? Infinity,
   ));
-  const cpus = areCpusSet ? facts.cpus : Math.max(facts.cpus, wantedCpus);
+  const cpus = areCpusSet ? info.cpus : Math.max(info.cpus, wantedCpus);
   const wantedMb = Math.floor(Math.min(
     gpus * Math.min(MEMORY_PER_GPU_MB, share.memoryMb * USABLE_MEMORY),
     memoryMb(partition, "Max", cpus) ?? memoryMb(config, "Max", cpus) ?? Infinity,
@@ -80,7 +80,7 @@ export function resourceOptions(facts: ResourceInfo): string[] {
   const defaultMb = memoryMb(partition, "Def", cpus) ?? memoryMb(config, "Def", cpus) ?? Infinity;
   const isMemorySet = userSets(MEMORY_OPTION, MEMORY_VARIABLE) || siteSets("DefMemPerGPU");
   return [
-    ...(cpus > facts.cpus ? [`--cpus-per-task=${cpus}`] : []),
+    ...(cpus > info.cpus ? [`--cpus-per-task=${cpus}`] : []),
     ...(!isMemorySet && wantedMb > defaultMb ? [`--mem=${wantedMb}M`] : []),
   ];
 }

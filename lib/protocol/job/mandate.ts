@@ -66,10 +66,10 @@ function signedBytes(terms: Terms, { spec: { run: _run, ...spec }, inputs }: Job
     .filter(({ path }) => !derived.some((folder) => path.startsWith(folder)))
     .map((file) => [file.path, file.sha256]);
   const signed = [job_id, client_id, pass?.key, grace_ms, spec, files];
-  const facts = after === undefined
+  const info = after === undefined
     ? ["sleap-rtc/mandate/1", ...signed]
     : ["sleap-rtc/mandate/2", ...signed, after];
-  return new TextEncoder().encode(JSON.stringify(facts, withSortedKeys));
+  return new TextEncoder().encode(JSON.stringify(info, withSortedKeys));
 }
 
 /** Canonicalizes key order, because decoding may reorder an object's keys. */

@@ -50,8 +50,8 @@ export type Publication = z.infer<typeof publicationSchema>;
  * content: nobody can give another task the same ID, and a task that names one gets exactly that model.
  */
 export function publicationId(ownerKey: string, model: Publication): JobId {
-  const facts = [ownerKey, model.name, model.digest, model.published_at_ms];
-  const digest = createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+  const info = [ownerKey, model.name, model.digest, model.published_at_ms];
+  const digest = createHash("sha256").update(JSON.stringify(info)).digest("hex");
   return jobIdSchema.parse(ID_PREFIX + digest.slice(0, ID_DIGITS));
 }
 

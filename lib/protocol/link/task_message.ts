@@ -20,7 +20,7 @@ const proofSchema = z.string().max(64);
 /** The jobs that one query may call known. */
 export const KNOWN_JOBS_MAX = 100;
 
-const taskNewsSchema = z.object({
+const taskUpdateSchema = z.object({
   id: jobIdSchema,
   record: taskRecordSchema,
   /** Sent to clients that may not know the task. */
@@ -30,7 +30,7 @@ const taskNewsSchema = z.object({
   proof: proofSchema.exactOptional(),
 });
 /** The record of one task. */
-export type TaskNews = z.infer<typeof taskNewsSchema>;
+export type TaskUpdate = z.infer<typeof taskUpdateSchema>;
 
 const jobNoticeSchema = z.object({
   job_id: jobIdSchema,
@@ -70,7 +70,10 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
     /** From a client: jobs whose tasks it knows already, so that their records are enough. */
     known: z.array(jobIdSchema).max(KNOWN_JOBS_MAX).exactOptional(),
   }),
-  z.object({ type: z.literal("task_news"), tasks: z.array(taskNewsSchema).max(TASKS_PER_MESSAGE) }),
+  z.object({
+    type: z.literal("task_news"),
+    tasks: z.array(taskUpdateSchema).max(TASKS_PER_MESSAGE),
+  }),
   /** Confirms that everything received before that query is on disk and answered. */
   z.object({
     type: z.literal("task_synced"),
@@ -86,14 +89,14 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
 export type TaskMessage = z.infer<typeof taskMessageSchema>;
 
 /** Packs records into as few messages as the size limit allows. */
-export function taskNewsMessages(all: readonly TaskNews[]): TaskMessage[] {
-  const pages: TaskNews[][] = [];
+export function taskUpdateMessages(all: readonly TaskUpdate[]): TaskMessage[] {
+  const pages: TaskUpdate[][] = [];
   let length = Infinity;
-  for (const news of all) {
-    const added = JSON.stringify(news).length;
+  for (const update of all) {
+    const added = JSON.stringify(update).length;
     // A character takes up to three bytes.
     if (length + added > LINK_MESSAGE_BYTES_MAX / 8) [length] = [0, pages.push([])];
-    pages.at(-1)?.push(news);
+    pages.at(-1)?.push(update);
     length += added;
   }
   return pages.map((tasks) => ({ type: "task_news", tasks }));

@@ -55,8 +55,8 @@ export function shownPass({ name, key, made_at }: Pass): ShownPass {
 }
 
 /** Issues a pass, signed with the room key. */
-export function signPass(facts: Omit<Pass, "signature">, roomKey: RoomKey): Pass {
-  return { ...facts, signature: roomKey.sign(passBytes(facts)) };
+export function signPass(info: Omit<Pass, "signature">, roomKey: RoomKey): Pass {
+  return { ...info, signature: roomKey.sign(passBytes(info)) };
 }
 
 /** Verifies that the room key signed `pass`. */
@@ -67,6 +67,6 @@ export function isPassOf(roomKey: PublicKey, pass: Pass): boolean {
 function passBytes(
   { room_id, name, key, uses, expires_at, made_at }: Omit<Pass, "signature">,
 ): Uint8Array {
-  const facts = ["sleap-rtc/pass/1", room_id, name, key, uses, expires_at, made_at];
-  return new TextEncoder().encode(facts.map(String).join("\n"));
+  const info = ["sleap-rtc/pass/1", room_id, name, key, uses, expires_at, made_at];
+  return new TextEncoder().encode(info.map(String).join("\n"));
 }

@@ -31,8 +31,8 @@ export type Removal = z.infer<typeof removalSchema>;
 export const removalsSchema = z.array(removalSchema).max(REMOVALS_MAX);
 
 /** Issues a removal, signed with the room key. */
-export function signRemoval(facts: Omit<Removal, "signature">, roomKey: RoomKey): Removal {
-  return { ...facts, signature: roomKey.sign(removalBytes(facts)) };
+export function signRemoval(info: Omit<Removal, "signature">, roomKey: RoomKey): Removal {
+  return { ...info, signature: roomKey.sign(removalBytes(info)) };
 }
 
 /** Verifies that the room key signed `removal`. */

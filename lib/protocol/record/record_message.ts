@@ -36,7 +36,7 @@ const ledgerPageSchema = z.object({
 export type LedgerPage = z.infer<typeof ledgerPageSchema>;
 
 /** Pushes a new record. */
-const ledgerNewsSchema = z.object({ type: z.literal("ledger_news"), record: signedRecordSchema });
+const ledgerUpdateSchema = z.object({ type: z.literal("ledger_news"), record: signedRecordSchema });
 
 /**
  * Holds the worker for the sender's jobs; 0 ends the hold. Sending a duration avoids the need for
@@ -86,7 +86,7 @@ const clockReadingSchema = z.object({
 /** From a client to a worker. */
 export const recordFromClientSchema = z.discriminatedUnion("type", [
   ledgerQuerySchema,
-  ledgerNewsSchema,
+  ledgerUpdateSchema,
   holdRequestSchema,
   timelineQuerySchema,
 ]);
@@ -102,7 +102,7 @@ export const recordFromWorkerSchema = z.discriminatedUnion("type", [
 export const recordBetweenWorkersSchema = z.discriminatedUnion("type", [
   ledgerQuerySchema,
   ledgerPageSchema,
-  ledgerNewsSchema,
+  ledgerUpdateSchema,
   clockQuerySchema,
   clockReadingSchema,
 ]);

@@ -84,7 +84,7 @@ export async function loneCentroidModel(
  *
  * @throws {InputRefused} If its configuration cannot be read.
  */
-export async function modelFacts(
+export async function readModelInfo(
   model: TrainedModelFolder,
 ): Promise<Record<"type" | "runName" | "trainerVersion", string | undefined>> {
   const config = await readModelConfig(model);

@@ -35,9 +35,9 @@ export interface Samples {
  *   is missing or cannot be decoded.
  */
 export async function readSamples(path: string, { size }: { size: number }): Promise<Samples> {
-  const facts = await inspectPackage(path);
+  const info = await inspectPackage(path);
   // Loading frames opens every video, even if it is an arbitrary file or a network address.
-  const elsewhere = facts.videos.filter(({ files }) => files.length > 0);
+  const elsewhere = info.videos.filter(({ files }) => files.length > 0);
   if (elsewhere.length > 0) throw externalFramesError(path, elsewhere);
   const labels = await load(path, { withFrames: true });
   try {

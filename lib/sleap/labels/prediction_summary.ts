@@ -99,7 +99,7 @@ export function foundWarnings(
 }
 
 /** Returns the keys that describe predictions in JSON output. */
-export function foundFacts(found: PredictionCount): Readonly<Record<string, unknown>> {
+export function foundJson(found: PredictionCount): Readonly<Record<string, unknown>> {
   return {
     animals: found.animals,
     frames: found.frames,

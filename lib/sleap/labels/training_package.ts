@@ -45,15 +45,15 @@ export async function inspectPackage(
   { frames }: { readonly frames: "inside" | "anywhere" } = { frames: "inside" },
 ): Promise<PackageDetails> {
   const bytes = await checkContent(path);
-  const facts = await readFacts(path);
-  const { labelledFrames, instances, nodes, videos } = facts;
-  if (labelledFrames === 0) throw withoutLabels(path, facts.frames);
+  const info = await readInfo(path);
+  const { labelledFrames, instances, nodes, videos } = info;
+  if (labelledFrames === 0) throw withoutLabels(path, info.frames);
   const elsewhere = videos.filter((video) => video.files.length > 0 && video.labelledFrames > 0);
   if (frames === "inside" && elsewhere.length > 0) throw externalFramesError(path, elsewhere);
   return { path, bytes, labelledFrames, instances, nodes, videos };
 }
 
-async function readFacts(path: string) {
+async function readInfo(path: string) {
   const refusal = (cause?: unknown) =>
     new PackageRefused("not_sleap", path, {
       got: "it is an HDF5 file without SLEAP labels",

@@ -60,7 +60,7 @@ export function qualityCsv(
 }
 
 /** Returns a row for JSON output. */
-export function qualityFacts(row: VideoQuality): Readonly<Record<string, unknown>> {
+export function qualityJson(row: VideoQuality): Readonly<Record<string, unknown>> {
   return {
     video: row.video,
     file: row.predictions ?? null,

@@ -45,7 +45,7 @@ function commandJob(spec: CommandJob): RunnerJob {
     texts: [],
     logs: [],
     epochsMax: () => undefined,
-    objection: (executables) => {
+    refusal: (executables) => {
       if (declared(spec, executables) !== undefined) return undefined;
       const names = Object.keys(executables.commands ?? {});
       return `The worker has no command ${spec.command} (available: ${names.join(", ") || "none"})`;

@@ -68,7 +68,7 @@ function trainingJob(spec: Training): RunnerJob {
     texts: [],
     logs: [["output/training_log.csv"]],
     epochsMax: () => spec.max_epochs,
-    objection: () => undefined,
+    refusal: () => undefined,
     stages: (paths, executables) => {
       const training = {
         title: `Training ${spec.run_name}`,
@@ -89,7 +89,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     texts: [],
     logs: [],
     epochsMax: () => undefined,
-    objection: () => undefined,
+    refusal: () => undefined,
     stages: (paths, executables) => [
       trackingStage("Predicting", { spec, folder: paths.inputOf(model), paths, executables }),
     ],

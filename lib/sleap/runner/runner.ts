@@ -72,7 +72,7 @@ export interface RunnerJob {
   /** The batch size for the user to lower if the GPU runs out of memory, if there is one. */
   batchSize?(): number | undefined;
   /** Returns why a worker with these programs cannot run it, or `undefined` if it can. */
-  objection(executables: Omit<Executables, "self">): string | undefined;
+  refusal(executables: Omit<Executables, "self">): string | undefined;
   /**
    * Returns the stages in order.
    *

@@ -137,7 +137,7 @@ export const sleapNn = defineRunner<Training | Tracking>({
  */
 export function specFault(spec: JobSpec, version: string): string | undefined {
   const program = { path: PROGRAM.name, python: "python", version };
-  return sleapNn.jobOf(spec).objection({ programs: { [PROGRAM.name]: program } });
+  return sleapNn.jobOf(spec).refusal({ programs: { [PROGRAM.name]: program } });
 }
 
 function trainingJob(spec: Training): RunnerJob {
@@ -177,7 +177,7 @@ function trainingJob(spec: Training): RunnerJob {
       { models: models.map((model) => ({ name: label(model), folder: model.name })) }),
     epochsMax: () => epochsMaxOf(spec),
     batchSize: () => isAuto ? undefined : Math.max(...models.map(batchSizeOf)),
-    objection: (executables) =>
+    refusal: (executables) =>
       pinRefusal(spec, executables) ??
         configRefusal(models, executables.programs[PROGRAM.name]) ??
         versionFault(versionOf(executables), hasRanks ? ["--gpus"] : []) ??
@@ -257,7 +257,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     logs: [],
     epochsMax: () => undefined,
     batchSize: () => spec.batch_size ?? DEFAULT_BATCH_SIZE,
-    objection: (executables) =>
+    refusal: (executables) =>
       pinRefusal(spec, executables) ?? predictionRefusal(spec, executables) ??
         pipelineRefusal(spec.models.length, executables) ?? shardRefusal(spec, executables) ??
         resultRefusal(spec, pythonOf(executables)),

@@ -69,7 +69,7 @@ export function bindTrainer(
   const rank = (version: string) =>
     2 * Number(isBroken(version)) + Number(version !== spec.run?.preferred_trainer);
   const accepts = (version: string) =>
-    sleapNn.jobOf(spec).objection(withTrainer(executables, version)) === undefined;
+    sleapNn.jobOf(spec).refusal(withTrainer(executables, version)) === undefined;
   const hasChoice = versions.length > 1;
   const chosen = hasChoice
     ? versions.toSorted((one, other) => rank(one) - rank(other)).find(accepts)
@@ -87,11 +87,11 @@ export function trainerRefusal(
   spec: JobSpec,
   executables: Installations,
 ): string | undefined {
-  const objection = job.objection(withTrainer(executables, boundVersion(spec)));
+  const refusal = job.refusal(withTrainer(executables, boundVersion(spec)));
   const pinned = pinnedVersion(spec);
   const hasPinned = trainersOf(executables).some(({ version }) => version === pinned);
-  if (objection === undefined || pinned === undefined || !hasPinned) return objection;
-  return `With --trainer-version ${pinned}: ${objection}`;
+  if (refusal === undefined || pinned === undefined || !hasPinned) return refusal;
+  return `With --trainer-version ${pinned}: ${refusal}`;
 }
 
 /** Returns what a job's log says about its version; `undefined` if there is nothing to explain. */

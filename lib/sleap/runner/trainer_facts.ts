@@ -37,7 +37,7 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
 }
 
 /** Reads a worker's properties. */
-export function trainerFactsOf({ properties }: Metadata): TrainerInfo {
+export function trainerInfoOf({ properties }: Metadata): TrainerInfo {
   const { sleap_nn_versions: listed, wrapped_sleap_nn_version: wrapped } = properties;
   const stated = properties["sleap_nn_version"] ?? wrapped;
   const version = typeof stated === "string" ? stated : undefined;
@@ -48,5 +48,5 @@ export function trainerFactsOf({ properties }: Metadata): TrainerInfo {
 
 /** Returns whether a worker has that version of sleap-nn. */
 export function hasTrainer(metadata: Metadata, version: string): boolean {
-  return trainerFactsOf(metadata).versions.includes(version);
+  return trainerInfoOf(metadata).versions.includes(version);
 }

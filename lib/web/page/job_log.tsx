@@ -36,7 +36,7 @@ export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive:
       onInput={(event) => setSearch(event.currentTarget.value)}
     />
   );
-  const facts = [
+  const info = [
     `${search === "" ? "" : `${found.length} of `}${count(lines.length + bars.length, "line")}` +
     (isComplete ? "" : " so far"),
     ...dropped > 0 ? [`For the ${dropped} earlier ones, run sleap-rtc logs ${id}`] : [],
@@ -59,7 +59,7 @@ export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive:
         onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) =>
           isAtEnd.current = scrollHeight - scrollTop - clientHeight < 8}
       >{text}</pre>
-      <p class="muted">{facts.join(". ")}</p>
+      <p class="muted">{info.join(". ")}</p>
     </Panel>
   );
 }

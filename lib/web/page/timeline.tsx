@@ -7,9 +7,13 @@ import { Panel, Time, usePaging } from "./panel.tsx";
 /** Events, newest first. A screen reader announces elections and trouble only. */
 export function TimelinePanel({ events }: { readonly events: readonly PageEvent[] }): VNode {
   const [shown, more] = usePaging(events, 30);
-  const news = events.find(({ kind }) => kind === "election" || kind === "trouble");
+  const latest = events.find(({ kind }) => kind === "election" || kind === "trouble");
   return (
-    <Panel id="timeline" title="Timeline" tools={<p class="unseen" role="status">{news?.text}</p>}>
+    <Panel
+      id="timeline"
+      title="Timeline"
+      tools={<p class="unseen" role="status">{latest?.text}</p>}
+    >
       {events.length === 0 && <p class="empty">Nothing recorded yet</p>}
       <ol>
         {shown.map(({ id, atMs, kind, text }) => (

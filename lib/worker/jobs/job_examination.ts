@@ -40,20 +40,19 @@ export class JobExamination {
   }
 
   /** Returns a client's question with the job bound to one of this worker's trainers. */
-  withChosenTrainer(question: JobInquiry): JobInquiry {
+  withChosenTrainer(request: JobInquiry): JobInquiry {
     const { executables, runnerFault } = this.#options;
-    const isBroken = (version: string) =>
-      runnerFault?.(question.spec.runner, version) !== undefined;
-    return { ...question, spec: bindTrainer(question.spec, executables, isBroken) };
+    const isBroken = (version: string) => runnerFault?.(request.spec.runner, version) !== undefined;
+    return { ...request, spec: bindTrainer(request.spec, executables, isBroken) };
   }
 
   /** Returns the current conditions for a client's job. */
   conditionsFor(client: PeerId, job: JobInquiry): JobConditions {
     const { gpus = [], runnerFault, queueRefusal } = this.#options;
-    const isAnyWell = gpus.some(({ objection }) => objection === undefined);
+    const isAnyWell = gpus.some(({ refusal }) => refusal === undefined);
     const slots = gpus.length === 0 ? [0] : [...gpus.keys()];
     return {
-      gpuFault: isAnyWell ? undefined : gpus[0]?.objection,
+      gpuFault: isAnyWell ? undefined : gpus[0]?.refusal,
       gpus: gpus.length === 0 ? undefined : gpus.map(({ properties }) => properties),
       trainerFault: runnerFault?.(job.spec.runner, boundVersion(job.spec)),
       queueRefusals: slots.map((slot) => queueRefusal?.(client, job, slot)),
@@ -61,12 +60,12 @@ export class JobExamination {
   }
 
   /** Returns the refusal if the machine lacks something that the job needs. */
-  async refusalOf(client: PeerId, question: JobInquiry): Promise<Refused | undefined> {
+  async refusalOf(client: PeerId, request: JobInquiry): Promise<Refused | undefined> {
     const { preparation, tasks } = this.#parts;
     try {
-      return await preparation.refusalOf(client, question);
+      return await preparation.refusalOf(client, request);
     } catch (error) {
-      tasks.warn("Cannot search for a job's files", error, question.job_id);
+      tasks.warn("Cannot search for a job's files", error, request.job_id);
       return {
         code: "unsuitable",
         reason: "The worker cannot search for the job's files right now",

@@ -44,7 +44,7 @@ export class JobGpu {
   }
 
   /** Why no job can run on it now, if so. */
-  get objection(): string | undefined {
+  get refusal(): string | undefined {
     const fault = this.properties["gpu_fault"];
     return fault === undefined ? undefined : `The worker's GPU has failed: ${fault}`;
   }

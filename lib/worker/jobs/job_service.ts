@@ -234,9 +234,9 @@ export class JobService {
   /** Handles a client's message. */
   onMessage(client: PeerId, message: JobMessage | TransferMessage): void {
     if (message.type === "job_reserve" || message.type === "job_inquire") {
-      const question = this.#examination.withChosenTrainer(message);
-      const conditions = this.#examination.conditionsFor(client, question);
-      return this.#push({ type: "client_inquired", client, question, conditions });
+      const request = this.#examination.withChosenTrainer(message);
+      const conditions = this.#examination.conditionsFor(client, request);
+      return this.#push({ type: "client_inquired", client, request, conditions });
     }
     if ("purpose" in message && message.purpose === "early") {
       return this.#sessions.hearEarly(client, message);
@@ -356,16 +356,16 @@ export class JobService {
 
   /** Checks that the machine has what a job needs. */
   #examine(asked: PendingRequest<JobInquiry>): void {
-    const { client, linkId, question } = asked;
+    const { client, linkId, request } = asked;
     const link = this.#sessions.link(linkId);
-    this.#tasks.begin("Cannot search for a job's files", question.job_id, async () => {
-      const bytes = question.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
+    this.#tasks.begin("Cannot search for a job's files", request.job_id, async () => {
+      const bytes = request.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
       await this.#cleaner.measureIfBelow(bytes);
-      const refused = await this.#examination.refusalOf(client, question);
-      const hadBytes = await this.#examination.hadBytes(question);
+      const refused = await this.#examination.refusalOf(client, request);
+      const hadBytes = await this.#examination.hadBytes(request);
       // The link may have closed without a notification yet. A departed client must get no slot.
       if (link !== undefined && link.hello === undefined) this.leave(client, link);
-      const conditions = { ...this.#examination.conditionsFor(client, question), hadBytes };
+      const conditions = { ...this.#examination.conditionsFor(client, request), hadBytes };
       this.#push({ type: "examined", asked, conditions, refused });
     });
   }

@@ -147,7 +147,7 @@ export class JobStore {
   }
 
   #lookUp({ asked }: Effect<"look_up">): void {
-    const { job_id: jobId } = asked.question;
+    const { job_id: jobId } = asked.request;
     this.#parts.tasks.begin("A job cannot be looked up", jobId, async () => {
       const late = () => this.#held.unwritten(jobId).find(isVerdict);
       const record = await this.#parts.archive.record(jobId, late);
@@ -156,26 +156,26 @@ export class JobStore {
   }
 
   #listResults({ asked, verdict }: Effect<"list_results">): void {
-    const { job_id: jobId } = asked.question;
+    const { job_id: jobId } = asked.request;
     this.#parts.tasks.begin("Results cannot be listed", jobId, async () => {
       const results = await describeFolder(this.#held.folderOf(jobId).output);
       this.#dispatch({ type: "results_listed", asked, verdict, results });
     });
   }
 
-  #peek({ linkId, question, results }: Effect<"peek">): void {
+  #peek({ linkId, request, results }: Effect<"peek">): void {
     const { sessions } = this.#parts;
     try {
-      sessions.tell(linkId, answerPeek(question, this.#held.folderOf(question.job_id), results));
+      sessions.tell(linkId, answerPeek(request, this.#held.folderOf(request.job_id), results));
     } catch (error) {
       const reason = `Cannot read the trainer's files: ${errorMessage(error)}`.slice(0, 1_000);
-      sessions.tell(linkId, refusalMessage(question, { code: "unsuitable", reason }));
+      sessions.tell(linkId, refusalMessage(request, { code: "unsuitable", reason }));
     }
   }
 
-  #stopModel({ linkId, question }: Effect<"stop_model">): void {
+  #stopModel({ linkId, request }: Effect<"stop_model">): void {
     const { sessions, tasks } = this.#parts;
-    const { request_id, job_id, model } = question;
+    const { request_id, job_id, model } = request;
     tasks.begin("Cannot stop a model", job_id, async () => {
       const reason = await requestModelStop(this.#held.folderOf(job_id), model)
         .catch((error: unknown) => `Cannot stop the model: ${errorMessage(error)}`.slice(0, 1_000));
@@ -183,7 +183,7 @@ export class JobStore {
         linkId,
         reason === undefined
           ? { type: "job_model_stopping", request_id, job_id }
-          : refusalMessage(question, { code: "unsuitable", reason }),
+          : refusalMessage(request, { code: "unsuitable", reason }),
       );
     });
   }

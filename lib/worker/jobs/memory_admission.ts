@@ -18,15 +18,15 @@ export interface AskingRun {
 export class MemoryAdmission {
   readonly #ledger = new MemoryLedger();
   readonly #grants = new Map<JobId, () => Promise<void>>();
-  readonly #facts: () => MemoryInfo;
+  readonly #info: () => MemoryInfo;
 
-  constructor(facts: () => MemoryInfo) {
-    this.#facts = facts;
+  constructor(info: () => MemoryInfo) {
+    this.#info = info;
   }
 
   /** The memory that is neither in use nor claimed by a stage. */
   get unclaimedBytes(): number {
-    return this.#facts().availableBytes - this.#ledger.claimedBytes;
+    return this.#info().availableBytes - this.#ledger.claimedBytes;
   }
 
   /** Handles a request. Each repetition checks the machine again. Never rejects. */
@@ -48,7 +48,7 @@ export class MemoryAdmission {
   }
 
   async #admit(): Promise<void> {
-    await Promise.all(this.#ledger.admit(this.#facts()).map((id) => this.#grants.get(id)?.()));
+    await Promise.all(this.#ledger.admit(this.#info()).map((id) => this.#grants.get(id)?.()));
   }
 }
 

@@ -63,8 +63,8 @@ export class ProgressReports {
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return void this.#cursors.delete(jobId);
       // Not a warning: any member could fill the worker's log by asking again.
-      const facts = { job_id: jobId, error: String(error) };
-      this.#log.write("debug", "A job's progress cannot be read", facts);
+      const info = { job_id: jobId, error: String(error) };
+      this.#log.write("debug", "A job's progress cannot be read", info);
     }
   }
 

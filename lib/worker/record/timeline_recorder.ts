@@ -70,14 +70,14 @@ export class TimelineRecorder implements Log {
   /** Records a log line, unless its level is `debug`. */
   write(level: LogLevel, message: string, { event, ...fields }: LogFields = {}): void {
     if (level === "debug") return;
-    const facts = Object.entries(redactedFields(fields)).slice(0, ENTRY_FIELDS_MAX).map((
+    const info = Object.entries(redactedFields(fields)).slice(0, ENTRY_FIELDS_MAX).map((
       [name, value],
     ) => [name, typeof value === "number" ? value : String(value).slice(0, ENTRY_MESSAGE_MAX)]);
     this.#record({
       level,
       event: typeof event === "string" ? event : "notice",
       message: withoutInvites(message).slice(0, ENTRY_MESSAGE_MAX),
-      fields: Object.fromEntries(facts),
+      fields: Object.fromEntries(info),
     });
   }
 
@@ -147,9 +147,9 @@ export class TimelineRecorder implements Log {
     return { clock: this.#clockId, at_ms };
   }
 
-  #record(facts: Pick<TimelineEntry, "level" | "event" | "message" | "fields" | "compared">): void {
+  #record(info: Pick<TimelineEntry, "level" | "event" | "message" | "fields" | "compared">): void {
     const time = this.#read();
-    const entry = { worker: this.#options.self, sequence: ++this.#sequence, ...time, ...facts };
+    const entry = { worker: this.#options.self, sequence: ++this.#sequence, ...time, ...info };
     this.#options.append(entry);
     if (!SHARED_EVENTS.has(entry.event)) return;
     if (this.#shared.push(entry) > SHARED_ENTRIES_MAX) this.#shared.shift();

@@ -131,12 +131,12 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
   observe(effect: JobEffect): void {
     if (effect.type === "run") {
       const { jobId: job_id, owner, spec: { run_name } } = effect;
-      const facts = {
+      const info = {
         person: personOf(owner),
         gpus: Math.max(1, effect.slots.length),
         is_high: this.#wasHigh(job_id),
       };
-      this.#step({ type: "job_started", run: { job_id, run_name, ...facts } });
+      this.#step({ type: "job_started", run: { job_id, run_name, ...info } });
       if (effect.slots.length === 0) this.#step({ type: "job_left_gpu", jobId: job_id });
     } else if (effect.type === "left_gpu") {
       this.#step({ type: "job_left_gpu", jobId: effect.jobId });

@@ -153,7 +153,7 @@ async function attempt(options: TrialOptions): Promise<Attempt> {
   try {
     const mayPredict = prediction !== undefined &&
       trainersOf(executables)[0]?.python !== undefined &&
-      options.runner.jobOf(prediction).objection(executables) === undefined;
+      options.runner.jobOf(prediction).refusal(executables) === undefined;
     if (mayPredict) {
       await Deno.mkdir(jobs);
       // Its imports take as long as the training, so they run beside it.

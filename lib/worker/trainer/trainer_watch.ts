@@ -200,8 +200,8 @@ export class TrainerWatch {
       const fault = await this.#attempt(slot, delayMs);
       if (ended.aborted) return;
       const isFirst = slot.testing !== undefined;
-      const isNews = isFirst || fault === undefined || causeOf(fault) !== causeOf(slot.fault);
-      if (isNews) {
+      const isNew = isFirst || fault === undefined || causeOf(fault) !== causeOf(slot.fault);
+      if (isNew) {
         [slot.fault, slot.testing] = [fault, undefined];
         changed(slot.position, false);
       }

@@ -54,8 +54,8 @@ export interface LabTotals {
 }
 
 /** Sums the workers' replies to `facts`. */
-export function totalsOf(facts: readonly Line[]): LabTotals {
-  const sum = (name: string) => facts.reduce((total, line) => total + Number(line[name]), 0);
+export function totalsOf(info: readonly Line[]): LabTotals {
+  const sum = (name: string) => info.reduce((total, line) => total + Number(line[name]), 0);
   return {
     messages: sum("messages"),
     bytes: sum("bytes"),

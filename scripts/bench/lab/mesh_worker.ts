@@ -32,9 +32,9 @@ function wallMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-function emit(event: string, facts: Readonly<Record<string, unknown>> = {}): void {
+function emit(event: string, info: Readonly<Record<string, unknown>> = {}): void {
   // A Node stream would add its overhead to the worker's measurements.
-  writeSync(process.stdout.fd, `${JSON.stringify({ event, at: wallMs(), ...facts })}\n`);
+  writeSync(process.stdout.fd, `${JSON.stringify({ event, at: wallMs(), ...info })}\n`);
 }
 
 const [name, gpuMemoryMb, rtc] = argumentsSchema.parse(Deno.args);
@@ -43,8 +43,8 @@ if (!invite.ok) throw new Error(invite.reason);
 const { server, room_id: roomId, token, secret } = invite.value;
 const log: Log = {
   write: (_level, message, fields = {}) => {
-    const { event, ...facts } = fields;
-    if (typeof event === "string") emit(event, { message, ...facts });
+    const { event, ...info } = fields;
+    if (typeof event === "string") emit(event, { message, ...info });
   },
 };
 await loadAutomerge();

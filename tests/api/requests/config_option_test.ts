@@ -18,7 +18,7 @@ Deno.test("labels without a configuration use SLEAP's defaults, with a note", ()
     const file = await samplePackage(folder);
     await using job = await prepareTraining({ ...TRAINING, file, runner: "sleap-nn", epochs: 3 });
     deepEqual(job.spec["model_types"], ["single_instance"]);
-    match(job.facts.join("\n"), /\(no --config was given\): single_instance/);
+    match(job.notes.join("\n"), /\(no --config was given\): single_instance/);
   }));
 
 Deno.test("only a trained model's weights hide a configuration", async () => {
@@ -65,7 +65,7 @@ Deno.test("a job package of SLEAP 1.6 is trained and predicted as its script say
     await Deno.writeTextFile(script, predict("/home/ann/elsewhere"));
     await using job = await prepareTraining({ ...TRAINING, file: folder, runner: "sleap-nn" });
     equal(job.spec["predict"], undefined);
-    match(job.facts.join("\n"), /\/home\/ann\/elsewhere is not on this computer/);
+    match(job.notes.join("\n"), /\/home\/ann\/elsewhere is not on this computer/);
   }));
 
 Deno.test("weights that a configuration names are uploaded", () =>

@@ -78,7 +78,7 @@ class Scene {
       const { labeledFrames } = await loadSlp(local, { openVideos: false });
       sent[path] = labeledFrames.filter((one) => one.hasUserInstances).map((one) => one.frameIdx);
     }
-    return { sent, told: job.facts.join("\n").replaceAll(join(this.folder, "/"), ""), job };
+    return { sent, told: job.notes.join("\n").replaceAll(join(this.folder, "/"), ""), job };
   }
 }
 

@@ -47,8 +47,8 @@ for (const [what, script, prediction, skipped] of SCRIPTS) {
       await Deno.writeTextFile(join(folder, "inference-script.sh"), `#!/bin/bash\n${script}`);
       await using job = await prepareTraining({ ...TRAINING, file: folder });
       deepEqual(job.spec["prediction"], prediction);
-      if (skipped === undefined) doesNotMatch(job.facts.join("\n"), /Not running/);
-      else match(job.facts.join("\n"), skipped);
+      if (skipped === undefined) doesNotMatch(job.notes.join("\n"), /Not running/);
+      else match(job.notes.join("\n"), skipped);
     }));
 }
 
@@ -63,7 +63,7 @@ Deno.test("inference script: each line runs and writes its own file, also in a s
     );
     await Deno.writeTextFile(join(folder, "inference-script.sh"), lines.join("\n"));
     await using job = await prepareTraining({ ...TRAINING, file: folder });
-    doesNotMatch(job.facts.join("\n"), /Not running/);
+    doesNotMatch(job.notes.join("\n"), /Not running/);
     const paths = {
       inputOf: (path: string) => path,
       output: "out",

@@ -98,7 +98,7 @@ Deno.test("a prediction uses all models in a results folder", () =>
     const mkv = { ...flags, file: fixture("videos/sound.mkv"), frames: "5000-6000" };
     await using unsure = await prepareTracking(mkv);
     match(
-      unsure.facts.at(-1) ?? "",
+      unsure.notes.at(-1) ?? "",
       /^Warning: --frames starts at 5000, .* if its header is right/,
     );
   }));

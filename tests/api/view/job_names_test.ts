@@ -29,9 +29,9 @@ const MODELS: readonly [string, RequestInfo, string | undefined][] = [
   ["tracking without a model", factsOf([]), undefined],
 ];
 
-for (const [what, facts, expected] of MODELS) {
+for (const [what, info, expected] of MODELS) {
   Deno.test(`the model's name for ${what}`, () => {
-    equal(modelName(facts, (id) => id === INFO.id ? INFO : undefined), expected);
+    equal(modelName(info, (id) => id === INFO.id ? INFO : undefined), expected);
   });
 }
 

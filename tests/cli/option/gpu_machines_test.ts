@@ -164,8 +164,8 @@ const modelOf = ({ metadata }: WorkerView) => String(metadata.properties["gpu_mo
 
 function placement(workers: readonly WorkerView[], minGpuMemoryMb?: number): string {
   const wish = { runner: "sleap-nn", ...(minGpuMemoryMb && { minGpuMemoryMb }) };
-  const { candidates: [best], objections } = chooseWorkers(workers, wish);
-  return best === undefined ? objections.join() : modelOf(best);
+  const { candidates: [best], refusals } = chooseWorkers(workers, wish);
+  return best === undefined ? refusals.join() : modelOf(best);
 }
 
 test("status and placement", async (on, driver) => {
@@ -201,8 +201,8 @@ test("GPUs that no job can use", async (on) => {
     await using setup = await start(options);
     const worker = await listed(setup.slots);
     equal(isAvailable(worker), false);
-    const { result, says } = healthOf(worker);
-    deepEqual([result, says], [
+    const { result, message } = healthOf(worker);
+    deepEqual([result, message], [
       "warning",
       "Another program is using the GPU on gpu in exclusive mode",
     ]);
@@ -254,7 +254,7 @@ Deno.test("machines: Apple Silicon is named, and ranks below a GPU with memory o
   };
   deepEqual(gpuLines(await takeInventory(mac)), ["GPUs      Apple M2 Pro (MPS)"]);
   const worker = await start(mac);
-  equal(healthOf(worker).says, "gpu is available: Apple M2 Pro (MPS)");
+  equal(healthOf(worker).message, "gpu is available: Apple M2 Pro (MPS)");
   equal(placement([worker]), "Apple M2 Pro (MPS)");
   equal(placement([worker, await listed([{ memoryMb: 8_192, model: "RTX" }])]), "RTX");
   match(placement([worker], 8_000), /has 0 MB of GPU memory/);
@@ -263,6 +263,6 @@ Deno.test("machines: Apple Silicon is named, and ranks below a GPU with memory o
   await rejects(gpuSetup([0], new Config([]), mac), /--gpu selects NVIDIA GPUs/);
   const env = (name: string) => name === "SLEAP_NN_DISABLE_MPS" ? "1" : undefined;
   for (const other of [{ env }, { macProcessor: "Intel(R) Core(TM) i7" }]) {
-    equal(healthOf(await start({ ...mac, ...other })).says, "gpu is available: no GPU");
+    equal(healthOf(await start({ ...mac, ...other })).message, "gpu is available: no GPU");
   }
 });

@@ -35,10 +35,10 @@ const DOWNLOAD: PendingDownload = {
 };
 
 Deno.test("detach: the computer may be switched off only if workers keep every task", () => {
-  const lines = (facts: Partial<JobHandOver>) =>
+  const lines = (info: Partial<JobHandOver>) =>
     handOverLines({
       ...{ tasks: 5, safe: 5, replicated: 0, keepers: [idOf("a")] },
-      ...{ isStarted: false, refusal: undefined, obstacle: undefined, ...facts },
+      ...{ isStarted: false, refusal: undefined, obstacle: undefined, ...info },
     });
   deepEqual(lines({ replicated: 2 }), [
     "Detached. You can switch this computer off.",

@@ -6,9 +6,9 @@ import type { DryRun } from "../../../lib/client/job/dry_run.ts";
 import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fakeIo } from "../fake_io.ts";
 
-const answer = (name: string, objection?: string) => ({
+const answer = (name: string, refusal?: string) => ({
   worker: peerIdSchema.parse(name),
-  objection,
+  refusal,
   missing: [],
 });
 const queueStatus = { position: 2, waiting: 2, turnAt: undefined, obstacles: [] };

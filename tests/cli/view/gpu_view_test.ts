@@ -1,7 +1,7 @@
 /** Tests how this machine's GPUs are listed, as text and as JSON. */
 
 import { deepEqual } from "node:assert/strict";
-import { gpuFacts, gpuLines } from "../../../lib/cli/view/gpu_view.ts";
+import { gpuJson, gpuLines } from "../../../lib/cli/view/gpu_view.ts";
 import type { Gpu, GpuReading, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 
 const A5000: Gpu = {
@@ -51,12 +51,12 @@ Deno.test("the GPU list shows the detection method and which GPUs are hidden", (
     "          GPU-bb, driver 550.54",
     "GPU 2     GPU is lost",
   ]);
-  deepEqual(gpuFacts({ ...inventory, gpus: [LOST], why: ["a reason"] }), {
+  deepEqual(gpuJson({ ...inventory, gpus: [LOST], why: ["a reason"] }), {
     gpus_by: "NVML",
     gpus_reason: ["a reason"],
     gpus: [{ gpu_index: 2, gpu_uuid: null, gpu_fault: "GPU is lost", visible: true }],
   });
-  deepEqual(gpuFacts({ ...inventory, gpus: [T4] }), {
+  deepEqual(gpuJson({ ...inventory, gpus: [T4] }), {
     gpus_by: "NVML",
     gpus_reason: [],
     gpus: [{
@@ -85,7 +85,7 @@ Deno.test("a machine without a GPU, and one whose driver fails, are told apart",
     "GPUs      unknown",
     "          it hangs",
   ]);
-  deepEqual(gpuFacts({ state: "none", why: ["x"] }), {
+  deepEqual(gpuJson({ state: "none", why: ["x"] }), {
     gpus_by: null,
     gpus_reason: ["x"],
     gpus: [],

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { topLines } from "../../../lib/cli/watch/top_display.ts";
-import { topChangeKey, topFacts } from "../../../lib/cli/watch/top_view.ts";
+import { topChangeKey, topJson } from "../../../lib/cli/watch/top_view.ts";
 import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
 import { fullRoom, worker } from "./top_stage.ts";
@@ -99,9 +99,9 @@ Deno.test("a worker of another version gives the table a column of versions", ()
 });
 
 Deno.test("with --json, the room is one object", () => {
-  const facts = JSON.parse(JSON.stringify(topFacts(fullRoom())));
-  equal(facts.watched_peer_id, "gpu-a-aaaaaaaaaaaaaaaaaaaa");
-  deepEqual(facts.links[0], {
+  const info = JSON.parse(JSON.stringify(topJson(fullRoom())));
+  equal(info.watched_peer_id, "gpu-a-aaaaaaaaaaaaaaaaaaaa");
+  deepEqual(info.links[0], {
     from_peer_id: "mine-ffffffffffffffffffff",
     to_peer_id: "gpu-a-aaaaaaaaaaaaaaaaaaaa",
     role: "worker",
@@ -111,7 +111,7 @@ Deno.test("with --json, the room is one object", () => {
     sent_bytes_per_s: 1_234.5,
     received_bytes_per_s: null,
   });
-  deepEqual(facts.jobs, [
+  deepEqual(info.jobs, [
     { job_id: "job-12345678", run_name: "centroid", epochs: 12, last_loss: 0.00123 },
   ]);
 });

@@ -135,7 +135,7 @@ function line(effect: ClientJobEffect): string {
     case "say":
       return effect.message.type;
     case "tell":
-      return `tell ${effect.news.type}`;
+      return `tell ${effect.event.type}`;
     case "ended":
       return endLine(effect.end);
     default:

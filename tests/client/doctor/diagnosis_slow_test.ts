@@ -62,7 +62,7 @@ Deno.test("doctor: an invite with the wrong token", () =>
   SignalingLab.with(async ({ room }) => {
     const findings = await diagnosed({ ...room, token: "a".repeat(26) });
     deepEqual(parts(findings), ["ok server", "error room"]);
-    match(findings[1]?.says ?? "", /does not exist, has expired, or has a different token/);
+    match(findings[1]?.message ?? "", /does not exist, has expired, or has a different token/);
   }));
 
 Deno.test("doctor: a room without workers", () =>
@@ -83,7 +83,7 @@ Deno.test("doctor: a server whose WebSocket is blocked", async () => {
   if (!isRoomId(roomId)) throw new Error(`Invalid room ID: ${roomId}`);
   const findings = await diagnosed({ server: url, roomId, token: "a".repeat(26), secret: "s" });
   deepEqual(parts(findings), ["ok server", "error server"]);
-  match(findings[1]?.says ?? "", /responds, but the WebSocket connection failed/);
+  match(findings[1]?.message ?? "", /responds, but the WebSocket connection failed/);
 });
 
 Deno.test("doctor: a worker reachable only by relay, and an unknown worker", () =>
@@ -92,12 +92,12 @@ Deno.test("doctor: a worker reachable only by relay, and an unknown worker", () 
       const findings = await diagnosed(room, { worker: "gpu" });
       const all = ["ok worker", "ok relay", "warning direct", "warning webrtc", "error disk"];
       deepEqual(parts(findings).slice(3), all);
-      match(findings[4]?.says ?? "", /through the server, round trip .*, .* [kM]?B\/s$/);
+      match(findings[4]?.message ?? "", /through the server, round trip .*, .* [kM]?B\/s$/);
       ok(Number(findings[4]?.figures?.["mb_per_s"]) > 0);
-      match(findings[5]?.says ?? "", /gpu has no open port for direct transfers/);
+      match(findings[5]?.message ?? "", /gpu has no open port for direct transfers/);
       const other = await diagnosed(room, { worker: "tub" });
       deepEqual(parts(other).slice(3), ["error workers"]);
-      match(other[3]?.says ?? "", /`tub` not found\. Workers in this room: gpu/);
+      match(other[3]?.message ?? "", /`tub` not found\. Workers in this room: gpu/);
     }, {
       disksAsked: (link) => sendToPeer(link, { type: "disk_report", free_bytes: 0, mounts: [] }),
     })
@@ -112,10 +112,10 @@ Deno.test("doctor: a direct port that is unreachable or rejects the ticket", () 
     await withWorker(room, async () => {
       const look = { worker: "gpu", last: "direct", openMs: 2_000 } as const;
       const strange = (await diagnosed(room, look)).at(-1);
-      match(strange?.says ?? "", /Port \d+ on gpu is open, but the connection failed/);
+      match(strange?.message ?? "", /Port \d+ on gpu is open, but the connection failed/);
       port.invitation = (linkId) => ({ ...invitation(linkId), addresses: ["255.255.255.255"] });
       const away = (await diagnosed(room, look)).at(-1);
-      match(away?.says ?? "", /Cannot reach port \d+ on gpu \(255\.255\.255\.255\)/);
+      match(away?.message ?? "", /Cannot reach port \d+ on gpu \(255\.255\.255\.255\)/);
     }, { port });
   }));
 
@@ -138,7 +138,7 @@ Deno.test("doctor: an unreachable worker", () =>
     withWorker(room, async () => {
       const findings = await diagnosed(room, { openMs: 500 });
       deepEqual(parts(findings).slice(4), ["error worker"]);
-      match(findings[4]?.says ?? "", /Cannot reach gpu, directly or through the server/);
+      match(findings[4]?.message ?? "", /Cannot reach gpu, directly or through the server/);
     })
   ));
 
@@ -154,7 +154,7 @@ Deno.test({
         const worker = await InProcessWorker.start(folder, "exit 1", signaling);
         const findings = await diagnosed(signaling.room, { last: "relay" });
         deepEqual(parts(findings).slice(4), ["warning relay"]);
-        match(findings[4]?.says ?? "", /The connection through the server failed/);
+        match(findings[4]?.message ?? "", /The connection through the server failed/);
         await worker.stop();
       })
     ),

@@ -12,7 +12,7 @@ function limits(soft: string, hard: string): string {
 }
 
 Deno.test("doctor warns only if the soft limit on virtual memory is set", () => {
-  match(checkVirtualMemory(limits("68719476736", "unlimited"))?.says ?? "", /limited to 64 GB/);
+  match(checkVirtualMemory(limits("68719476736", "unlimited"))?.message ?? "", /limited to 64 GB/);
   equal(checkVirtualMemory(limits("unlimited", "unlimited")), undefined);
   equal(checkVirtualMemory(""), undefined);
 });

@@ -20,7 +20,10 @@ function assertFound(findings: readonly Finding[], ...wanted: [what: string, say
   deepEqual(findings.map(({ result, part }) => `${result} ${part}`), wanted.map(([what]) => what));
   for (const [index, [, says]] of wanted.entries()) {
     const finding = findings[index];
-    match(finding?.result === "ok" ? finding.says : `${finding?.says}; ${finding?.next}`, says);
+    match(
+      finding?.result === "ok" ? finding.message : `${finding?.message}; ${finding?.next}`,
+      says,
+    );
   }
 }
 

@@ -47,7 +47,7 @@ Deno.test("doctor: a NAT with a fixed port, and a symmetric NAT", async () => {
   await withServers([at(4_000), at(4_000)], async ([one, other]) => {
     const found = await checkUdp([{ url: `stun:${one}` }, { url: `turn:${other}?transport=udp` }]);
     match(
-      found.says,
+      found.message,
       /public address 203\.0\.113\.7 and a fixed port, so direct connections can work/,
     );
     deepEqual([found.result, found.figures], ["ok", { nat: "one_port" }]);
@@ -55,7 +55,7 @@ Deno.test("doctor: a NAT with a fixed port, and a symmetric NAT", async () => {
   await withServers([at(4_000), at(4_001)], async (places) => {
     const found = await checkUdp(places.map((place) => ({ url: `stun:${place}` })));
     match(
-      found.says,
+      found.message,
       /through a router with the public address .*, which uses a different port for each destination \(symmetric NAT\)/,
     );
     deepEqual([found.result, found.figures], ["warning", { nat: "port_each" }]);
@@ -75,13 +75,13 @@ Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
   const port = await StunPort.open({ hostname: "127.0.0.1", port: 0 }, { clock, log: SILENT_LOG });
   if (port === undefined) throw new Error("Expected a port");
   const servers = [{ url: `stun:127.0.0.1:${port.port}` }];
-  match((await checkUdp(servers)).says, /UDP reaches 127\.0\.0\.1 directly \(no NAT\)/);
+  match((await checkUdp(servers)).message, /UDP reaches 127\.0\.0\.1 directly \(no NAT\)/);
   await port.close();
   const blocked = await checkUdp(servers);
   deepEqual(blocked.result, "warning");
-  match(blocked.says, /No UDP response from 127\.0\.0\.1, port \d+/);
+  match(blocked.message, /No UDP response from 127\.0\.0\.1, port \d+/);
   match(
-    (await checkUdp([])).says,
+    (await checkUdp([])).message,
     /No STUN server is configured, so this computer's public address is unknown/,
   );
 });
@@ -89,7 +89,7 @@ Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
 Deno.test("doctor: our own IPv6 address is not a router", { ignore: lacks("ipv6") }, async () => {
   const clock = { now: () => 0, wallMs: () => 0 };
   const port = await StunPort.open({ hostname: "::1", port: 0 }, { clock, log: SILENT_LOG });
-  const { says } = await checkUdp([{ url: `stun:[::1]:${port?.port}` }]);
+  const { message } = await checkUdp([{ url: `stun:[::1]:${port?.port}` }]);
   await port?.close();
-  deepEqual(says, "UDP reaches ::1 directly (no NAT)");
+  deepEqual(message, "UDP reaches ::1 directly (no NAT)");
 });

@@ -10,9 +10,9 @@ const having = (properties: Metadata["properties"]) => ({ metadata: { tags: [], 
 
 Deno.test("doctor: a healthy worker, a silent one, and a failed GPU or trainer", () => {
   const told = having({ gpu_model: "RTX A5000", gpu_memory_mb: 24_000 });
-  match(healthOf(view("gpu", told)).says, /gpu is available: RTX A5000, 24 GB of GPU memory/);
+  match(healthOf(view("gpu", told)).message, /gpu is available: RTX A5000, 24 GB of GPU memory/);
   const dead = healthOf(view("gpu", { alive: false, last_heard_ms: 180_000 }));
-  deepEqual([dead.result, dead.says], ["error", "gpu has not responded for 3m"]);
+  deepEqual([dead.result, dead.message], ["error", "gpu has not responded for 3m"]);
   for (
     const [fault, says] of [
       [{ gpu_fault: "fell off the bus" }, "The GPU on gpu is not working: fell off the bus"],
@@ -24,7 +24,7 @@ Deno.test("doctor: a healthy worker, a silent one, and a failed GPU or trainer",
   ) {
     const finding = healthOf(view("gpu", having(fault)));
     deepEqual(finding.result, "error");
-    match(finding.says, new RegExp(says));
+    match(finding.message, new RegExp(says));
   }
 });
 
@@ -33,7 +33,7 @@ Deno.test("doctor: a worker's free disk space and unreadable mounts", () => {
   const found = (free_bytes: number, fault?: string | null) => {
     const mounts = fault === undefined ? [] : [{ label, fault }];
     return [...disksOf("gpu", { type: "disk_report", free_bytes, mounts })]
-      .map(({ result, part, says }) => `${result} ${part}: ${says}`);
+      .map(({ result, part, message }) => `${result} ${part}: ${message}`);
   };
   deepEqual(found(0), ["error disk: The disk on gpu is full"]);
   deepEqual(found(1.5e9), ["warning disk: gpu has 2 GB of free space for job files"]);

@@ -84,8 +84,8 @@ Deno.test({
       const options = { ...who, ...patient, watch: () => {} };
       await using linked = await LinkedSession.open(options);
       const { session, backend } = linked;
-      const question = { session, backend, options, spec: SCRIPTED, inputs: { files: [file] } };
-      const order = await holdersFirst(listed, question, undefined, PATIENCE_MS);
+      const request = { session, backend, options, spec: SCRIPTED, inputs: { files: [file] } };
+      const order = await holdersFirst(listed, request, undefined, PATIENCE_MS);
       deepEqual(order, listed.toReversed());
     }),
 });

@@ -283,10 +283,10 @@ test("a dry run reports the chosen worker and the objections, and uploads nothin
   }]]);
   await write(join(mount, "fly", "clip.mp4"));
   const { answers, chosen } = await ask(spec);
-  deepEqual(answers.map(({ objection }) => objection), [undefined]);
+  deepEqual(answers.map(({ refusal }) => refusal), [undefined]);
   equal(chosen, answers[0]?.worker);
   const small = await ask(spec, 16_000);
-  deepEqual(small.answers.map(({ objection }) => objection), ["has 8000 MB of GPU memory"]);
+  deepEqual(small.answers.map(({ refusal }) => refusal), ["has 8000 MB of GPU memory"]);
   deepEqual(worker.statuses, []);
   equal(existsSync(join(folder, "worker", "jobs")), false);
 });

@@ -182,7 +182,7 @@ test("a dry run predicts queueing exactly when the job would queue", async (scen
       watch: () => {},
     });
   const { answers, chosen, queueStatus } = await ask(true);
-  deepEqual([answers.map(({ objection }) => objection), chosen], [["is busy"], undefined]);
+  deepEqual([answers.map(({ refusal }) => refusal), chosen], [["is busy"], undefined]);
   deepEqual([queueStatus?.position, queueStatus?.waiting], [1, 1]);
   equal((await ask(false)).queueStatus, undefined);
   await Deno.remove(join(mount, "fly"), { recursive: true });

@@ -153,6 +153,6 @@ for (const [what, workers, wish, chosen, objections] of cases) {
   Deno.test(`worker choice: ${what}`, () => {
     const choice = chooseWorkers(workers, wish, NOW_MS);
     deepEqual(choice.candidates.map(({ peer_id }) => String(peer_id)), chosen);
-    deepEqual(choice.objections, objections);
+    deepEqual(choice.refusals, objections);
   });
 }

@@ -9,7 +9,7 @@ import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
 
 const NEEDS = { runner: "sleap-nn", min_gpu_memory_mb: 0, worker: null };
 
-function worker(name: string, gpus: string[], facts: Partial<SeenWorker> = {}): SeenWorker {
+function worker(name: string, gpus: string[], info: Partial<SeenWorker> = {}): SeenWorker {
   const idle = { status: "available", current_job: null } as const;
   return {
     peer_id: peerIdSchema.parse(name),
@@ -18,7 +18,7 @@ function worker(name: string, gpus: string[], facts: Partial<SeenWorker> = {}): 
     ...idle,
     metadata: { tags: [], properties: {} },
     slots: gpus.map((gpu_uuid) => ({ ...idle, properties: { gpu_uuid } })),
-    ...facts,
+    ...info,
   };
 }
 

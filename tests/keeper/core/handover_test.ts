@@ -68,9 +68,9 @@ Deno.test("handover: a result stays pending until the other worker has its files
   const bench = leaving("restart", result, [A, B]);
   bench.step({ type: "inputs_lost", id: INFO.id, reason: "" });
   deepEqual(progress(bench), [B.peer_id, "last", "pending"]);
-  bench.step({ type: "news", id: INFO.id, record: { holders: held("record", A, B) } });
+  bench.step({ type: "record_update", id: INFO.id, record: { holders: held("record", A, B) } });
   deepEqual(progress(bench), ["last", "pending"]);
-  bench.step({ type: "news", id: INFO.id, record: { runs: done(B) } });
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: done(B) } });
   deepEqual(progress(bench), []);
 });
 
@@ -80,7 +80,7 @@ Deno.test("handover: a drained keeper may fetch a result, which is still reporte
   const bench = leaving("retirement", task({ holders: held("record", B, A), runs }), [A, drained]);
   deepEqual(progress(bench), ["last", "pending"]);
   const record = { runs: [run(1, "succeeded", { copies: [B.peer_id] })] };
-  bench.step({ type: "news", id: INFO.id, record });
+  bench.step({ type: "record_update", id: INFO.id, record });
   deepEqual(progress(bench), ["last"]);
 });
 
@@ -118,6 +118,6 @@ Deno.test("handover: the record of a downloaded task goes along with the rest of
   const bench = leavingWith({ holders: held("inputs", A, B) });
   deepEqual(offers(bench), ["replicate"]);
   deepEqual(bench.scheduler.handovers.map(({ isLastCopy }) => isLastCopy), [false]);
-  bench.step({ type: "news", id: first, record: { holders: held("nothing", A, B) } });
+  bench.step({ type: "record_update", id: first, record: { holders: held("nothing", A, B) } });
   deepEqual([offers(bench), bench.scheduler.handovers], [[], []]);
 });

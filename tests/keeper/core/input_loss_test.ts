@@ -22,7 +22,7 @@ Deno.test("a run outlives its keeper's inputs, and its checkpoints outlive the t
   bench.step(LOSS);
   bench.wait(10 * RESEND_MS);
   deepEqual([taskState(bench.task), bench.begun("end"), bench.releases], ["running", [], []]);
-  bench.step({ type: "news", id: INFO.id, record: { runs: [run(1, "lost")] } });
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: [run(1, "lost")] } });
   deepEqual([bench.task.record.failure, bench.releases], [LOSS.reason, [true]]);
 });
 
@@ -30,7 +30,7 @@ Deno.test("a run that another keeper has given up is not ended, and its success 
   const bench = new SchedulerBench(A.peer_id, [task({ runs: [run(1)], failure: LOSS.reason })]);
   bench.wait(RESEND_MS);
   deepEqual([bench.begun("end").length, bench.begun("collect").length], [0, 1]);
-  bench.step({ type: "news", id: INFO.id, record: { runs: [run(1, "succeeded")] } });
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: [run(1, "succeeded")] } });
   equal(taskState(bench.task), "succeeded");
 });
 
@@ -95,10 +95,10 @@ function refusedTask(after: readonly Task[]): SchedulerBench {
 Deno.test("a laptop hands over the record of a batch's task that has failed there", () => {
   for (const after of [[], [TRAINING]]) {
     const bench = refusedTask(after);
-    bench.step({ type: "news", id: INFO.id, record: { failure: "It is too large" } });
+    bench.step({ type: "record_update", id: INFO.id, record: { failure: "It is too large" } });
     deepEqual([bench.begun("replicate").length, bench.releases], [2, []]);
     const holders = [{ ...holder(A.peer_id, 0), has: "record" } as const];
-    bench.step({ type: "news", id: INFO.id, record: { holders }, from: A.peer_id });
+    bench.step({ type: "record_update", id: INFO.id, record: { holders }, from: A.peer_id });
     equal(bench.releases.length, 1);
   }
 });

@@ -62,9 +62,9 @@ const CASES: [string, string | undefined, Case][] = [
   }],
 ];
 
-for (const [name, chosen, facts] of CASES) {
+for (const [name, chosen, info] of CASES) {
   Deno.test(`the next keeper with ${name}: ${chosen ?? "none"}`, () => {
-    assert.equal(choose(facts), chosen && idOf(chosen));
+    assert.equal(choose(info), chosen && idOf(chosen));
   });
 }
 

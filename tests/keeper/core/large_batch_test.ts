@@ -60,7 +60,7 @@ Deno.test("a batch of inputs is one step, and a training is awaited until its la
   const cancel = (ids: readonly JobId[]) =>
     scene.step({
       type: "batch",
-      inputs: ids.map((id) => ({ type: "news", id, record: { request: "cancel" } })),
+      inputs: ids.map((id) => ({ type: "record_update", id, record: { request: "cancel" } })),
     });
   equal(cancel(IDS.slice(1)).filter(({ type }) => type === "save").length, IDS.length - 1);
   ok(scene.scheduler.isAwaited(training));
@@ -80,7 +80,7 @@ Deno.test("a batch flows through a keeper with space for three tasks, with one r
     runs = [run(1, "succeeded")],
   ) => {
     const record = { holders: [{ worker, version, rank: 0, has }], runs };
-    scene.step({ type: "news", id, record, from: worker });
+    scene.step({ type: "record_update", id, record, from: worker });
   };
   const answerOffers = () => {
     for (let effect; (effect = scene.effects[handled]); handled++) {

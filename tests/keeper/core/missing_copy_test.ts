@@ -11,8 +11,8 @@ const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
 const TRAINING = jobIdSchema.parse("job-bbbbbbbbbbbb");
 
 /** Worker `b` keeps a training that has run on `a`, and a prediction that needs its results. */
-function afterLoss(facts: Partial<Run>, runsMax = INFO.runs_max): SchedulerBench {
-  const done = run(1, "succeeded", { copies: [A.peer_id], ...facts });
+function afterLoss(info: Partial<Run>, runsMax = INFO.runs_max): SchedulerBench {
+  const done = run(1, "succeeded", { copies: [A.peer_id], ...info });
   const training = task({ runs: [done] }, { id: TRAINING, runs_max: runsMax });
   const bench = new SchedulerBench(B.peer_id, [training, task({}, { after: [TRAINING] })], [A, B]);
   bench.wait(2 * INFO.grace_ms);

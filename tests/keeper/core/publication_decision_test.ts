@@ -79,7 +79,7 @@ Deno.test("publication: a withdrawal deletes the files, fails waiting tasks, and
     task({}, { after: [ID] }),
   ], [A]);
   equal(bench.begun("start").length, 1);
-  bench.step({ type: "news", id: ID, record: { request: "cancel" } });
+  bench.step({ type: "record_update", id: ID, record: { request: "cancel" } });
   equal(bench.scheduler.get(ID)?.hasInputs, false);
   equal(taskState(bench.task), "failed");
   match(failureReason(bench.task), /the model flies, which was withdrawn/);
@@ -103,6 +103,10 @@ Deno.test("publication: a prediction's backup gets the model first, and is never
   bench.workers = [A, OLD, B];
   bench.wait(0);
   deepEqual(offers(bench, INFO.id), [["model", B.peer_id]]);
-  bench.step({ type: "news", id: ID, record: published([[A, "inputs"], [B, "inputs"]]).record });
+  bench.step({
+    type: "record_update",
+    id: ID,
+    record: published([[A, "inputs"], [B, "inputs"]]).record,
+  });
   deepEqual(offers(bench, INFO.id), [["task", B.peer_id]]);
 });

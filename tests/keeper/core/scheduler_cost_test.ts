@@ -59,7 +59,7 @@ class CalmRoom {
 
   #perform(from: PeerId, effect: SchedulerEffect): void {
     const tell = (from: PeerId, to: PeerId, { info: { id }, record }: Task) =>
-      this.step(to, { type: "news", id, record, from });
+      this.step(to, { type: "record_update", id, record, from });
     if (effect.type === "begin") {
       this.#operations.push(() => this.#operate(from, effect.id, effect.operation));
     }
@@ -90,7 +90,7 @@ class CalmRoom {
     if (operation.type === "collect") {
       const end = { state: "succeeded", at_ms: operation.run.at_ms } as const;
       const record = runChange(operation.run, { end, copies: [at] });
-      this.step(at, { type: "news", id: taskId, record });
+      this.step(at, { type: "record_update", id: taskId, record });
     }
     while (this.#messages.length > 0) this.#messages.shift()?.();
     this.step(at, { type: "finished", id, outcome: "done" });
@@ -108,7 +108,11 @@ function costPerTask(count: number): { decisions: number; effects: number } {
   for (const id of ids) {
     const [run, ...others] = room.schedulers.get(room.laptop)?.get(id)?.record.runs ?? [];
     assert.ok(run !== undefined && run.copies.length === 2 && others.length === 0, id);
-    room.step(room.laptop, { type: "news", id, record: runChange(run, { is_fetched: true }) });
+    room.step(room.laptop, {
+      type: "record_update",
+      id,
+      record: runChange(run, { is_fetched: true }),
+    });
     room.settle();
   }
   const schedulers = [...room.schedulers.values()];

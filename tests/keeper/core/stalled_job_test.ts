@@ -27,8 +27,8 @@ function changesOf(
   const taskOf = (id: string) => id === TRAINING ? training : undefined;
   return Array.from({ length: 3 * hours + 1 }, (_, at) => at * HOUR_MS / 3).flatMap((now) => {
     const isWatching = now / HOUR_MS !== blindHour;
-    const facts = { wallMs: day * DAY_MS + now, isWatching, taskOf };
-    return stalled.check(() => new Map([[INFO.id, tasks]]), facts, now);
+    const info = { wallMs: day * DAY_MS + now, isWatching, taskOf };
+    return stalled.check(() => new Map([[INFO.id, tasks]]), info, now);
   });
 }
 

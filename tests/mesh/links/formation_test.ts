@@ -55,10 +55,10 @@ class Subject {
     this.#formation.report(isKnown, this.#now);
     return this.#outbox.take().map((effect) => {
       if (effect.type !== "log") return effect;
-      const { event, ...facts } = effect.fields;
+      const { event, ...info } = effect.fields;
       return event === "mesh_complete"
-        ? [event, facts["workers"], facts["took_ms"]]
-        : [event, facts["links"], facts["links_wanted"]];
+        ? [event, info["workers"], info["took_ms"]]
+        : [event, info["links"], info["links_wanted"]];
     });
   }
 }

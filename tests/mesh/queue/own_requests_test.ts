@@ -167,11 +167,11 @@ Deno.test("a removed member's requests are dropped, even while disconnected or a
     room.loses("anna", "a", "w2");
     if (restarts) room.restarts("w1");
     assert.equal(room.rows, "w1: a away 1, w2: a away 1, w2: b waits 2, w2: c waits 3");
-    const facts = { room_id: roomOf("lab2room0001"), at: 1, staying: [], signature: "" };
-    room.removals = [{ ...facts, key: "A" }];
+    const info = { room_id: roomOf("lab2room0001"), at: 1, staying: [], signature: "" };
+    room.removals = [{ ...info, key: "A" }];
     room.settle();
     assert.equal(room.rows, "w2: b waits 2, w2: c waits 3");
-    room.removals = [...room.removals, { ...facts, key: null }];
+    room.removals = [...room.removals, { ...info, key: null }];
     room.settle();
     assert.equal(room.rows, "w2: c waits 3", "who has the room's own invite is never out");
   }

@@ -33,8 +33,8 @@ function factsOf(
  * Formats the queue: `a` for a job whose client is connected, and `(a)` for one whose client is
  * not.
  */
-function told(facts: QueueInfo): string {
-  return waitingIn(facts).map(({ job_id, is_present }) => {
+function told(info: QueueInfo): string {
+  return waitingIn(info).map(({ job_id, is_present }) => {
     const name = job_id.replace(/^job-0*/, "");
     return is_present ? name : `(${name})`;
   }).join(" ");

@@ -36,15 +36,15 @@ Deno.test("a forged value in the author's own entry reads the same incrementally
     using evil = replica("evil");
     using reader = replica("w1");
     const first = evil.write("available");
-    const facts = readChange(Uint8Array.fromBase64(first.change));
-    const made = facts?.operations.find(({ action }) => action === "makeMap");
-    const old = facts?.operations.find(({ key }) => key === write.key);
-    assert.ok(facts && made && old);
+    const info = readChange(Uint8Array.fromBase64(first.change));
+    const made = info?.operations.find(({ action }) => action === "makeMap");
+    const old = info?.operations.find(({ key }) => key === write.key);
+    assert.ok(info && made && old);
     const lie = forge("evil", {
       ...EMPTY,
       seq: 2,
-      startOp: facts.startOp + facts.operations.length,
-      deps: [facts.hash],
+      startOp: info.startOp + info.operations.length,
+      deps: [info.hash],
       ops: [{ ...write, obj: made.id, pred: [old.id] }],
     });
     assert.deepEqual(reader.state.merge([first]).refused, []);
@@ -241,8 +241,8 @@ Deno.test("only a few of one worker's heads are advertised, to leave room for th
 
 Deno.test("a change may not depend on another author's change", () => {
   using victim = replica("w1");
-  const facts = readChange(Uint8Array.fromBase64(victim.write("available").change));
-  const deps = [facts?.hash ?? ""];
+  const info = readChange(Uint8Array.fromBase64(victim.write("available").change));
+  const deps = [info?.hash ?? ""];
   const startOp = victim.state.size.operations + 1;
   const { refused } = victim.state.merge([forge("evil", { ...EMPTY, deps, startOp })]);
   assert.match(refused.join(), /from evil: .* the author's own changes only/);

@@ -28,8 +28,8 @@ export function invitedAs(name: string, self: HelloSelf, role: InviteRole = "wor
   const membership = new RoomMembership({ ...ROOM, token, roomKey: roomKey.publicKey });
   const { publicKey: key } = roomKeyOf(token);
   const expires_at = encodeTerms({ role, expires_at: null });
-  const facts = { room_id, name, key, uses: null, expires_at, made_at: 1 };
-  membership.entered({ pass: signPass(facts, roomKey) });
+  const info = { room_id, name, key, uses: null, expires_at, made_at: 1 };
+  membership.entered({ pass: signPass(info, roomKey) });
   return { ...self, membership };
 }
 

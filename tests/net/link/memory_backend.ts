@@ -56,7 +56,7 @@ class MemoryLink implements Link {
     return this.life.drainedTo(bytes);
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const { bytesSent, bytesReceived } = this.life;
     const isOpen = this.life.phase === "open";
     const [path, rttMs] = isOpen ? ["host", 0] as const : ["unknown", undefined] as const;

@@ -139,14 +139,14 @@ Deno.test("a link moves to a better path, and no message is lost, doubled or out
   deepEqual([a.link.backend, b.link.backend], ["native", "native"]);
   deepEqual([a.moves, b.moves], [1, 1]);
   deepEqual([a.closed, b.closed], ["", ""]);
-  const { bytesReceived } = b.link.facts();
+  const { bytesReceived } = b.link.info();
   stage.relay.change = () => {
     throw new Error("Expected nothing more by the relay");
   };
   a.link.sendMessage("direct");
   await settled();
   equal(b.heard.at(-1), "direct");
-  equal(b.link.facts().bytesReceived, bytesReceived + "direct".length + 2);
+  equal(b.link.info().bytesReceived, bytesReceived + "direct".length + 2);
   // Only the open timeout of the first path is still pending.
   for (const { timers } of [a, b]) timers.elapse(20_000);
   await settled();
@@ -183,7 +183,7 @@ for (const [what, send] of loads) {
     deepEqual(b.heard.slice(1), said);
     ok(made.length >= 8, `${made.length} ends of paths`);
     deepEqual([a.moves, a.closed, b.closed], [0, "", ""]);
-    equal(made.filter((link) => link.facts().path === "host").length, 2, "old ones are closed");
+    equal(made.filter((link) => link.info().path === "host").length, 2, "old ones are closed");
   });
 }
 

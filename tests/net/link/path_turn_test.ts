@@ -92,8 +92,8 @@ Deno.test("a peer that authenticates and then chooses no path is disconnected", 
 Deno.test("a peer that is removed between its hello and the opening of the link is refused", async () => {
   const scene = new Scene("answerer");
   const { say } = await scene.theirs(scene.first, invitedAs("ada", selfOf("ada", "a", "client")));
-  const facts = { room_id: ROOM.roomId, key: null, at: 2, staying: [] };
-  scene.membership.learn([signRemoval(facts, roomKeyOf(ROOM.token))]);
+  const info = { room_id: ROOM.roomId, key: null, at: 2, staying: [] };
+  scene.membership.learn([signRemoval(info, roomKeyOf(ROOM.token))]);
   say("here");
   await settled();
   equal(scene.closed, "The room's owner has revoked this invite");

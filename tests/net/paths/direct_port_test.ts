@@ -101,7 +101,7 @@ Deno.test("direct port: a link moves there, and carries messages and data of any
     await until("all of it", () => bytes === 20e6 && heard.length === 3);
     equal(heard[2], text);
     await ada.drainedTo(0);
-    equal(ada.facts().path, "host");
+    equal(ada.info().path, "host");
     ada.close("Done");
     await until("both ends", () => closed.length === 2);
     match(closed.join(), /The peer closed the connection: "Done"/);

@@ -50,7 +50,7 @@ Deno.test("relay: a client queries a worker through the server's relay", () =>
       options,
     }, handlers);
     equal(link.backend, "websocket");
-    equal(link.link.facts().path, "relay");
+    equal(link.link.info().path, "relay");
     equal((await link.discover({})).total_count, 1);
     await worker.peer.leave();
     await until("its end", () => lost.length > 0);

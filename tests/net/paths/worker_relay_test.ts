@@ -50,7 +50,7 @@ Deno.test("worker relay: the relaying worker cannot read the link's messages", a
   deepEqual(bob.heard.at(-1), said);
   ok(passed.length > 4, `${passed.length} frames`);
   ok(!passed.some((text) => text.includes("relay_ended") || text.includes(ann.self.peerId)));
-  deepEqual([toBob.backend, toAnn.facts().path], ["worker", "relay"]);
+  deepEqual([toBob.backend, toAnn.info().path], ["worker", "relay"]);
   await scene.close();
   deepEqual(
     [toBob.hello, toAnn.hello],
@@ -101,7 +101,7 @@ Deno.test("worker relay: a sender that exceeds its credit is cut off, and the re
   ok(end.bufferedBytes > 2_000 * KIB);
   for (let more = 0; more < 26; more++) ann.to(middle).sendData(2, 0, new Uint8Array(10 * KIB));
   await settled();
-  equal(end.facts().path, "unknown", "is over");
+  equal(end.info().path, "unknown", "is over");
   ok(arrived < 1_300 * KIB, `${arrived} bytes`);
   ok(ann.to(middle).hello !== undefined && bob.to(middle).hello !== undefined);
   await scene.close();

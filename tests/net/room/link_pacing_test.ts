@@ -91,13 +91,15 @@ Deno.test("a closing link sends a short backlog once, and drops the rest of a lo
   const sent: string[] = [];
   const paced = queue(allowance, (text) => sent.push(text));
   allowance.pause(SECOND_MS);
-  for (const [text, cost] of [["done", 1], ["news", 1], ["query", 100], ["late", 1]] as const) {
+  for (
+    const [text, cost] of [["done", 1], ["record_update", 1], ["query", 100], ["late", 1]] as const
+  ) {
     paced.push(text, cost);
   }
   deepEqual(sent, []);
   paced.close();
   timeline.run(HOUR_MS);
-  deepEqual(sent, ["done", "news"]);
+  deepEqual(sent, ["done", "record_update"]);
 });
 
 /**

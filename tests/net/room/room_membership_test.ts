@@ -11,12 +11,12 @@ const ROOM = { roomId: roomOf("room12345"), token: "t".repeat(26) };
 
 /** Builds a removal signed with `token`. It calls `looked` whenever its `staying` list is read. */
 function removalBy(token: string, at: number, looked = () => {}) {
-  const facts = { room_id: ROOM.roomId, key: null, at, staying: [] };
-  const removal = signRemoval(facts, roomKeyOf(token));
+  const info = { room_id: ROOM.roomId, key: null, at, staying: [] };
+  const removal = signRemoval(info, roomKeyOf(token));
   return Object.defineProperty({ ...removal }, "staying", {
     get: () => {
       looked();
-      return facts.staying;
+      return info.staying;
     },
   });
 }
@@ -34,10 +34,10 @@ Deno.test("removals: those signed by the room's key are accepted once, and readi
 Deno.test("the server cannot put another name on our invite", () => {
   const [room, own, other] = [roomKeyOf("room"), roomKeyOf(ROOM.token), roomKeyOf("other")];
   const membership = new RoomMembership({ ...ROOM, roomKey: room.publicKey });
-  const facts = { room_id: ROOM.roomId, name: "eve", uses: null, expires_at: null, made_at: 0 };
+  const info = { room_id: ROOM.roomId, name: "eve", uses: null, expires_at: null, made_at: 0 };
   const cases = [[own, room, "eve"], [other, room, null], [own, other, null]] as const;
   for (const [invite, signer, name] of cases) {
-    membership.entered({ pass: signPass({ ...facts, key: invite.publicKey }, signer) });
+    membership.entered({ pass: signPass({ ...info, key: invite.publicKey }, signer) });
     equal(membership.inviteName, name);
   }
 });

@@ -66,13 +66,13 @@ Deno.test("a mandate with dependencies covers files in their folders, and no oth
 });
 
 Deno.test("an inquiry carries no usable mandate, and an older worker gets none at all", () => {
-  const question = { request_id: ASK, job_id: ONE, spec, inputs };
+  const request = { request_id: ASK, job_id: ONE, spec, inputs };
   const asked = redactMandate({ tags: [], properties: capabilityProperties() }, {
     type: "job_inquire",
-    ...question,
+    ...request,
   });
   ok(!JSON.stringify(asked).includes(mandate.signature));
-  const reserve = { type: "job_reserve", ...question } as const;
+  const reserve = { type: "job_reserve", ...request } as const;
   deepEqual(redactMandate({ tags: [], properties: {} }, reserve), { ...reserve, spec: SPEC });
 });
 

@@ -45,7 +45,7 @@ Deno.test("a pass or removal is valid only exactly as the room's key signed it",
   equal(isPassOf(ANN, signPass(PASS, roomKeyOf("ann's"))), true, "by a key that nobody trusts");
 });
 
-const of = (facts: Partial<Removal>): Removal => ({ ...REMOVAL, staying: [], ...facts });
+const of = (info: Partial<Removal>): Removal => ({ ...REMOVAL, staying: [], ...info });
 const cases: [string, Pass | undefined, readonly Removal[], boolean][] = [
   ["with no removals", PASS, [], false],
   ["by its invite", PASS, [of({})], true],

@@ -10,8 +10,8 @@ import { roomOf } from "../../net/link/hello_self.ts";
 Deno.test("registering an invite again does not reset its use count", () => {
   const roomKey = roomKeyOf("room");
   const { publicKey: key } = roomKeyOf("ann");
-  const facts = { room_id: roomOf("room12345"), name: "ann", key, uses: 1, expires_at: null };
-  const pass = signPass({ ...facts, made_at: 1 }, roomKey);
+  const info = { room_id: roomOf("room12345"), name: "ann", key, uses: 1, expires_at: null };
+  const pass = signPass({ ...info, made_at: 1 }, roomKey);
   const newcomer = (machine: string) => ({
     memberKey: key,
     machineKey: roomKeyOf(machine).publicKey,
@@ -28,9 +28,9 @@ Deno.test("registering an invite again does not reset its use count", () => {
 Deno.test("a user invite admits clients until it expires, and never a worker", () => {
   const roomKey = roomKeyOf("room");
   const { publicKey: key } = roomKeyOf("ann");
-  const facts = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
+  const info = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
   const expires_at = encodeTerms({ role: "user", expires_at: 100 });
-  const passes = [{ pass: signPass({ ...facts, expires_at }, roomKey), machines: [] }];
+  const passes = [{ pass: signPass({ ...info, expires_at }, roomKey), machines: [] }];
   const cases = [["client", 99, true], ["client", 100, false], ["worker", 99, false]] as const;
   for (const [role, atSeconds, isAdmitted] of cases) {
     const newcomer = { memberKey: key, machineKey: key, role, atSeconds };
@@ -41,8 +41,8 @@ Deno.test("a user invite admits clients until it expires, and never a worker", (
 Deno.test("a computer vouches for its second key after the invite has expired, but not as a worker", () => {
   const roomKey = roomKeyOf("room");
   const [key, computer] = [roomKeyOf("ann").publicKey, roomKeyOf("laptop").publicKey];
-  const facts = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
-  const pass = signPass({ ...facts, expires_at: 100 }, roomKey);
+  const info = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
+  const pass = signPass({ ...info, expires_at: 100 }, roomKey);
   const list = { passes: [{ pass, machines: [{ key: computer, since: 2 }] }], removals: [] };
   const second = { memberKey: key, machineKey: key, sponsorKey: computer, atSeconds: 200 };
   equal(checkInvite(list, roomKey.publicKey, { ...second, role: "client" })?.ok, true);

@@ -82,7 +82,7 @@ Deno.test("guard: requests time out, and pending requests are limited", async ()
   const silent = [store.findRoom(ROOM, 0), store.findRoom(ROOM, 0)];
   const crowd = store.findRoom(ROOM, 0);
   await assert.rejects(crowd, /more than 2 pending requests/);
-  for (const question of silent) await assert.rejects(question, /did not respond within 30 ms/);
+  for (const request of silent) await assert.rejects(request, /did not respond within 30 ms/);
   find(() => Promise.resolve(undefined));
   assert.equal(await store.findRoom(ROOM, 0), undefined, "the places are free again");
 });

@@ -12,8 +12,8 @@ const remembered = new Map<string, ChangeInfo | undefined>();
 
 /** A memoized `decodeChange`. */
 export function decodeOnce(text: string): ChangeInfo | undefined {
-  const facts = remembered.get(text) ?? decodeChange(text);
+  const info = remembered.get(text) ?? decodeChange(text);
   if (remembered.size >= REMEMBERED_MAX) remembered.clear();
-  remembered.set(text, facts);
-  return facts;
+  remembered.set(text, info);
+  return info;
 }

@@ -39,8 +39,8 @@ export class SimPeer {
   /** The last message received since it registered. */
   #heard: { readonly number: number; readonly registration: number } | undefined;
 
-  constructor(facts: SimPeerFacts, servers: readonly SimServer[], world: ClusterWorld) {
-    this.facts = facts;
+  constructor(info: SimPeerFacts, servers: readonly SimServer[], world: ClusterWorld) {
+    this.facts = info;
     this.#servers = servers;
     this.#world = world;
     this.#connect();

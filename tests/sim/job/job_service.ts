@@ -112,7 +112,7 @@ export class SimulatedJobService implements WatchedJobService {
   hear(client: PeerId, message: JobMessage | TransferMessage): void {
     if (message.type === "job_reserve" || message.type === "job_inquire") {
       const conditions = this.#conditionsFor(client, message.job_id);
-      return this.#push({ type: "client_inquired", client, question: message, conditions });
+      return this.#push({ type: "client_inquired", client, request: message, conditions });
     }
     this.#push({ type: "client_said", client, message });
   }
@@ -162,7 +162,7 @@ export class SimulatedJobService implements WatchedJobService {
         return this.#examine(effect);
       case "look_up":
         return this.#soon(() => {
-          const record = disk.record(effect.asked.question.job_id);
+          const record = disk.record(effect.asked.request.job_id);
           this.#push({ type: "looked_up", asked: effect.asked, record });
         });
       case "list_results":
@@ -170,11 +170,11 @@ export class SimulatedJobService implements WatchedJobService {
           this.#push({ ...effect, type: "results_listed", results: { files: [] } });
         });
       case "peek": {
-        const { request_id, job_id } = effect.question;
+        const { request_id, job_id } = effect.request;
         return this.#tell(effect.linkId, { type: "job_peeked", request_id, job_id, models: [] });
       }
       case "stop_model": {
-        const { request_id, job_id } = effect.question;
+        const { request_id, job_id } = effect.request;
         return this.#tell(effect.linkId, { type: "job_model_stopping", request_id, job_id });
       }
       case "send_results": {
@@ -263,7 +263,7 @@ export class SimulatedJobService implements WatchedJobService {
 
   #examine({ asked }: Effect<"examine">): void {
     const { lacksFileOf, later, random } = this.#options;
-    const { client, question: { job_id } } = asked;
+    const { client, request: { job_id } } = asked;
     later(below(EXAMINE_MS_MAX, random), () => {
       const refused = lacksFileOf(job_id)
         ? { code: "unsuitable", reason: "The worker does not find a video" } as const

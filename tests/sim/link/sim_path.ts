@@ -180,7 +180,7 @@ class SimLink implements Link {
     return this.life.drainedTo(bytes);
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const { phase, bytesSent, bytesReceived } = this.life;
     const path = phase === "open" ? "host" : "unknown";
     return { path, rttMs: undefined, bytesSent, bytesReceived };

@@ -63,7 +63,11 @@ Deno.test("plans: no video starts once a killed submitter's batch is cancelled",
   for (const { info } of open) referee.of(info).isCancelled = true;
   canceller.step({
     type: "batch",
-    inputs: open.map(({ info: { id } }) => ({ type: "news", id, record: { request: "cancel" } })),
+    inputs: open.map(({ info: { id } }) => ({
+      type: "record_update",
+      id,
+      record: { request: "cancel" },
+    })),
   });
   wait(SPREAD_S);
   const started = worker.runs.length;

@@ -149,14 +149,14 @@ export class PlanReferee {
   committed(
     keeper: SimHost,
     task: Task,
-    facts: { run: Run; sources: Run[]; dependencies: (Task | undefined)[] },
+    details: { run: Run; sources: Run[]; dependencies: (Task | undefined)[] },
   ): Sha256[] {
     const { info } = task;
     const { witnesses, forgotten } = this.of(info);
-    const isExecuted = this.runOf(info.id, facts.run) === undefined;
+    const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
       const merged = { info, record: mergeRecords(known.record, task.record) };
-      if (!keeper.reaches(witness) || !hasOutcome(witness, merged, facts.dependencies)) continue;
+      if (!keeper.reaches(witness) || !hasOutcome(witness, merged, details.dependencies)) continue;
       const readyAt = Math.max(since, witness.steadySince);
       const hasReturned = readyAt < keeper.returnedAt && keeper.steadySince === keeper.returnedAt;
       const hasSpread = this.#room.now - SPREAD_MS >
@@ -169,7 +169,7 @@ export class PlanReferee {
       check(!covered.includes(keeper), 4, task, what);
     }
     return info.after.map((id, at) => {
-      const source = facts.sources[at];
+      const source = details.sources[at];
       const real = source && this.runOf(id, source);
       const digest = real && keeper.copies.has(real) ? real.end?.digest : undefined;
       check(digest !== undefined, 3, task, `is started without a result of ${id}`);
@@ -345,8 +345,8 @@ export function report(invariant: number, { info }: { info: TaskInfo }, what: st
   return `invariant ${invariant}: ${info.id} ${what}`;
 }
 
-function check(holds: boolean, ...facts: Parameters<typeof report>): asserts holds {
-  if (!holds) throw new Violation(report(...facts));
+function check(holds: boolean, ...info: Parameters<typeof report>): asserts holds {
+  if (!holds) throw new Violation(report(...info));
 }
 
 function hasOutcome(host: SimHost, task: Task, dependencies: (Task | undefined)[]): boolean {

@@ -276,7 +276,7 @@ class PlanWorld implements ReplacedWorld {
     if (task === undefined || isClosedTask(task)) return;
     const request = room.oneIn(4) ? "stop" : "cancel";
     this.referee.of(task.info).isCancelled ||= request === "cancel";
-    keeper?.step({ type: "news", id: task.info.id, record: { request } });
+    keeper?.step({ type: "record_update", id: task.info.id, record: { request } });
   }
 
   #fault(): void {
@@ -417,7 +417,7 @@ class PlanWorld implements ReplacedWorld {
       if (this.#commands && host.role === "laptop") this.#commands.tick(host, keeper, isWanted);
       else if (this.#wantsResults) keeper.download(isWanted);
     }
-    room.grant((...facts) => referee.granted(...facts));
+    room.grant((...info) => referee.granted(...info));
     if (this.virtualMs % (5 * SECOND_MS) === 0) this.#runPool();
   }
 

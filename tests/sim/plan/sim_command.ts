@@ -88,7 +88,9 @@ export class SimCommand {
       room.note(`${this.#host.name} follows ${id}: ${input.type} > ${JSON.stringify(effect)}`);
       if (effect.type === "attach") this.#run(this.#attempt(effect.source));
       if (effect.type === "leave") this.#left ??= effect.reason;
-      if (effect.type === "record") this.keeper.step({ type: "news", id, record: effect.change });
+      if (effect.type === "record") {
+        this.keeper.step({ type: "record_update", id, record: effect.change });
+      }
     }
     this.#checkExit();
   }

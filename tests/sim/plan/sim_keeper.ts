@@ -263,19 +263,21 @@ export class SimKeeper implements Member {
   }
 
   #record(id: JobId, record: Partial<TaskRecord>): void {
-    this.step({ type: "news", id, record });
+    this.step({ type: "record_update", id, record });
   }
 
-  #take(task: Task, facts: { hasInputs: boolean; isNew?: boolean }): void {
-    if (facts.hasInputs) {
+  #take(task: Task, info: { hasInputs: boolean; isNew?: boolean }): void {
+    if (info.hasInputs) {
       this.#host.inputs.add(task.info.id);
       if (!this.scheduler.get(task.info.id)?.hasInputs) this.#host.spoiled.delete(task.info.id);
     }
-    this.step({ type: "task", task, ...facts });
+    this.step({ type: "task", task, ...info });
   }
 
   #tell(to: SimHost | undefined, { info: { id }, record }: Task): void {
-    if (to !== undefined) this.#send(to, { type: "news", id, record, from: this.#host.id });
+    if (to !== undefined) {
+      this.#send(to, { type: "record_update", id, record, from: this.#host.id });
+    }
   }
 
   #send(to: SimHost, input: SchedulerInput): void {
@@ -505,7 +507,7 @@ export class SimKeeper implements Member {
     const record = target.journal.get(id)?.record;
     yield room.latencyMs;
     if (record === undefined || !host.reaches(target) || room.oneIn(20)) return "failed";
-    this.step({ type: "news", id, record, from: to });
+    this.step({ type: "record_update", id, record, from: to });
     return "done";
   }
 }

@@ -57,7 +57,7 @@ export const PLANTED_IN_CLIENTS: readonly PlantedFault[] = [
     name: "a client that gives up does not wait to learn whether the job runs",
     replacements: [{
       file: "client_job.ts",
-      sound: 'if (activity.name !== "asking" || activity.question.type !== "job_start") return',
+      sound: 'if (activity.name !== "asking" || activity.request.type !== "job_start") return',
       faulty: 'if (activity.name !== "asking" || activity.until > now) return',
     }],
     report: /has not heard whether/,

@@ -102,7 +102,7 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
       faulty: "if (bytes.length < 0) {",
     }, {
       file: "replica/authenticity.ts",
-      sound: "if (facts.actor !== signer.actorOf(change.author, change.incarnation)) {",
+      sound: "if (info.actor !== signer.actorOf(change.author, change.incarnation)) {",
       faulty: "if (bytes.length < 0) {",
     }],
     report: /no more were written|sees|its own entry|twice|room state/,

@@ -75,7 +75,7 @@ export const PLANTED_IN_BUSY_WORKERS: readonly PlantedFault[] = [
     name: "a job is accepted although the machine cannot run it",
     replacements: [{
       file: "jobs/job_inquiries.ts",
-      sound: "const objection = refused ??",
+      sound: "const refusal = refused ??",
       faulty: "const objection =",
     }],
     report: /which it cannot run: a file is not there/,
@@ -84,8 +84,8 @@ export const PLANTED_IN_BUSY_WORKERS: readonly PlantedFault[] = [
     name: "a GPU that fails during the machine check is given to a job",
     replacements: [{
       file: "jobs/job_inquiries.ts",
-      sound: "  slots.reserve(client, question, conditions, now);",
-      faulty: "  slots.reserve(client, question, {}, now);",
+      sound: "  slots.reserve(client, request, conditions, now);",
+      faulty: "  slots.reserve(client, request, {}, now);",
     }],
     report: /which it cannot run: its GPU has failed/,
   },

@@ -125,10 +125,10 @@ export class JobClient {
     const job_id = pick(this.#line.worker?.jobIds ?? [], random);
     if (job_id === undefined || job_id.startsWith(`job-${letters(this.#number)}`)) return;
     const type = pick(["job_follow", "job_cancel", "job_fetch"] as const, random);
-    const question = { request_id: questionId(0), job_id };
+    const request = { request_id: questionId(0), job_id };
     if (type === "job_fetch") this.#line.say({ type, job_id });
-    else if (type === "job_cancel") this.#line.say({ type, ...question });
-    else this.#line.say({ type: "job_follow", ...question, after_sequence: 0 });
+    else if (type === "job_cancel") this.#line.say({ type, ...request });
+    else this.#line.say({ type: "job_follow", ...request, after_sequence: 0 });
   }
 
   #newOwner(): JobOwner {

@@ -114,7 +114,7 @@ export class ClientReferee {
       case "say":
         return this.#says(effect.message, errand, contact);
       case "tell":
-        if (effect.news.type !== "worker_lost") return;
+        if (effect.event.type !== "worker_lost") return;
         contact.lostAt ??= this.#now();
         // This also covers a timed-out answer, as no link is left to wait on.
         contact.isStarting = false;

@@ -17,9 +17,9 @@ export class JobGrants {
   hear(service: WatchedJobService, input: JobInput): void {
     const released = this.#released.get(service) ?? new Set<JobId>();
     this.#released.set(service, released);
-    if (input.type === "client_inquired") released.delete(input.question.job_id);
-    if (input.type === "client_inquired" && input.question.type === "job_reserve") {
-      this.#memoryMb.set(input.question.job_id, input.question.min_gpu_memory_mb ?? 0);
+    if (input.type === "client_inquired") released.delete(input.request.job_id);
+    if (input.type === "client_inquired" && input.request.type === "job_reserve") {
+      this.#memoryMb.set(input.request.job_id, input.request.min_gpu_memory_mb ?? 0);
     }
     if (input.type === "client_said" && input.message.type === "job_release") {
       released.add(input.message.job_id);

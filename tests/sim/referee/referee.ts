@@ -213,12 +213,12 @@ export class Referee {
     if (this.#seenChanges.has(change)) return;
     this.#seenChanges.add(change);
     if (this.#world().strangers.has(change.author)) return;
-    const facts = decodeOnce(change.change);
-    if (facts === undefined) throw new Violation(`${change.author} sent a change that is none`);
-    const key = `${facts.actor}/${facts.seq}`;
+    const info = decodeOnce(change.change);
+    if (info === undefined) throw new Violation(`${change.author} sent a change that is none`);
+    const key = `${info.actor}/${info.seq}`;
     const before = this.#contents.get(key);
     if (before !== undefined && before !== change.change) {
-      throw new Violation(`${change.author} used number ${facts.seq} of one actor twice`);
+      throw new Violation(`${change.author} used number ${info.seq} of one actor twice`);
     }
     this.#contents.set(key, change.change);
   }

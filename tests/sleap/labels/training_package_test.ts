@@ -75,8 +75,8 @@ Deno.test("the sample package holds what it was asked for", () =>
   withFolder(async (folder) => {
     const path = join(folder, "sample.pkg.slp");
     await writeSamplePackage(path, { frames: 12, seed: 3, width: 96, height: 64 });
-    const facts = await inspectPackage(path);
-    deepEqual(facts, {
+    const info = await inspectPackage(path);
+    deepEqual(info, {
       path,
       bytes: (await Deno.stat(path)).size,
       labelledFrames: 12,
@@ -158,14 +158,14 @@ Deno.test({
   name: "a real training package is read",
   fn: async () => {
     const path = fixture("one_frame.pkg.slp");
-    const facts = await inspectPackage(path);
-    deepEqual([facts.bytes, facts.labelledFrames, facts.instances, facts.nodes], [
+    const info = await inspectPackage(path);
+    deepEqual([info.bytes, info.labelledFrames, info.instances, info.nodes], [
       (await Deno.stat(path)).size,
       1,
       2,
       ["head", "tail"],
     ]);
-    deepEqual(facts.videos, [{ files: [], labelledFrames: 1 }]);
+    deepEqual(info.videos, [{ files: [], labelledFrames: 1 }]);
     const { samples } = await readSamples(path, { size: 24 });
     equal(samples.length, 2);
     ok(Math.abs((samples[0]?.keypoints[0] ?? NaN) - 20.5 / 64) < 1e-4);

@@ -32,11 +32,11 @@ Deno.test("a command gets the files and its folder, each as one word, without a 
 Deno.test("an unknown command is refused with a list of the worker's commands", () => {
   for (const command of ["rm", "constructor", "to_csv"]) {
     const job = runnerJobOf({ ...SPEC, command });
-    match(job.objection(OFFER) ?? "", new RegExp(`no command ${command} \\(available: to-csv\\)$`));
+    match(job.refusal(OFFER) ?? "", new RegExp(`no command ${command} \\(available: to-csv\\)$`));
     throws(() => commandOf({ ...SPEC, command }, PATHS, OFFER), /is not configured on this worker/);
   }
-  equal(runnerJobOf(SPEC).objection(OFFER), undefined);
-  match(runnerJobOf(SPEC).objection(EXECUTABLES) ?? "", /\(available: none\)$/);
+  equal(runnerJobOf(SPEC).refusal(OFFER), undefined);
+  match(runnerJobOf(SPEC).refusal(EXECUTABLES) ?? "", /\(available: none\)$/);
 });
 
 Deno.test("extra arguments from a client are refused", () => {

@@ -22,10 +22,10 @@ function tracking(frames: string) {
 Deno.test("a selection that a worker cannot run is refused with the reason", () => {
   match(sleapNn.faultOf(tracking("0-999999999")) ?? "", /selects 1000000000 frames/);
   match(
-    sleapNn.jobOf(tracking("0-11999,20000")).objection(EXECUTABLES) ?? "",
+    sleapNn.jobOf(tracking("0-11999,20000")).refusal(EXECUTABLES) ?? "",
     /one range at a time/,
   );
-  equal(sleapNn.jobOf(tracking("0-11998,20000")).objection(EXECUTABLES), undefined);
+  equal(sleapNn.jobOf(tracking("0-11998,20000")).refusal(EXECUTABLES), undefined);
 });
 
 Deno.test("only selections that break older workers have a field that they refuse", () => {
@@ -53,7 +53,7 @@ Deno.test({
         programs: { "sleap-nn": { path: "sleap-nn", python: "python3" } },
       };
       const job = sleapNn.jobOf(spec);
-      equal(job.objection(executables), undefined);
+      equal(job.refusal(executables), undefined);
       for (const { name, text } of job.texts) await Deno.writeTextFile(join(folder, name), text);
       const commands = job.stages({ ...PATHS, texts: folder }, executables).map(({ command }) =>
         command

@@ -235,7 +235,7 @@ Deno.test("a training on two GPUs starts from a file that the second process can
   equal(args[0], `${PATHS.texts}/${job.texts.at(-1)?.name}`);
   equal(args.includes("++trainer_config.trainer_devices=2"), true);
   equal(
-    job.objection(having("0.0.5"))?.split(";")[0],
+    job.refusal(having("0.0.5"))?.split(";")[0],
     "--gpus needs sleap-nn 0.1.0 or newer, but the worker has 0.0.5",
   );
 });

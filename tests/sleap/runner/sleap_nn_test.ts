@@ -116,11 +116,11 @@ for (const [version, program] of [["0.0.5", "track"], ["0.3.0", "track"], ["0.3.
 Deno.test("an option that the worker's version lacks is refused with the version", () => {
   const job = runnerJobOf({ ...TRACK, frame_filter: "predicted" });
   match(
-    job.objection(withVersion("0.0.5")) ?? "",
+    job.refusal(withVersion("0.0.5")) ?? "",
     /only_predicted.* needs sleap-nn 0\.1\.0 or newer.* has 0\.0\.5/,
   );
-  equal(job.objection(withVersion("0.1.0")), undefined);
-  equal(job.objection(EXECUTABLES), undefined);
+  equal(job.refusal(withVersion("0.1.0")), undefined);
+  equal(job.refusal(EXECUTABLES), undefined);
 });
 
 const identities: [string, Record<string, unknown>, boolean][] = [
@@ -151,16 +151,16 @@ Deno.test("files that a configuration names are taken from the inputs, each for 
   const override = `++${key}=/jobs/1/inputs/config/2/a.ckpt`;
   equal(first?.command.args.includes(override), false);
   equal(second?.command.args.includes(override), true);
-  equal(runnerJobOf(spec).objection(EXECUTABLES), undefined);
-  match(runnerJobOf({ ...spec, config_files: [] }).objection(EXECUTABLES) ?? "", /is "a\.ckpt"/);
+  equal(runnerJobOf(spec).refusal(EXECUTABLES), undefined);
+  match(runnerJobOf({ ...spec, config_files: [] }).refusal(EXECUTABLES) ?? "", /is "a\.ckpt"/);
 });
 
 Deno.test("a configuration of SLEAP 1.4 is converted by the worker's own sleap-nn first", () => {
   const spec = { ...SLEAP_NN, config_content: '{"model": {"heads": {"centroid": {}}}}' };
-  match(runnerJobOf(spec).objection(EXECUTABLES) ?? "", /SLEAP 1\.4 or older/);
+  match(runnerJobOf(spec).refusal(EXECUTABLES) ?? "", /SLEAP 1\.4 or older/);
   const program = { path: "/opt/sleap/bin/sleap-nn", python: "/opt/sleap/bin/python" };
   const able = { ...EXECUTABLES, programs: { "sleap-nn": program } };
-  equal(runnerJobOf(spec).objection(able), undefined);
+  equal(runnerJobOf(spec).refusal(able), undefined);
   const stages = stagesOf(runnerJobOf(spec), PATHS, able);
   deepEqual(stages.map(({ command }) => command.executable), [program.python, program.python]);
   deepEqual(stages[0]?.command.args.slice(-2), ["/jobs/1/config.yaml", "/jobs/1/config.yaml"]);
@@ -195,14 +195,14 @@ Deno.test("results on a package made for the job get their video paths back, usi
     const stages = stagesOf(runnerJobOf(spec), PATHS, executables);
     match(stages.map(({ title }) => title).join(), titles);
   }
-  equal(runnerJobOf({ ...TRACK, ...wish }).objection(executables), undefined);
+  equal(runnerJobOf({ ...TRACK, ...wish }).refusal(executables), undefined);
   match(
-    runnerJobOf({ ...TRACK, ...wish }).objection(EXECUTABLES) ?? "",
+    runnerJobOf({ ...TRACK, ...wish }).refusal(EXECUTABLES) ?? "",
     /use a \.pkg\.slp/,
   );
   // With `if_possible`, a worker that cannot restore the source videos still takes the job.
   const other = { ...TRACK, restore_source_videos: "if_possible" };
-  equal(runnerJobOf(other).objection(EXECUTABLES), undefined);
+  equal(runnerJobOf(other).refusal(EXECUTABLES), undefined);
   equal(stagesOf(runnerJobOf(other), PATHS, EXECUTABLES).length, 1);
   equal(
     stagesOf(runnerJobOf(other), PATHS, executables).at(1)?.title,
@@ -222,6 +222,6 @@ Deno.test("exports use sleap-nn's Python, and are refused without it", () => {
     ) => [sleapNn.python, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", format]),
   );
   equal(exports.every(({ optional }) => optional !== undefined), true);
-  equal(runnerJobOf(spec).objection(executables), undefined);
-  match(runnerJobOf(spec).objection(EXECUTABLES) ?? "", /--export/);
+  equal(runnerJobOf(spec).refusal(executables), undefined);
+  match(runnerJobOf(spec).refusal(EXECUTABLES) ?? "", /--export/);
 });

@@ -13,7 +13,7 @@ import {
   trainersOf,
   withTrainer,
 } from "../../../lib/sleap/runner/trainer_choice.ts";
-import { trainerFactsOf, trainerProperties } from "../../../lib/sleap/runner/trainer_facts.ts";
+import { trainerInfoOf, trainerProperties } from "../../../lib/sleap/runner/trainer_facts.ts";
 import { serverCommand } from "../../../lib/sleap/runner/warm_command.ts";
 import FULL_CONFIG from "../../fixtures/sleap-nn-0.3.5/centroid-initial_config.yaml" with {
   type: "text",
@@ -107,7 +107,7 @@ Deno.test("earlier releases see only the newest version", () => {
   const all = [wrapper, { path: "/unknown" }, ...["0.3.4", "0.3.5"].map(installation)];
   const properties = trainerProperties(trainersOf(rankInstallations(all)));
   equal(properties["sleap_nn_version"], "0.3.5");
-  deepEqual(trainerFactsOf({ tags: [], properties }), {
+  deepEqual(trainerInfoOf({ tags: [], properties }), {
     version: "0.3.5",
     versions: ["0.3.5", "0.3.4", "0.3.3"],
     withPython: ["0.3.5", "0.3.4"],

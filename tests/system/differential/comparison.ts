@@ -210,31 +210,31 @@ class Bench {
   async #compareDataSet(seed: number): Promise<Comparison> {
     await this.#clear("reference/results");
     const project = await this.#generate([DATA_SETS, "generate", String(seed)]);
-    const facts = { seed, traits: project.traits, differences: project.differences };
+    const info = { seed, traits: project.traits, differences: project.differences };
     const wanted = [
       ...await this.#runDirectly(project),
       ...await this.#summarize("reference/results"),
     ];
     const { code, output, unsaid } = await this.#runCommands(project);
-    if (code !== 0) return { ...facts, outcome: "failed", detail: output };
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
     const reads = await this.#takeReads();
     const got = project.direct.length === 0 ? [] : [...reads, ...await this.#summarize("results")];
     const faults = linesSchema.parse(JSON.parse(await this.#python([DATA_SETS, "check"])));
-    return { ...facts, ...judge(wanted, [...faults, ...unsaid, ...got], output) };
+    return { ...info, ...judge(wanted, [...faults, ...unsaid, ...got], output) };
   }
 
   /** Compares a prediction with `latest`, after unfinished trainings, with one by the last whole model. */
   async #compareLatest(seed: number): Promise<Comparison> {
     await this.#clear("reference/results");
     const project = await this.#generate([UNFINISHED, "generate", String(seed)]);
-    const facts = { seed, traits: project.traits, differences: project.differences };
+    const info = { seed, traits: project.traits, differences: project.differences };
     const { code, output, unsaid } = await this.#runCommands(project);
     const reads = await this.#takeReads();
     const [direct] = project.direct;
     if (direct === undefined && code === 3 && reads.length + unsaid.length === 0) {
-      return { ...facts, outcome: "refused" };
+      return { ...info, outcome: "refused" };
     }
-    if (direct === undefined || code !== 0) return { ...facts, outcome: "failed", detail: output };
+    if (direct === undefined || code !== 0) return { ...info, outcome: "failed", detail: output };
     const models = await this.#python([UNFINISHED, "models", String(seed)]);
     direct.args.push(...linesSchema.parse(JSON.parse(models)));
     const wanted = [
@@ -242,7 +242,7 @@ class Bench {
       ...await this.#summarize("reference/results"),
     ];
     const got = [...unsaid, ...reads, ...await this.#summarize("results")];
-    return { ...facts, ...judge(wanted, got, output) };
+    return { ...info, ...judge(wanted, got, output) };
   }
 
   /** Compares everything in the two copies of a project, after a prediction that finds animals. */
@@ -255,26 +255,26 @@ class Bench {
     await this.#runDirectly(project);
     const arranged = await this.#python([RECORDINGS, "arrange"], "reference");
     const differences = [...project.differences, ...differencesSchema.parse(JSON.parse(arranged))];
-    const facts = { seed, traits, differences };
+    const info = { seed, traits, differences };
     const isDropIn = remote[0] === "sleap-nn";
     const { code, output } = await this.#runRemotely(
       [...remote, ...isDropIn ? ["-m", model] : ["--model", model, "--worker", "current"]],
     );
     const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
-    if (code !== wantedCode) return { ...facts, outcome: "failed", detail: output };
+    if (code !== wantedCode) return { ...info, outcome: "failed", detail: output };
     const [wanted, got] = [await this.#summarize("reference"), await this.#summarize("laptop")];
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
     traits.push(hasAnimals ? "animals found" : "no animals found");
     // Predicting in one run after all gives the right result, but hides what the shards did.
     if (output.includes(ONE_RUN_NOTICE)) got.push(ONE_RUN_NOTICE);
-    return { ...facts, ...judge(wanted, got, output) };
+    return { ...info, ...judge(wanted, got, output) };
   }
 
   /** Compares the frames that sleap-nn reads and its results, for labels whose videos are hard to find. */
   async #compareLabels(seed: number): Promise<Comparison> {
     const project = await this.#generateLabels(seed);
     const { remote, broken = {}, traits, differences } = project;
-    const facts = { seed, traits, differences };
+    const info = { seed, traits, differences };
     const wantedReads = await this.#runDirectly(project);
     const wantedResults = await this.#summarize("reference/results");
     if (wantedReads.length === 0 || wantedResults.length === 0) {
@@ -292,11 +292,11 @@ class Bench {
           wantedReads.some((read) => read.startsWith(`video ${video} `)))
       );
       return isJustified && [3, 6].includes(code) && reads.length === 0
-        ? { ...facts, outcome: "refused" }
-        : { ...facts, outcome: "failed", detail: output };
+        ? { ...info, outcome: "refused" }
+        : { ...info, outcome: "failed", detail: output };
     }
     const got = [...reads, ...await this.#summarize("results")];
-    return { ...facts, ...judge([...wantedReads, ...wantedResults], got, output) };
+    return { ...info, ...judge([...wantedReads, ...wantedResults], got, output) };
   }
 
   async #generateLabels(seed: number): Promise<Project> {

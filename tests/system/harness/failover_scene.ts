@@ -88,7 +88,7 @@ export async function copied(folder: string, epochs: number): Promise<void> {
  */
 export async function caughtUp(folder: string): Promise<void> {
   await copied(folder, 10);
-  const has = async () => (await JobCopy.load(folder))?.facts.epochs === 12 || undefined;
+  const has = async () => (await JobCopy.load(folder))?.info.epochs === 12 || undefined;
   await eventually(`the last epoch in ${folder}`, has, STEP_MS);
 }
 

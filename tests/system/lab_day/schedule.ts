@@ -166,7 +166,7 @@ export function scheduleLines(schedule: Schedule): string[] {
 }
 
 function jobText(job: PlannedJob): string {
-  const facts = [
+  const info = [
     `${job.kind}${job.after === undefined ? "" : ` ${job.after}`} by ${job.person}`,
     job.inputs.join(" "),
     job.isDetached && "detached",
@@ -176,5 +176,5 @@ function jobText(job: PlannedJob): string {
     job.heldIn !== undefined && `in the ${job.heldIn} stage`,
     job.flaw !== undefined && `${job.flaw.input} is ${job.flaw.type}`,
   ];
-  return `${job.name}: ${facts.filter((fact) => fact !== false).join(", ")}`;
+  return `${job.name}: ${info.filter((fact) => fact !== false).join(", ")}`;
 }

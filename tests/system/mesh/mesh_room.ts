@@ -91,12 +91,12 @@ export class MeshRoom {
     mark: Mark,
     event: string,
     limitMs: number,
-    facts: Readonly<Record<string, unknown>> = {},
+    info: Readonly<Record<string, unknown>> = {},
   ): Promise<number> {
     const wanted = (line: Line) =>
       line["event"] === event &&
-      Object.entries(facts).every(([name, value]) => line[name] === value);
-    const what = `${event} ${JSON.stringify(facts)}`;
+      Object.entries(info).every(([name, value]) => line[name] === value);
+    const what = `${event} ${JSON.stringify(info)}`;
     const lines = await Promise.all(
       [...mark.lines].map(([worker, from]) => worker.program.line(wanted, what, limitMs, from)),
     );
@@ -149,8 +149,8 @@ export class MeshRoom {
     for (;;) {
       const answers = await this.#ask(expected.living, place);
       const objections = answers.flatMap(({ worker, answer }) => {
-        const objection = refusalOf(answer, answers[0]?.answer, expected);
-        return objection === undefined ? [] : [`${worker.name} ${objection}`];
+        const refusal = refusalOf(answer, answers[0]?.answer, expected);
+        return refusal === undefined ? [] : [`${worker.name} ${refusal}`];
       });
       if (objections.length === 0) return;
       if (performance.now() > deadline) {

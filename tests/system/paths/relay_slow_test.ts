@@ -30,8 +30,8 @@ async function connectRepeatedly(
   await using session = await LinkedSession.open(options);
   const failures: string[] = [];
   while (takeTurn()) {
-    for await (const { part, result, says } of checkPaths(worker, session, options)) {
-      if (result !== "ok") failures.push(`${part}: ${says}`);
+    for await (const { part, result, message } of checkPaths(worker, session, options)) {
+      if (result !== "ok") failures.push(`${part}: ${message}`);
       // The relayed connection ends with its move to the direct port.
       if (result !== "ok" || part === "direct") break;
     }

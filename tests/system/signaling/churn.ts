@@ -31,11 +31,11 @@ export async function standChurn(
     signal: new AbortController().signal,
     log: SILENT_LOG,
   });
-  const { curve_mb, ...facts } = memory;
+  const { curve_mb, ...info } = memory;
   const errorsMax = ERRORS_MAX * numbers.messages_per_s * minutes * 60;
   const ok = memory.verdict === "flat" && numbers.rss_mb <= MEMORY_MB_MAX &&
     numbers.errors <= errorsMax;
   const churn_percent = churnPercent;
   const curve = curve_mb.map((megabytes) => Math.round(megabytes)).join(" ");
-  return { ok, minutes, churn_percent, ...numbers, ...facts, curve_mb: curve };
+  return { ok, minutes, churn_percent, ...numbers, ...info, curve_mb: curve };
 }

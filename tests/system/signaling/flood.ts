@@ -55,7 +55,7 @@ export async function withstandFlood(
   const lost = said - relayMs.length;
   const { peakMb } = server;
   const relay_p99_ms = rounded(p99(relayMs));
-  const facts = {
+  const info = {
     addresses: count,
     ...flood.counts,
     said,
@@ -63,7 +63,7 @@ export async function withstandFlood(
     relay_p50_ms: rounded(median(relayMs)),
   };
   const ok = lost === 0 && relay_p99_ms <= ANSWER_MS_MAX && peakMb <= MEMORY_MB_MAX;
-  return { ok, ...facts, relay_p99_ms, peak_mb: peakMb };
+  return { ok, ...info, relay_p99_ms, peak_mb: peakMb };
 }
 
 /** The flooding clients. */

@@ -103,8 +103,8 @@ export async function sendMountains(server: ServerLab, count: number): Promise<F
   await watch;
   const peakMb = server.peakMb;
   const ok = cut === count && peakMb <= MEMORY_MB_MAX && slowestMs <= ANSWER_MS_MAX;
-  const facts = { strangers: count, cut, before_mb: beforeMb, peak_mb: peakMb };
-  return { ok, ...facts, slowest_ms: Math.round(slowestMs) };
+  const info = { strangers: count, cut, before_mb: beforeMb, peak_mb: peakMb };
+  return { ok, ...info, slowest_ms: Math.round(slowestMs) };
 }
 
 /**

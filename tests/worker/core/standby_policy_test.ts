@@ -52,6 +52,6 @@ const CASES: Record<string, [Partial<StandbyInfo>, ReturnType<typeof planStandby
   }, { end: [0] }],
 };
 
-for (const [name, [facts, plan]] of Object.entries(CASES)) {
-  Deno.test(`standby: ${name}`, () => deepEqual(planStandbys({ ...USUAL, ...facts }), plan));
+for (const [name, [info, plan]] of Object.entries(CASES)) {
+  Deno.test(`standby: ${name}`, () => deepEqual(planStandbys({ ...USUAL, ...info }), plan));
 }

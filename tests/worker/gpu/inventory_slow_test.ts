@@ -16,7 +16,7 @@ function environment(folder: string, more: Readonly<Record<string, string>> = {}
 }
 
 /** Summarizes an inventory, and closes its source. */
-async function facts(inventory: Inventory) {
+async function info(inventory: Inventory) {
   if (inventory.state === "apple") return { why: inventory.model };
   if (inventory.state !== "found") return { why: inventory.why.join("; ") };
   await inventory.source.close();
@@ -45,14 +45,14 @@ function testWithLibrary(what: string, body: (folder: string, library: string) =
 
 test("a machine without a driver says what it lacks", async (folder) => {
   const libraries = [join(folder, "none.so")];
-  const found = await facts(await takeInventory({ libraries, ...environment(folder) }));
+  const found = await info(await takeInventory({ libraries, ...environment(folder) }));
   match(found.why, /^NVML cannot be loaded: .*none\.so: .*; nvidia-smi was not found$/);
 });
 
 test("without NVML, nvidia-smi is used", async (folder) => {
   await stubSmi(folder, smiAnswers([T4]));
   const options = { libraries: [], ...environment(folder) };
-  const found = await facts(await takeInventory(options));
+  const found = await info(await takeInventory(options));
   deepEqual(found, {
     way: "nvidia-smi",
     gpus: [0],
@@ -61,7 +61,7 @@ test("without NVML, nvidia-smi is used", async (folder) => {
     why: `NVML is not available on ${Deno.build.os}`,
   });
   const hidden = environment(folder, { CUDA_VISIBLE_DEVICES: "" });
-  deepEqual(await facts(await takeInventory({ libraries: [], ...hidden })), {
+  deepEqual(await info(await takeInventory({ libraries: [], ...hidden })), {
     ...found,
     visible: [],
     by: "CUDA_VISIBLE_DEVICES=",
@@ -72,7 +72,7 @@ test("an empty list from nvidia-smi means that there is no GPU", async (folder) 
   await stubSmi(folder, "echo 'No devices were found'; exit 6");
   const inventory = await takeInventory({ libraries: [], ...environment(folder) });
   equal(inventory.state, "none");
-  match((await facts(inventory)).why, /nvidia-smi found no GPU/);
+  match((await info(inventory)).why, /nvidia-smi found no GPU/);
 });
 
 test("an unresponsive driver is a failure, not a missing driver", async (folder) => {
@@ -93,7 +93,7 @@ testWithLibrary("NVML is preferred over nvidia-smi", async (folder, library) => 
   await stubSmi(folder, smiAnswers([T4]));
   await withVariables({ COUNT: "3" }, async () => {
     const options = environment(folder, { CUDA_VISIBLE_DEVICES: "GPU-cccc,0" });
-    deepEqual(await facts(await takeInventory({ libraries: [library], ...options })), {
+    deepEqual(await info(await takeInventory({ libraries: [library], ...options })), {
       way: "NVML",
       gpus: [0, 1, 2],
       visible: [2, 0],
@@ -107,7 +107,7 @@ testWithLibrary("a failing NVML falls back to nvidia-smi", async (folder, librar
   await stubSmi(folder, smiAnswers([T4]));
   const options = { libraries: [library], ...environment(folder) };
   await withVariables({ COUNT: "1", INIT: "4" }, async () => {
-    const { way, why } = { way: "", ...await facts(await takeInventory(options)) };
+    const { way, why } = { way: "", ...await info(await takeInventory(options)) };
     equal(way, "nvidia-smi");
     match(why, /NVML cannot begin: Insufficient Permissions/);
   });

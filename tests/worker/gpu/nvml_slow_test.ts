@@ -148,8 +148,8 @@ test("only a lost GPU makes an optional query a fault", { COUNT: "1" }, async (l
   for (const code of ["3", "4", "7", "999", "15"]) {
     await withVariables({ OPTIONAL: code }, async () => {
       const [gpu] = await list(library);
-      const facts = gpu?.state === "well" ? [gpu.utilizationPercent, gpu.processes] : gpu?.reason;
-      deepEqual(facts, code === "15" ? lost : [undefined, undefined], code);
+      const info = gpu?.state === "well" ? [gpu.utilizationPercent, gpu.processes] : gpu?.reason;
+      deepEqual(info, code === "15" ? lost : [undefined, undefined], code);
     });
   }
 });

@@ -53,7 +53,7 @@ export async function writeSmi(folder: string, machine: StubMachine): Promise<vo
   const lines = (describe: (gpu: StubGpu, uuid: string, index: number) => readonly string[]) =>
     machine.gpus.flatMap((gpu, index) => describe(gpu, UUIDS[index] ?? "", index))
       .map((line) => `echo '${line}'`).join("\n");
-  const facts = lines(({ name, totalMb, usedMb = 0, isMig }, uuid, index) => {
+  const info = lines(({ name, totalMb, usedMb = 0, isMig }, uuid, index) => {
     const memory = isMig
       ? Array(3).fill("[Insufficient Permissions]")
       : [totalMb, usedMb, totalMb - usedMb];
@@ -70,7 +70,7 @@ export async function writeSmi(folder: string, machine: StubMachine): Promise<vo
     `${machine.coldMs === undefined ? "" : `sleep ${machine.coldMs / 1_000}`}
 case "$*" in
 *=uuid,compute_mode,mig.mode.current,driver_model.current*) ${modes} ;;
-*--query-gpu=index,*) ${facts} ;;
+*--query-gpu=index,*) ${info} ;;
 *--query-compute-apps=gpu_uuid,pid*) ${processes} ;;
 *) exit 2 ;;
 esac`,

@@ -153,10 +153,10 @@ test("inputs that the disk cannot take are refused", async (worker) => {
     files: [{ path: "labels.slp", bytes, sha256: sha256Of("a".repeat(64)) }],
   });
   equal(await worker.preparation.checkDisk(inputs(1)), undefined);
-  const objection = await worker.preparation.checkDisk(inputs(2 ** 52));
-  equal(objection?.code, "too_large");
+  const refusal = await worker.preparation.checkDisk(inputs(2 ** 52));
+  equal(refusal?.code, "too_large");
   match(
-    objection?.reason ?? "",
+    refusal?.reason ?? "",
     /^Not enough disk space on the worker: 4503599627 MB plus 100 MB in reserve needed, [\d.]+ MB free/,
   );
 });
@@ -186,8 +186,8 @@ test("path mappings learned from one key do not apply to another key's jobs", as
   const inputs = { files: [] };
   equal(await preparation.checkVideos(ANN, spec, inputs), undefined);
   equal(await preparation.checkVideos(ANN_AGAIN, spec, inputs), undefined);
-  const objection = await preparation.checkVideos(BOB, spec, inputs);
-  deepEqual(objection?.missing, [{
+  const refusal = await preparation.checkVideos(BOB, spec, inputs);
+  deepEqual(refusal?.missing, [{
     path: "/home/ann/fly/clip.mp4",
     candidates: ["lab:moved/clip.mp4"],
   }]);

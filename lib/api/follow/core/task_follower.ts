@@ -295,10 +295,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   /** Prefers the end that workers have recorded, which has the digest and the exact time. */
-  #recordEnd(run: Run, end: Omit<RunOutcome, "at_ms">, now: Moment, facts?: Partial<Run>): void {
+  #recordEnd(run: Run, end: Omit<RunOutcome, "at_ms">, now: Moment, info?: Partial<Run>): void {
     const known = this.#task.record.runs.find((one) => runKey(one) === runKey(run));
     const ended = !(known && hasRunEnded(known)) && { end: { ...end, at_ms: now.wallMs } };
-    this.#effects.push({ type: "record", change: runChange(known ?? run, { ...ended, ...facts }) });
+    this.#effects.push({ type: "record", change: runChange(known ?? run, { ...ended, ...info }) });
   }
 
   /** Turns a failed attempt into a reason to try another source, or into the outcome. */

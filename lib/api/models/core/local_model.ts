@@ -140,8 +140,8 @@ export function modelOf(given: readonly ModelStep[]): LocalModel | undefined {
   if (last === undefined) return undefined;
   const { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx } = last;
   const { trainedAtMs } = steps.toSorted(compareAges).at(-1) ?? last;
-  const facts = { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx };
-  return { ...facts, trainedAtMs, steps };
+  const info = { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx };
+  return { ...info, trainedAtMs, steps };
 }
 
 function compareAges(one: ModelStep | LocalModel, other: ModelStep | LocalModel): number {

@@ -66,9 +66,9 @@ type Candidate =
   };
 
 /** Returns what `text` means. */
-export function meaningOf(text: string, facts: NameInfo): Meaning {
-  const all = candidatesFor(text, facts);
-  const isDemo = ({ runner }: Candidate) => runner === facts.skippedRunner;
+export function meaningOf(text: string, info: NameInfo): Meaning {
+  const all = candidatesFor(text, info);
+  const isDemo = ({ runner }: Candidate) => runner === info.skippedRunner;
   const real = all.filter((one) => !isDemo(one));
   const usable = real.filter(({ fault }) => fault === undefined);
   const [best] = usable;
@@ -98,7 +98,7 @@ export function meaningOf(text: string, facts: NameInfo): Meaning {
   const type = pipelineName(model.steps.map(({ type }) => type));
   const jobs = [...new Set(model.steps.flatMap(({ jobId }) => jobId ?? []))].join(" and ");
   const chosen = `${text} is the ${type} model ${model.name}${jobs && `, from ${jobs}`}`;
-  return { type: "model", model, notes: [...notes, chosen, ...measureWarning(model, facts)] };
+  return { type: "model", model, notes: [...notes, chosen, ...measureWarning(model, info)] };
 }
 
 /** Returns words that name exactly this model. */

@@ -77,7 +77,7 @@ export interface Link {
   /** Resolves as soon as at most `bytes` are buffered, or the link is closed. */
   drainedTo(bytes: number): Promise<void>;
   /** Returns the current statistics. */
-  facts(): LinkInfo;
+  info(): LinkInfo;
   /** Closes the link and frees its resources. `closed` follows. Idempotent. */
   close(reason: string): void;
 }

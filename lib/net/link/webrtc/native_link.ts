@@ -139,7 +139,7 @@ export class NativeLink implements Link {
     return drained;
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const open = this.#life.phase === "open";
     const pair = open ? this.#peer?.getSelectedCandidatePair() ?? null : null;
     const rttMs = open ? this.#peer?.rtt() ?? -1 : -1;

@@ -123,7 +123,7 @@ class WeriftLink implements Link {
     return drained;
   }
 
-  facts(): LinkInfo {
+  info(): LinkInfo {
     const pair = this.#life.phase === "open"
       ? this.#peer.iceTransports[0]?.connection.nominated
       : undefined;

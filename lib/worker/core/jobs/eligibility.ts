@@ -65,6 +65,6 @@ export function refusalFor(
     const reason = `The inputs are too large: ${bytes} bytes (maximum ${INPUT_BYTES_MAX})`;
     return { code: "too_large", reason };
   }
-  const objection = trainerRefusal(job, spec, executables);
-  return objection === undefined ? undefined : unsuitable(objection);
+  const refusal = trainerRefusal(job, spec, executables);
+  return refusal === undefined ? undefined : unsuitable(refusal);
 }

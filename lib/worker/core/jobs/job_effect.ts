@@ -49,12 +49,12 @@ export type JobEffect =
   | {
     readonly type: "peek";
     readonly linkId: LinkId;
-    readonly question: JobPeek;
+    readonly request: JobPeek;
     /** Set if the job has succeeded. */
     readonly results: Manifest | undefined;
   }
   /** Pass an authorised request to the running job, and answer it. */
-  | { readonly type: "stop_model"; readonly linkId: LinkId; readonly question: JobStopModel }
+  | { readonly type: "stop_model"; readonly linkId: LinkId; readonly request: JobStopModel }
   /** Create the folder for a job and its inputs. */
   | {
     readonly type: "prepare";

@@ -25,8 +25,8 @@ const ENDED: Readonly<Record<JobVerdict["type"], string>> = {
 };
 
 type Found = { readonly verdict: JobVerdict | undefined; readonly grant: JobGrant };
-type Permit = (client: PeerId, question: JobLookup, job: JobOwnership) => JobGrant | Refused;
-type Question<Type extends JobLookup["type"]> = Extract<JobLookup, { type: Type }>;
+type Permit = (client: PeerId, request: JobLookup, job: JobOwnership) => JobGrant | Refused;
+type Lookup<Type extends JobLookup["type"]> = Extract<JobLookup, { type: Type }>;
 
 export class JobHistory {
   readonly #emit: JobOutbox;
@@ -55,34 +55,34 @@ export class JobHistory {
 
   /** Answers a request once the job's record has been read. */
   answer(asked: PendingLookup, record: RecordedJob): void {
-    const { client, linkId, question } = asked;
+    const { client, linkId, request } = asked;
     if (this.#clients.linkOf(client) !== linkId) return;
     const found = this.#authorize(asked, record);
-    switch (question.type) {
+    switch (request.type) {
       case "job_follow":
-        return this.#follow(asked, question, found);
+        return this.#follow(asked, request, found);
       case "job_fetch":
         return this.#fetch(asked, found);
       case "job_peek": {
-        if ("code" in found) return this.#clients.send(client, refusalMessage(question, found));
+        if ("code" in found) return this.#clients.send(client, refusalMessage(request, found));
         const results = found.verdict?.type === "job_done" ? found.verdict.results : undefined;
-        return this.#emit({ type: "peek", linkId, question, results });
+        return this.#emit({ type: "peek", linkId, request, results });
       }
       case "job_stop_model": {
         const isRunning = !("code" in found) && found.verdict === undefined &&
           asked.presence.sequence !== undefined;
-        if (isRunning) return this.#emit({ type: "stop_model", linkId, question });
+        if (isRunning) return this.#emit({ type: "stop_model", linkId, request });
         const refused = this.#whyNotEnded(asked, found);
-        return this.#clients.send(client, refusalMessage(question, refused));
+        return this.#clients.send(client, refusalMessage(request, refused));
       }
       case "job_cancel":
       case "job_stop":
         return this.#clients.send(
           client,
-          refusalMessage(question, this.#whyNotEnded(asked, found)),
+          refusalMessage(request, this.#whyNotEnded(asked, found)),
         );
     }
-    question satisfies never;
+    request satisfies never;
   }
 
   /** Sends the files of a failed or lost job, which may still include a usable model. */
@@ -93,11 +93,11 @@ export class JobHistory {
   }
 
   /** Returns the job if it exists and the client may make this request. */
-  #authorize({ client, question }: PendingLookup, record: RecordedJob): Found | Refused {
+  #authorize({ client, request }: PendingLookup, record: RecordedJob): Found | Refused {
     if (record.state === "absent") return UNKNOWN_JOB;
-    const { job_id } = question;
+    const { job_id } = request;
     if (record.owner !== undefined) {
-      const grant = this.#permit(client, question, record);
+      const grant = this.#permit(client, request, record);
       if (typeof grant !== "string") return grant;
       if (record.state === "found") return { verdict: record.verdict, grant };
     }
@@ -112,14 +112,14 @@ export class JobHistory {
   /** Starts a replay: from the beginning, if the client is ahead of the event log. */
   #follow(
     { client, presence }: PendingLookup,
-    question: Question<"job_follow">,
+    request: Lookup<"job_follow">,
     found: Found | Refused,
   ): void {
-    const { request_id, job_id, after_sequence: seen } = question;
+    const { request_id, job_id, after_sequence: seen } = request;
     const last = "code" in found ? undefined : found.verdict?.sequence ?? presence.sequence;
     if (last === undefined) {
       const refused = "code" in found ? found : this.#notRunning(job_id, presence);
-      return this.#clients.send(client, refusalMessage(question, refused));
+      return this.#clients.send(client, refusalMessage(request, refused));
     }
     // A power cut can lose events that the client has seen. Their numbers are then reused.
     const after_sequence = seen <= last ? seen : 0;
@@ -129,7 +129,7 @@ export class JobHistory {
   }
 
   #fetch(asked: PendingLookup, found: Found | Refused): void {
-    const { presence, question: { job_id } } = asked;
+    const { presence, request: { job_id } } = asked;
     if ("code" in found) {
       const isUnknown = found === UNKNOWN_JOB;
       const none =
@@ -160,19 +160,19 @@ export class JobHistory {
   }
 
   #send(asked: PendingFetch, results: Manifest): void {
-    const { client, linkId, isDelivery, question: { job_id: jobId } } = asked;
+    const { client, linkId, isDelivery, request: { job_id: jobId } } = asked;
     if (this.#isStopping) return this.#withhold(asked, "The worker is stopping");
     this.#clients.markServed(client);
     this.#emit({ type: "send_results", linkId, jobId, results, isDelivery });
   }
 
-  #withhold({ client, question: { job_id } }: PendingLookup, reason: string): void {
+  #withhold({ client, request: { job_id } }: PendingLookup, reason: string): void {
     this.#clients.send(client, { type: "transfer_failed", job_id, purpose: "results", reason });
   }
 
-  #whyNotEnded({ presence, question }: PendingLookup, found: Found | Refused): Refused {
+  #whyNotEnded({ presence, request }: PendingLookup, found: Found | Refused): Refused {
     if ("code" in found) return found;
-    if (found.verdict === undefined) return this.#notRunning(question.job_id, presence);
+    if (found.verdict === undefined) return this.#notRunning(request.job_id, presence);
     return { code: "over", reason: `The job ${ENDED[found.verdict.type]}` };
   }
 

@@ -42,7 +42,7 @@ export type JobInput =
   | {
     readonly type: "client_inquired";
     readonly client: PeerId;
-    readonly question: JobInquiry;
+    readonly request: JobInquiry;
     readonly conditions: JobConditions;
   }
   /** A client sent file data. */

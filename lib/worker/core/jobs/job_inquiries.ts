@@ -29,19 +29,19 @@ export class JobInquiries {
   }
 
   /** Handles an inquiry: passes it to the slot, refuses it, or requests an examination. */
-  ask(client: PeerId, question: JobInquiry, conditions: JobConditions, now: Instant): void {
+  ask(client: PeerId, request: JobInquiry, conditions: JobConditions, now: Instant): void {
     const { clients, emit, offer, slots } = this.#parts;
-    const { spec, inputs, job_id } = question;
+    const { spec, inputs, job_id } = request;
     const linkId = clients.linkOf(client);
     if (linkId === undefined) return;
-    const isReserving = question.type === "job_reserve";
+    const isReserving = request.type === "job_reserve";
     // No examination is needed if the job already has its slots, or if none is free.
     if (isReserving && (!slots.hasFree || slots.presenceOf(job_id).isHere)) {
-      return slots.reserve(client, question, conditions, now);
+      return slots.reserve(client, request, conditions, now);
     }
     const refused = refusalFor(spec, inputs, offer, conditions);
-    if (refused !== undefined) return this.#refuse(client, question, refused);
-    const asked = { client, linkId, question };
+    if (refused !== undefined) return this.#refuse(client, request, refused);
+    const asked = { client, linkId, request };
     if (isReserving) {
       this.forget(client, job_id);
       this.#pending.add(asked);
@@ -57,32 +57,32 @@ export class JobInquiries {
     now: Instant,
   ): void {
     const { clients, offer, slots } = this.#parts;
-    const { client, linkId, question } = asked;
-    const { inputs, job_id, request_id, spec } = question;
+    const { client, linkId, request } = asked;
+    const { inputs, job_id, request_id, spec } = request;
     const isWanted = this.#pending.delete(asked);
     if (clients.linkOf(client) !== linkId) return;
-    const objection = refused ?? refusalFor(spec, inputs, offer, conditions);
-    if (objection !== undefined) return this.#refuse(client, question, objection);
-    if (question.type === "job_inquire") {
+    const refusal = refused ?? refusalFor(spec, inputs, offer, conditions);
+    if (refusal !== undefined) return this.#refuse(client, request, refusal);
+    if (request.type === "job_inquire") {
       const { hadBytes } = conditions;
       const had = hadBytes === undefined ? {} : { had_bytes: hadBytes };
       return clients.send(client, { type: "job_suitable", request_id, job_id, ...had });
     }
     if (!isWanted) return;
     // `conditions` predate the freed slot, so the room's queue must be consulted again.
-    if (slots.expireLeases(client, now)) return this.ask(client, question, conditions, now);
-    slots.reserve(client, question, conditions, now);
+    if (slots.expireLeases(client, now)) return this.ask(client, request, conditions, now);
+    slots.reserve(client, request, conditions, now);
   }
 
   /** Drops a client's pending reservation. */
   forget(client: PeerId, jobId: JobId): void {
     for (const asked of this.#pending) {
-      const matches = asked.client === client && asked.question.job_id === jobId;
+      const matches = asked.client === client && asked.request.job_id === jobId;
       if (matches) this.#pending.delete(asked);
     }
   }
 
-  #refuse(client: PeerId, question: JobInquiry, refused: Refused): void {
-    this.#parts.clients.send(client, refusalMessage(question, refused));
+  #refuse(client: PeerId, request: JobInquiry, refused: Refused): void {
+    this.#parts.clients.send(client, refusalMessage(request, refused));
   }
 }

@@ -24,12 +24,12 @@ export type JobGrant = "submitter" | "keeper" | "supervisor";
 /** The grant under which `requester` may ask `question`, or the refusal. */
 export function permit(
   requester: JobOwner,
-  question: JobLookup,
+  request: JobLookup,
   { owner, mandate, room }: JobOwnership,
   isRevoked: (owner: JobOwner) => boolean,
 ): JobGrant | Refused {
   const access = jobAccess(owner, requester, { isRevoked: isRevoked(owner), room });
-  const { proof, type } = question;
+  const { proof, type } = request;
   // A keeper may have the owner's invite, and its copy must not count as the owner's download.
   if (mandate && proof && isMandateProof(proof, mandate, requester.client_id)) return "keeper";
   if (access === "full") return "submitter";

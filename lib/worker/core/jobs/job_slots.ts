@@ -134,19 +134,19 @@ export class JobSlots {
   }
 
   /** Leases slots to a job, or tells its client why not. */
-  reserve(client: PeerId, question: Reservation, conditions: JobConditions, now: Instant): void {
-    const { request_id: requestId, job_id: jobId, spec, inputs } = question;
-    const request = { type: "reserve", client, requestId, jobId, spec, inputs } as const;
-    if (this.#held.has(jobId)) return this.step(jobId, request, now);
+  reserve(client: PeerId, request: Reservation, conditions: JobConditions, now: Instant): void {
+    const { request_id: requestId, job_id: jobId, spec, inputs } = request;
+    const input = { type: "reserve", client, requestId, jobId, spec, inputs } as const;
+    if (this.#held.has(jobId)) return this.step(jobId, input, now);
     const awaited = this.#survivors.flatMap(({ slots = [] }) => slots);
     const refusals = this.#leads.map((slot, position) =>
       slot.refusalAt(now) ?? (awaited.includes(position) ? RECOVERING : undefined)
     );
-    const slots = chooseSlots(question, refusals, conditions);
-    if ("code" in slots) return this.#clients.send(client, refusalMessage(question, slots));
+    const slots = chooseSlots(request, refusals, conditions);
+    if ("code" in slots) return this.#clients.send(client, refusalMessage(request, slots));
     const owner = mandatedOwner(spec) ?? this.#clients.asOwner(client);
     this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots });
-    this.step(jobId, request, now);
+    this.step(jobId, input, now);
   }
 
   /** Delivers a timer to its slot. */

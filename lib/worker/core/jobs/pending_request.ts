@@ -22,11 +22,11 @@ export interface JobPresence {
 }
 
 /** A pending request. The runtime returns this same object with the result. */
-export interface PendingRequest<Question extends JobInquiry | JobLookup> {
+export interface PendingRequest<Request extends JobInquiry | JobLookup> {
   readonly client: PeerId;
   /** The answer goes only to this link. A client that has reconnected asks again. */
   readonly linkId: LinkId;
-  readonly question: Question;
+  readonly request: Request;
 }
 
 /** A request with the job's state at that time. The job may end before its record is read. */

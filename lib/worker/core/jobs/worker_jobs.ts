@@ -83,9 +83,9 @@ export class WorkerJobs {
         this.#slots.stepAll({ type: "alive", client: input.client }, now);
         return this.#onMessage(input.client, input.message, now);
       case "client_inquired": {
-        const { client, question, conditions } = input;
+        const { client, request, conditions } = input;
         this.#slots.stepAll({ type: "alive", client }, now);
-        return this.#inquiries.ask(client, question, conditions, now);
+        return this.#inquiries.ask(client, request, conditions, now);
       }
       case "examined":
         return this.#inquiries.answer(input.asked, input.conditions, input.refused, now);
@@ -199,31 +199,31 @@ export class WorkerJobs {
   #end(
     client: PeerId,
     how: JobEnding,
-    question: Extract<JobLookup, { type: "job_cancel" | "job_stop" }>,
+    request: Extract<JobLookup, { type: "job_cancel" | "job_stop" }>,
     now: Instant,
   ): void {
-    const { request_id: requestId, job_id: jobId } = question;
+    const { request_id: requestId, job_id: jobId } = request;
     const job = this.#slots.runningJob(jobId);
-    if (job === undefined) return this.#lookUp(client, question);
-    const grant = this.#permit(client, question, job);
+    if (job === undefined) return this.#lookUp(client, request);
+    const grant = this.#permit(client, request, job);
     if (typeof grant !== "string") {
-      return this.#clients.send(client, refusalMessage(question, grant));
+      return this.#clients.send(client, refusalMessage(request, grant));
     }
     const notice = grant === "supervisor" ? "The room's owner cancelled this job" : undefined;
     this.#slots.ask({ type: "end", client, requestId, jobId, how, notice }, now);
   }
 
-  #permit(client: PeerId, question: JobLookup, job: JobOwnership): JobGrant | Refused {
+  #permit(client: PeerId, request: JobLookup, job: JobOwnership): JobGrant | Refused {
     // A client that has left has no pass on record, and would pass for the room's owner.
     if (this.#clients.linkOf(client) === undefined) return UNKNOWN_JOB;
-    return permit(this.#clients.asOwner(client), question, job, this.#isRevoked);
+    return permit(this.#clients.asOwner(client), request, job, this.#isRevoked);
   }
 
-  #lookUp(client: PeerId, question: JobLookup): void {
+  #lookUp(client: PeerId, request: JobLookup): void {
     const linkId = this.#clients.linkOf(client);
     if (linkId === undefined) return;
-    const presence = this.#slots.presenceOf(question.job_id);
-    this.#effects.push({ type: "look_up", asked: { client, linkId, question, presence } });
+    const presence = this.#slots.presenceOf(request.job_id);
+    this.#effects.push({ type: "look_up", asked: { client, linkId, request, presence } });
   }
 
   #receive(client: PeerId, offer: Extract<NonInquiryMessage, { type: "transfer_offer" }>): void {

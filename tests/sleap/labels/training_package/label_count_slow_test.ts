@@ -24,9 +24,9 @@ async function countsOf(
   await withFolder(async (folder) => {
     const path = join(folder, "labels.slp");
     await writeTables(path, { videos, tables, layouts });
-    const facts = await inspectPackage(path, { frames: "anywhere" });
-    const ofVideos = facts.videos.map(({ labelledFrames }) => labelledFrames);
-    counts = [facts.labelledFrames, facts.instances, ofVideos];
+    const info = await inspectPackage(path, { frames: "anywhere" });
+    const ofVideos = info.videos.map(({ labelledFrames }) => labelledFrames);
+    counts = [info.labelledFrames, info.instances, ofVideos];
   });
   return counts;
 }

@@ -59,8 +59,8 @@ const wordSchema = z.discriminatedUnion("word", [
   z.object({ word: z.literal("facts") }),
 ]);
 
-function say(event: string, facts: Readonly<Record<string, unknown>> = {}): void {
-  process.stdout.write(`${JSON.stringify({ event, ...facts })}\n`);
+function say(event: string, info: Readonly<Record<string, unknown>> = {}): void {
+  process.stdout.write(`${JSON.stringify({ event, ...info })}\n`);
 }
 
 const [role, rtc, folder] = argumentsSchema.parse(Deno.args);

@@ -106,11 +106,11 @@ export async function byteDecoders(): Promise<readonly Decoder[]> {
       examples: changes,
       read: (chunk) => {
         sign(chunk);
-        const facts = readChange(chunk);
-        if (facts === undefined) return;
-        new AuthorDocument(facts).apply(facts);
+        const info = readChange(chunk);
+        if (info === undefined) return;
+        new AuthorDocument(info).apply(info);
         const own = new OwnDocument("aa".repeat(16), 0);
-        own.apply(chunk, facts.hash);
+        own.apply(chunk, info.hash);
         own.free();
       },
       cost: 10,

@@ -92,7 +92,7 @@ export function textDecoders(): readonly Decoder[] {
   const self = selfOf("ada", "a");
   const place = { role: "offerer", hash: new Uint8Array(32), certificates: undefined } as const;
   const roomKey = roomKeyOf("t".repeat(26));
-  const question = { path: "/extend-room", body: "{}", atSeconds: 1_800_000_000 };
+  const request = { path: "/extend-room", body: "{}", atSeconds: 1_800_000_000 };
   const invite = {
     server: "https://lab:8080",
     room_id: self.roomId,
@@ -105,7 +105,7 @@ export function textDecoders(): readonly Decoder[] {
     key: roomKey.publicKey,
     uses: 3,
     expires_at: null,
-    made_at: question.atSeconds,
+    made_at: request.atSeconds,
   }, roomKey);
   return [
     ...[readFromClient, readFromWorker, readBetweenWorkers].map((read) =>
@@ -134,7 +134,7 @@ export function textDecoders(): readonly Decoder[] {
     }),
     ofText("an invite", { examples: [encodeInvite(invite)], read: decodeInvite }),
     ofText("who asks over HTTP", {
-      examples: [authorizationOf(question, roomKey)],
+      examples: [authorizationOf(request, roomKey)],
       read: readAuthorization,
     }),
     ofText("a configuration of a training", {

@@ -85,12 +85,12 @@ const configs: [string, JobSpec, RegExp][] = [
 for (const [what, spec, reason] of configs) {
   Deno.test(`eligibility: a configuration ${what}`, () => {
     const files = ["fly.pkg.slp", "resume/best.ckpt"].flatMap((path) => inputs(path, 1).files);
-    const objection = refusalFor(spec, { files }, {
+    const refusal = refusalFor(spec, { files }, {
       runners: ["sleap-nn", "demo"],
       executables: { programs: {} },
     });
-    match(objection?.reason ?? "", reason);
-    equal(objection?.code, objection === undefined ? undefined : "unsuitable");
+    match(refusal?.reason ?? "", reason);
+    equal(refusal?.code, refusal === undefined ? undefined : "unsuitable");
   });
 }
 
@@ -121,9 +121,9 @@ const cases: [string, Manifest, readonly string[], string | undefined, RegExp][]
 ];
 for (const [what, manifest, runners, code, reason] of cases) {
   Deno.test(`eligibility: ${what}`, () => {
-    const objection = refusalFor(SPEC, manifest, { runners, executables: { programs: {} } });
-    equal(objection?.code, code);
-    match(objection?.reason ?? "", reason);
+    const refusal = refusalFor(SPEC, manifest, { runners, executables: { programs: {} } });
+    equal(refusal?.code, code);
+    match(refusal?.reason ?? "", reason);
   });
 }
 

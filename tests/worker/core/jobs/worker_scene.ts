@@ -85,8 +85,8 @@ export class WorkerScene {
   }
 
   /** Sends a client's reservation or inquiry. */
-  inquire(client: PeerId, question = RESERVE, conditions: JobConditions = {}): string[] {
-    return this.step({ type: "client_inquired", client, question, conditions });
+  inquire(client: PeerId, request = RESERVE, conditions: JobConditions = {}): string[] {
+    return this.step({ type: "client_inquired", client, request, conditions });
   }
 
   /** Completes the latest `examine` request. */
