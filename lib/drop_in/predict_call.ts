@@ -6,7 +6,7 @@ import { asUsageError } from "../api/requests/input_option.ts";
 import { readPredictLine } from "../api/requests/predict_line.ts";
 import { prepareTracking, type TrackingOptions } from "../api/requests/tracking_request.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { localFiles } from "../client/job/request_facts.ts";
+import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";

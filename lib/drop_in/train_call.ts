@@ -13,7 +13,7 @@ import { type ResultPlace, runTimestamp } from "../api/requests/result_place.ts"
 import { prepareTraining } from "../api/requests/training_request.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { runNameOf } from "../protocol/given_name.ts";
-import { localFiles } from "../client/job/request_facts.ts";
+import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { decode } from "../protocol/name/decode.ts";

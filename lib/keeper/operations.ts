@@ -31,7 +31,7 @@ import type { WorkerView } from "../protocol/worker/worker.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isResuming } from "../sleap/runner/trainer_choice.ts";
-import { trainerInfoOf } from "../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../sleap/runner/trainer_info.ts";
 import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";

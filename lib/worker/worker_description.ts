@@ -18,7 +18,7 @@ import {
 import type { RoomAccess } from "../settings/config.ts";
 import type { Executables } from "../sleap/runner/runner_command.ts";
 import { trainersOf } from "../sleap/runner/trainer_choice.ts";
-import { trainerProperties } from "../sleap/runner/trainer_facts.ts";
+import { trainerProperties } from "../sleap/runner/trainer_info.ts";
 import type { Sandbox } from "./trainer/sandbox.ts";
 import type { OfferedSlot } from "./worker_slots.ts";
 

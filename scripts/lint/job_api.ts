@@ -23,7 +23,7 @@ const PASSIVE = [
   "lib/client/job/provenance.ts",
   "lib/client/job/queue_status.ts",
   "lib/client/job/refusal.ts",
-  "lib/client/job/request_facts.ts",
+  "lib/client/job/request_info.ts",
   "lib/client/job/result_layout.ts",
   "lib/client/job/message_groups.ts",
 ];

@@ -13,7 +13,7 @@ import { keepTrainer, preferredFirst } from "../../lib/client/job/trainer_prefer
 import { needsOf } from "../../lib/client/job/worker_choice.ts";
 import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import { type WorkerView, workerViewSchema } from "../../lib/protocol/worker/worker.ts";
-import { trainerProperties } from "../../lib/sleap/runner/trainer_facts.ts";
+import { trainerProperties } from "../../lib/sleap/runner/trainer_info.ts";
 
 const JOB = { kind: "track", runner: "sleap-nn", run_name: "run", package: "clip.mp4" };
 const SINGLE = { ...JOB, models: ["a"] };

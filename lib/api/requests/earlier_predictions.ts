@@ -11,7 +11,7 @@ import {
   requestDigest,
 } from "../../client/job/job_request.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
-import { localFiles, RequestComparison } from "../../client/job/request_facts.ts";
+import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";

@@ -14,7 +14,7 @@ import {
   compareVersions,
   omitsEmptyFrames,
 } from "../../sleap/runner/sleap_nn_version.ts";
-import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
 import type { JobPart } from "../requests/job_part.ts";
 
 /** The workers that have one version. */

@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import { type AddressedRequest, constraintsOf } from "../../client/job/job_request.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
-import { describeRequest } from "../../client/job/request_facts.ts";
+import { describeRequest } from "../../client/job/request_info.ts";
 import { needsOf } from "../../client/job/worker_choice.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";

@@ -14,7 +14,7 @@ import {
   withExpectedInputs,
 } from "../../client/job/job_request.ts";
 import type { RequestInfo } from "../../client/job/provenance.ts";
-import { describeRequest } from "../../client/job/request_facts.ts";
+import { describeRequest } from "../../client/job/request_info.ts";
 import { needsOf } from "../../client/job/worker_choice.ts";
 import { keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { linkOrCopy } from "../../keeper/file_linking.ts";

@@ -4,7 +4,7 @@ import type { PeerId } from "../../base/id.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
-import { hasTrainer, trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
+import { hasTrainer, trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
 
 /** Returns a line for each version, newest first, with the workers that have it. */
 export function trainerLines(

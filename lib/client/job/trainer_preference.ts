@@ -9,7 +9,7 @@ import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
 import { isResuming, pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
-import { hasTrainer } from "../../sleap/runner/trainer_facts.ts";
+import { hasTrainer } from "../../sleap/runner/trainer_info.ts";
 import { type AddressedRequest, constraintsOf, type OriginalJob } from "./job_request.ts";
 import { eligibleWorkers } from "./queue_status.ts";
 import { checkpointConfigs, modelConfigs } from "./saved_configs.ts";

@@ -20,7 +20,7 @@ import {
   versionFault,
 } from "../../sleap/runner/sleap_nn_version.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
-import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
 import { inputFiles, type JobRequest, type OriginalJob } from "./job_request.ts";
 import { modelConfigs } from "./saved_configs.ts";
 

@@ -5,7 +5,7 @@ import { MISSING_MAX } from "../../protocol/link/job_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
-import { trainerInfoOf } from "../../sleap/runner/trainer_facts.ts";
+import { trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
 import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import { Session } from "../room/session.ts";
 import { askEligibility, requestFault } from "./eligibility_check.ts";

@@ -3,7 +3,7 @@
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import { type Author, changeBytes } from "./author.ts";
 import { decodeChange } from "./automerge.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 
 /**
  * Maximum size of a change. Higher: a member can cost the others more memory; lower: large entries

@@ -2,7 +2,7 @@
 
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 import type { Signer } from "./signer.ts";
 
 /** The peer that owns a replica. */

@@ -7,7 +7,7 @@
  */
 
 import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeInfo, type Operation, versionName } from "./change_facts.ts";
+import { type ChangeInfo, type Operation, versionName } from "./change_info.ts";
 import { queueKey } from "./row_key.ts";
 
 /** One generation of one author's document. */

@@ -5,7 +5,7 @@
 
 import * as automerge from "@automerge/automerge/slim";
 import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/worker.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 import { queueKey } from "./row_key.ts";
 import { changedSlotFields } from "./slot_fields.ts";
 

@@ -7,7 +7,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
 import { ROOT_OBJECT } from "./automerge.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
 import { structureError } from "./change_structure.ts";

@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { HELD_ACTORS_MAX, type SignedChange } from "../../protocol/link/mesh_message.ts";
 import { GENESIS_HASH, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeInfo, versionName } from "./change_facts.ts";
+import { type ChangeInfo, versionName } from "./change_info.ts";
 
 /** Maximum buffered changes. Higher: a member can cost us more memory. */
 const WAITING_MAX = 256;

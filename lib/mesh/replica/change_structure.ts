@@ -3,7 +3,7 @@
  * far more than a worker needs, and some of that can crash other replicas.
  */
 
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 import type { ChangeLog } from "./change_log.ts";
 
 /** Levels below `workers`: the entry, its metadata, the properties, and a list among those. */

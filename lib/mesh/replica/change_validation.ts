@@ -10,7 +10,7 @@ import type { Author } from "./author.ts";
 import { verifyChange } from "./authenticity.ts";
 import type { AuthorDocument } from "./author_document.ts";
 import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import type { ChangeInfo, Operation } from "./change_facts.ts";
+import type { ChangeInfo, Operation } from "./change_info.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
 

@@ -5,7 +5,7 @@
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
 import { type Author, changeBytes } from "./author.ts";
 import { OwnDocument, type RoomDraft } from "./automerge.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 
 /** The writer of one incarnation. Its generation never decreases, so it never reuses an actor. */
 export class ChangeWriter {

@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { HEADS_MAX } from "../../protocol/link/heartbeat.ts";
 import { AuthorDocument } from "./author_document.ts";
-import type { ChangeInfo } from "./change_facts.ts";
+import type { ChangeInfo } from "./change_info.ts";
 
 /**
  * Maximum heads advertised per author. An honest author has one, or one per concurrent incarnation.

@@ -18,7 +18,7 @@ import {
   type RequestInfo,
   saveProvenance,
 } from "../../../lib/client/job/provenance.ts";
-import { describeRequest, RequestComparison } from "../../../lib/client/job/request_facts.ts";
+import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { resultsDigest } from "../../../lib/keeper/task_order.ts";

@@ -19,7 +19,7 @@ import {
   type TrainingOptions,
 } from "../../../lib/api/requests/training_request.ts";
 import { inputFiles } from "../../../lib/client/job/job_request.ts";
-import { localFiles } from "../../../lib/client/job/request_facts.ts";
+import { localFiles } from "../../../lib/client/job/request_info.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { configOf, isUsageError, TRAINING } from "./request_scene.ts";

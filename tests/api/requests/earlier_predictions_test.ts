@@ -5,7 +5,7 @@ import { cp, open } from "node:fs/promises";
 import { join } from "node:path";
 import { EarlierPredictions } from "../../../lib/api/requests/earlier_predictions.ts";
 import { describeInputs, type JobRequest } from "../../../lib/client/job/job_request.ts";
-import { describeRequest } from "../../../lib/client/job/request_facts.ts";
+import { describeRequest } from "../../../lib/client/job/request_info.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
 import { writePredictions } from "../../../lib/sleap/labels/training_package/label_writer.ts";

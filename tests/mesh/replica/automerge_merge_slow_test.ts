@@ -14,7 +14,7 @@ import {
   ROOT_OBJECT,
   WORKERS_OBJECT,
 } from "../../../lib/mesh/replica/automerge.ts";
-import { versionName } from "../../../lib/mesh/replica/change_facts.ts";
+import { versionName } from "../../../lib/mesh/replica/change_info.ts";
 import type { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import { withSlotList } from "../../../lib/mesh/replica/slot_fields.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";

@@ -3,7 +3,7 @@
  */
 
 import { decodeChange } from "../../../lib/mesh/replica/automerge.ts";
-import type { ChangeInfo } from "../../../lib/mesh/replica/change_facts.ts";
+import type { ChangeInfo } from "../../../lib/mesh/replica/change_info.ts";
 
 /** Enough for the changes of several seeds. */
 const REMEMBERED_MAX = 4_096;

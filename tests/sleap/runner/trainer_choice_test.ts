@@ -13,7 +13,7 @@ import {
   trainersOf,
   withTrainer,
 } from "../../../lib/sleap/runner/trainer_choice.ts";
-import { trainerInfoOf, trainerProperties } from "../../../lib/sleap/runner/trainer_facts.ts";
+import { trainerInfoOf, trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
 import { serverCommand } from "../../../lib/sleap/runner/warm_command.ts";
 import FULL_CONFIG from "../../fixtures/sleap-nn-0.3.5/centroid-initial_config.yaml" with {
   type: "text",
