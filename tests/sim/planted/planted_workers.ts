@@ -76,7 +76,7 @@ export const PLANTED_IN_BUSY_WORKERS: readonly PlantedFault[] = [
     replacements: [{
       file: "jobs/job_inquiries.ts",
       sound: "const refusal = refused ??",
-      faulty: "const objection =",
+      faulty: "const refusal =",
     }],
     report: /which it cannot run: a file is not there/,
   },
