@@ -79,9 +79,7 @@ export const inviteCommand = defineCommand({
     else {
       io.out(file === undefined ? text : `The invite for ${cleanText(name)} is in ${file.path}`);
       io.err(
-        `Send it privately. ${
-          cleanText(name)
-        } runs \`sleap-rtc join\` and pastes it. To revoke it, use \`sleap-rtc room kick\`.`,
+        "Send it privately, to be pasted into `sleap-rtc join`. To revoke it, use `sleap-rtc room kick`.",
       );
       io.err(ROLE_NOTES[flags.role]);
       if (isAlreadyInvited) {

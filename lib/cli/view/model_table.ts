@@ -2,7 +2,7 @@
 
 import { dirname, relative } from "node:path";
 import type { PublicModel } from "../../api/public/contract.ts";
-import { count } from "../../base/text/amount.ts";
+import { count, formatPixels } from "../../base/text/amount.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { type Column, tableLines } from "./table.ts";
@@ -25,7 +25,7 @@ const COLUMNS: readonly Column<PublicModel>[] = [
     head: "ERROR",
     droppedAt: 0,
     align: "right",
-    cell: ({ errorMedianPx: error }) => error === undefined ? "-" : `${error.toFixed(1)} px`,
+    cell: ({ errorMedianPx: error }) => formatPixels(error ?? null),
   },
 ];
 

@@ -49,8 +49,8 @@ function ModelPreviews(
     <p class="empty">
       {remote === undefined && hasPreviews ? "Loading" : remote?.problem || (
         <>
-          {isActive ? "None yet" : "None on its worker"}. They need{" "}
-          <code>visualize_preds_during_training: true</code> in the configuration.
+          {isActive ? "None yet" : "None on its worker"}. Each epoch ends with one if the
+          configuration has <code>visualize_preds_during_training: true</code>.
         </>
       )}
     </p>
