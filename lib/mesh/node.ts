@@ -12,10 +12,13 @@ import type { FromServer } from "../protocol/signal/signal_message.ts";
 import type { Metadata } from "../protocol/worker/worker.ts";
 import type { RelayRoute } from "./links/signal_router.ts";
 import { createParts, type NodeOptions, type Parts } from "./parts.ts";
-import { applyRegistryOff, REGISTRY_OFF } from "./registry_off.ts";
 import type { Effect } from "./step/effect.ts";
 import type { Input } from "./step/input.ts";
 import { type MeshView, viewOf } from "./view/view.ts";
+
+/** The reason for refusing to let a client watch a room without a mesh. */
+const REGISTRY_OFF =
+  "Cannot watch the room because its registry is turned off; ask the server for the workers instead";
 
 export type { NodeOptions } from "./parts.ts";
 
@@ -307,4 +310,11 @@ export class MeshNode {
       roster.drop(linkId, "The worker is stopping");
     }
   }
+}
+
+/** Drops all links and members, and resigns, so that clients find the worker only through the server. */
+function applyRegistryOff({ links, membership, election, roster }: Parts): void {
+  for (const { linkId } of links.links) roster.drop(linkId, "The room's registry is turned off");
+  for (const { peerId } of [...membership.members]) roster.forget(peerId);
+  election.reset();
 }

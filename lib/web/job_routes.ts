@@ -4,10 +4,12 @@ import { createReadStream } from "node:fs";
 import { Hono } from "hono";
 import { HTTPException } from "hono/http-exception";
 import { getMimeType } from "hono/utils/mime";
+import type { PublicModel } from "../api/public/contract.ts";
 import type { Room } from "../api/room.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId } from "../base/id.ts";
+import { count, formatPixels } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { previewIdSchema } from "../protocol/job/live_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -26,7 +28,6 @@ import {
   type ResultSource,
 } from "./page/job_model.ts";
 import type { PageTrainedModel } from "./page/model.ts";
-import { pageTrainedModelsOf } from "./page_models.ts";
 import { QualityTables } from "./quality_tables.ts";
 import { RemoteJobs } from "./remote_jobs.ts";
 import { type CachedResults, ResultCache } from "./result_cache.ts";
@@ -285,4 +286,23 @@ async function fileResponse(path: string, range: string | null): Promise<Respons
       ...(from !== undefined && { "content-range": `bytes ${start}-${end}/${info.size}` }),
     },
   });
+}
+
+/** Withdrawn models are left out, because nobody can use them. */
+function pageTrainedModelsOf(models: readonly PublicModel[]): PageTrainedModel[] {
+  return models.filter(({ published }) => published?.state !== "withdrawn").map((model) => ({
+    name: cleanText(model.name),
+    jobId: model.published === undefined ? model.id ?? null : null,
+    type: cleanText(model.type),
+    trainedAtMs: model.trainedAtMs,
+    frames: String(model.labelledFrames ?? ""),
+    error: formatPixels(model.errorMedianPx ?? null),
+    place: cleanText(placeOf(model)),
+  }));
+}
+
+function placeOf({ published, problem }: PublicModel): string {
+  if (published === undefined) return `this computer${problem ? `, but ${problem}` : ""}`;
+  const { by, state, copies } = published;
+  return `published by ${by}, ${state === "available" ? `on ${count(copies, "worker")}` : state}`;
 }

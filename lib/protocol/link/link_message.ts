@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import type { RequestId } from "../../base/id.ts";
+import { MINUTE_MS } from "../../base/time.ts";
 import { memberMessageSchema } from "../member/member_message.ts";
 import { decodeJson, lazilyCompiled } from "../name/decode.ts";
 import { requestIdSchema } from "../name/name.ts";
@@ -42,8 +43,6 @@ import {
   stateBroadcastSchema,
 } from "./mesh_message.ts";
 import { directPortSchema, type PathMessage, pathMessageSchema } from "./path_message.ts";
-import { linkPauseSchema } from "./pause_message.ts";
-import { pingSchema, pongSchema } from "./ping_message.ts";
 import { progressQuerySchema, progressReportSchema } from "./progress_message.ts";
 import { type TaskMessage, taskMessageSchema } from "./task_message.ts";
 import { type TransferMessage, transferMessageSchema } from "./transfer_message.ts";
@@ -53,6 +52,21 @@ import {
   watchFromClientSchema,
   watchFromWorkerSchema,
 } from "./watch_message.ts";
+
+/** Backpressure from a worker, before it blocks a machine: send only keepalives for this long. */
+const linkPauseSchema = z.object({
+  type: z.literal("link_pause"),
+  duration_ms: z.int().min(0).max(MINUTE_MS),
+});
+
+/**
+ * From a worker, and answered at once, to measure the round trip. TCP paths and relays report none,
+ * and WebRTC's own figure can be 200 ms too high on a quiet link.
+ */
+const pingSchema = z.object({ type: z.literal("link_ping") });
+
+/** The answer, from a worker or a client. */
+const pongSchema = z.object({ type: z.literal("link_pong") });
 
 /** From a client to a worker. */
 export const fromClientSchema = z.discriminatedUnion("type", [
