@@ -101,6 +101,8 @@ export class SignalClient {
   #stopped = false;
   readonly #leaving = new AbortController();
   #ended: Promise<void> | undefined;
+  /** Why the server is about to close the socket. Its close frame carries only the code. */
+  #busyReason: string | undefined;
   #closed: () => void = () => {};
 
   constructor(options: SignalClientOptions) {
@@ -170,6 +172,7 @@ export class SignalClient {
     const at = { server, authority, roomId, path: "/ws" } as const;
     const socket = openServerSocket({ ...at, frameBytesMax: FRAME_BYTES_MAX });
     this.#socket = socket;
+    this.#busyReason = undefined;
     this.#silence.restart(REGISTER_MS);
     socket.onmessage = (event) => {
       if (this.#socket === socket && !this.#stopped) this.#receive(socket, event.data);
@@ -185,6 +188,7 @@ export class SignalClient {
       const isOurs = this.#socket === socket && !this.#stopped;
       const retryMs = isOurs ? this.#move?.retryMs(event.code) : undefined;
       if (retryMs !== undefined) return this.#openIn(retryMs);
+      if (this.#busyReason !== undefined) return end({ reason: this.#busyReason, next: "" });
       const reason = event.reason || failure?.message ||
         `the socket closed with code ${event.code}`;
       const closed = { reason, next: NEXT_STEP };
@@ -242,10 +246,7 @@ export class SignalClient {
       case "error":
         if (this.#isSignInRefused(message.code)) return this.#retryAnonymously(socket);
         if (message.code === "ROOM_MISSING") return this.#lose(socket, message.message, "", true);
-        // The close frame would carry only the code.
-        if (message.code === "SERVER_BUSY" && !this.#registered) {
-          return this.#lose(socket, message.message, "");
-        }
+        if (message.code === "SERVER_BUSY" && !this.#registered) this.#busyReason = message.message;
         if (isFinal(message.code, this.#registered, this.#wasRegistered)) {
           return this.#refuse(socket, message);
         }

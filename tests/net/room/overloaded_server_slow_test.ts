@@ -1,6 +1,6 @@
 /** Tests a worker's first start against a real server that refuses new rooms. */
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, match } from "node:assert/strict";
 import type { Failure } from "../../../lib/base/failure.ts";
 import { loadAutomerge } from "../../../lib/net/room/automerge_module.ts";
 import { MeshPeer } from "../../../lib/net/room/mesh_peer.ts";
@@ -21,6 +21,7 @@ Deno.test("a new worker waits for an overloaded server, and joins once it has ca
     const { socket } = await enter(room.server, new PeerKey("old"), await createRoom(room.server));
     const identity = temporaryIdentity();
     const failures: Failure[] = [];
+    const losses: string[] = [];
     let refusals = 0;
     let isRegistered = false;
     const worker = new MeshPeer(new MemoryBackend(), {
@@ -31,7 +32,8 @@ Deno.test("a new worker waits for an overloaded server, and joins once it has ca
       metadata: { tags: [], properties: {} },
       iceServers: [],
       log: {
-        write: (_level, _message, fields) => {
+        write: (_level, message, fields) => {
+          if (fields?.["event"] === "server_lost") losses.push(message);
           if (fields?.["code"] === "SERVER_BUSY") refusals++;
         },
       },
@@ -49,6 +51,7 @@ Deno.test("a new worker waits for an overloaded server, and joins once it has ca
       await socket.close();
       await until("the registration", () => isRegistered);
       deepEqual(failures, []);
+      match(losses[0] ?? "", /The server is overloaded/);
     } finally {
       await worker.leave();
     }
