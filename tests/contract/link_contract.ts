@@ -87,7 +87,7 @@ export function linkContract(
     await b.until("two frames", () => b.frames.length === 2);
     await a.until("one frame", () => a.frames.length === 1);
     deepEqual(b.frames.map((frame) => frame.length), [a.link.frameBytesMax, 1]);
-    deepEqual(a.frames[0], new Uint8Array(numbered(9, b.link.frameBytesMax)));
+    deepEqual([...a.frames[0] ?? []], [...numbered(9, b.link.frameBytesMax)]);
     await closeEnds(a, b);
   });
 

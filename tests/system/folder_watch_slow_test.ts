@@ -125,7 +125,7 @@ Deno.test("a watch refuses what it cannot do before it starts", () =>
       [["--detach"], 2, /service install track/],
       [["--only", "user"], 2, /--watch tracks videos/],
       [["videos/a.mp4"], 3, /needs a folder/],
-      [["vidoes"], 3, /needs a folder, which vidoes is not/],
+      [["vidoes"], 3, /needs a folder, which \S+vidoes is not/],
       [["videos/day2"], 3, /needs a folder/],
     ] as const;
     for (const [more, code, reason] of cases) {

@@ -179,7 +179,8 @@ test(
     equal(failure.kind, "corrupt");
     const [, folder = ""] = /not safe to open and were left in (.*?): /.exec(failure.message) ?? [];
     const files = (await describeFolder(folder)).files.map(({ path }) => path);
-    deepEqual(files, ["best.ckpt", "predictions.slp"]);
+    // The worker warns that it could not rewrite the paths in these labels.
+    deepEqual(files, ["best.ckpt", "predictions.slp", "sleap-rtc-warnings.txt"]);
     ok(!(await leftovers(request.folder)).includes("results"));
   },
 );
