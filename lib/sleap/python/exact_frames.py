@@ -118,6 +118,11 @@ class ExactVideo:
         self._lock = threading.Lock()
         self._rewind()
 
+    @property
+    def has_times(self) -> bool:
+        """Whether `limit` has found a distinct time for each frame."""
+        return bool(self._times)
+
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
         packets = sorted(itertools.islice(self._decoder.packet_times(), stop + EXTRA_PACKETS))

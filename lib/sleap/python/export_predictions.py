@@ -127,14 +127,23 @@ def recorded_times(video: Any, frames: list[int]) -> "dict[int, float | None]":
     return times
 
 
+def seeks_backwards(video: Any, frames: list[int]) -> bool:
+    """Returns whether unordered times are those of a sound file, in which a seek has landed early."""
+    exact = open_exactly(video.filename) if reading == "seek" else None
+    if exact is None:
+        return False
+    exact.limit(frames[-1] + 1)
+    return exact.has_times
+
+
 def frame_times(video: Any, frames: list[int]) -> "tuple[Any, str | None]":
     """Returns seconds since the first frame, by frame number, and how they are inexact if they are."""
     frames = sorted({0, *frames})
     times = np.arange(frames[-1] + 1.0)
     known = recorded_times(video, frames)
     recorded = np.array([known.get(frame) for frame in frames], dtype=float)
-    is_ordered = np.isfinite(recorded).all() and (np.diff(recorded) >= 0).all()
-    if is_ordered and (len(frames) == 1 or recorded[-1] > recorded[0]):
+    is_ordered = (np.diff(recorded) >= 0).all() and (len(frames) == 1 or recorded[-1] > recorded[0])
+    if np.isfinite(recorded).all() and (is_ordered or seeks_backwards(video, frames)):
         times[frames] = (recorded - recorded[0]) / 1000
         return times, None
     fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
@@ -178,6 +187,7 @@ def save_nwb(labels: Any, path: str) -> None:
     for index, video in enumerate(labels.videos):
         video.filename = f"{index}/{portable(name_of(video))}"
     plain_build = nwb_predictions.build_pose_estimation_container_for_track
+    plain_series = nwb_predictions.PoseEstimationSeries
 
     # It also takes one list of times for all videos, and rounds their rate down to a whole number.
     def build(*args: Any, **options: Any) -> Any:
@@ -185,7 +195,16 @@ def save_nwb(labels: Any, path: str) -> None:
         metadata = {**given, **facts[id(video)]}
         return plain_build(table, labels, track, video, metadata, *rest, **options)
 
-    vars(nwb_predictions).update(build_pose_estimation_container_for_track=build, int=float)
+    # Two frames that show one picture, or two in reverse order, have no rate.
+    def series(**options: Any) -> Any:
+        if not 0 < options.get("rate", 1) < np.inf:
+            offsets = np.arange(len(options["data"])) / options.pop("rate")
+            options["timestamps"] = options.pop("starting_time") + offsets
+        return plain_series(**options)
+
+    vars(nwb_predictions).update(
+        build_pose_estimation_container_for_track=build, PoseEstimationSeries=series, int=float
+    )
     nwb_predictions.write_nwb(labels, path)
     for caveat, videos in inexact.items():
         warn(f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")

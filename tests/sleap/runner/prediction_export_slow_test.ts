@@ -178,6 +178,38 @@ test("some videos of a package are exported, with the times of their frame rate"
   deepEqual(times.split(/\r?\n/), ["[0.9, 1.2]", "[0.9, 1.2]"]);
 });
 
+/** Writes an AVI file whose rate doubles, and predicts on frames 0 to 30 and 38. Those given have an animal. */
+const WRITE_VARYING = `
+import sys, av, fractions, numpy as np, sleap_io as sio
+path = sys.argv[1].replace("predictions.slp", "../a.avi")
+with av.open(path, "w") as file:
+    stream = file.add_stream("mpeg4", rate=30, width=16, height=16, options={"g": "10"})
+    stream.codec_context.time_base = fractions.Fraction(1, 60)
+    for index in range(52):
+        frame = av.VideoFrame.from_ndarray(np.full((16, 16), 4 * index, np.uint8), "gray")
+        frame.pts = index + min(index, 25)
+        file.mux(stream.encode(frame))
+    file.mux(stream.encode())
+skeleton, video = sio.Skeleton(["head"]), sio.load_video(path)
+def animals(at):
+    return [sio.PredictedInstance.from_numpy(np.ones((1, 2)), skeleton, score=1.0)] * (str(at) in sys.argv)
+sio.Labels([sio.LabeledFrame(video, at, animals(at)) for at in [*range(31), 38]]).save(sys.argv[1])
+`;
+
+// In this video, sleap-io's jump to frame 38 reads frame 27, which was recorded at 52/60 s.
+for (
+  const [frames, times] of Object.entries({
+    "9 30 38": "[0.3, 0.9167, 0.8667]",
+    "30 38": "[0.9167, 0.8667]",
+  })
+) {
+  test(`NWB has the times of the pictures that labels show for frames ${frames}`, async (folder) => {
+    const options = { writer: WRITE_VARYING, input: "labels.slp" };
+    deepEqual((await exported(folder, frames, ["nwb"], options)).warnings, []);
+    equal(await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb")), times);
+  });
+}
+
 /** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. */
 const WRITE_UNEVEN = `
 import sys, av, numpy as np, sleap_io as sio
