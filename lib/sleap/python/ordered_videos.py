@@ -7,10 +7,6 @@ reads them back as list positions. A shuffled split would then be evaluated on t
 import re
 from typing import Any
 
-import sleap_io
-
-plain_save = sleap_io.Labels.save
-
 
 def packed_number(video: Any) -> int:
     dataset = getattr(video.backend, "dataset", None) or ""
@@ -18,14 +14,20 @@ def packed_number(video: Any) -> int:
     return int(match[1]) if match else -1
 
 
-def save_in_order(labels: Any, *args: Any, **options: Any) -> Any:
-    videos = list(labels.videos)
-    if all(packed_number(video) >= 0 for video in videos):
-        labels.videos.sort(key=packed_number)
+def save_videos_in_order() -> None:
     try:
-        return plain_save(labels, *args, **options)
-    finally:
-        labels.videos[:] = videos
+        from sleap_io import Labels
+    except ImportError:
+        return
+    plain_save = Labels.save
 
+    def save(labels: Any, *args: Any, **options: Any) -> Any:
+        videos = list(labels.videos)
+        if all(packed_number(video) >= 0 for video in videos):
+            labels.videos.sort(key=packed_number)
+        try:
+            return plain_save(labels, *args, **options)
+        finally:
+            labels.videos[:] = videos
 
-sleap_io.Labels.save = save_in_order
+    Labels.save = save

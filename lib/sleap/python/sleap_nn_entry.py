@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from frame_cache import cache_frames_by_default  # noqa: TC004
     from live_progress import make_live  # noqa: TC004
+    from ordered_videos import save_videos_in_order  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
     from resumable_fit import make_resumable  # noqa: TC004
@@ -44,6 +45,7 @@ def main() -> None:
 
     require_gpus()
     cache_frames_by_default()
+    save_videos_in_order()
     gc.freeze()
     gc.enable()
     sys.argv[0] = "sleap-nn"

@@ -7,6 +7,7 @@ import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import LIVE_PROGRESS from "../python/live_progress.py" with { type: "text" };
 import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
+import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import POSE_TABLES from "../python/pose_tables.py" with { type: "text" };
 import PREDICTION from "../python/prediction_entry.py" with { type: "text" };
 import SPOOL from "../python/prediction_spool.py" with { type: "text" };
@@ -25,7 +26,7 @@ export const STOP_REQUEST_VARIABLE = "SLEAP_RTC_STOP_REQUEST";
 
 /** The program for `python -c` that trains. The arguments of sleap-nn follow it. */
 export const SLEAP_NN_ENTRY = IGNORE_CWD + QUICK_EXIT + RESUMABLE_FIT + LIVE_PROGRESS +
-  FRAME_CACHE + REQUIRED_GPUS + ENTRY;
+  FRAME_CACHE + ORDERED_VIDEOS + REQUIRED_GPUS + ENTRY;
 
 /** The start of each program that runs a prediction of sleap-nn. */
 const PREDICTION_PRELUDE = IGNORE_CWD + REQUIRED_GPUS + EXACT_FRAMES;
@@ -65,5 +66,5 @@ export function programArgs({ name }: ProgramFile, texts: string): string[] {
 /** The program for a training on several GPUs. Lightning imports it, so it must be a file of this name. */
 export const RANK_ENTRY = {
   name: "sleap_rtc_rank.py",
-  text: RESUMABLE_FIT + LIVE_PROGRESS + FRAME_CACHE + REQUIRED_GPUS + RANK,
+  text: RESUMABLE_FIT + LIVE_PROGRESS + FRAME_CACHE + ORDERED_VIDEOS + REQUIRED_GPUS + RANK,
 };

@@ -9,7 +9,6 @@ import { withCpuDevice } from "./cpu_device.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
-import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
@@ -149,7 +148,6 @@ function trainingJob(spec: Training): RunnerJob {
     : 0;
   const isAuto = spec.auto_batch_size === true;
   const batchSizeOf = (model: ModelRun) => spec.batch_size ?? configuredBatchSize(model);
-  const prelude = spec.restore_source_videos === true ? ORDERED_VIDEOS : "";
   return {
     inputs: [
       ...[spec.package, ...spec.more_packages ?? []]
@@ -166,7 +164,7 @@ function trainingJob(spec: Training): RunnerJob {
     ],
     texts: [
       ...models.map(({ config }) => config),
-      ...hasRanks ? [{ ...RANK_ENTRY, text: prelude + RANK_ENTRY.text }] : [],
+      ...hasRanks ? [RANK_ENTRY] : [],
       ...predictionTexts(spec),
     ],
     logs: models.map(({ name }) => {
@@ -185,9 +183,7 @@ function trainingJob(spec: Training): RunnerJob {
         pipelineRefusal(predictingModels, executables) ??
         (spec.predict === true ? resultRefusal(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
-      const entry = hasRanks
-        ? [`${paths.texts}/${RANK_ENTRY.name}`]
-        : ["-c", prelude + SLEAP_NN_ENTRY];
+      const entry = hasRanks ? [`${paths.texts}/${RANK_ENTRY.name}`] : ["-c", SLEAP_NN_ENTRY];
       const cacheBytes = pythonOf(executables) === undefined
         ? undefined
         : executables.frameCacheBytes;

@@ -19,7 +19,7 @@ for index in range(3):
     frames.append(sio.LabeledFrame(sio.load_video(f"v{index}.mp4"), index, [animal]))
 sio.Labels(frames).save("sent.pkg.slp", embed="user")
 
-runpy.run_path(str(programs / "ordered_videos.py"))
+runpy.run_path(str(programs / "ordered_videos.py"))["save_videos_in_order"]()
 Path("run").mkdir()
 Path("run/0-damaged.slp").write_text("damaged")
 splits = ["012", "1", "20", "10", "210"]

@@ -14,6 +14,7 @@ export const DIFFERENCES = [
   "Resumed trainings",
   "One data set",
   "Grey and colour",
+  "Packed videos",
   "`track` in the drop-in",
   "Predictions in the drop-in",
 ] as const;

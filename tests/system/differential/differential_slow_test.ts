@@ -5,8 +5,11 @@ import { lacks } from "../../requirements.ts";
 import { BIN } from "../harness/tested_program.ts";
 import { compareProjects } from "./comparison.ts";
 
-/** `deno task differential` runs a hundred seeds, and prints what each covers. */
-const SEEDS = [1, 3, 4, 5, 9, 12, 16, 18];
+/**
+ * `deno task differential` runs a hundred seeds, and prints what each covers. In 61016, a seek lands on
+ * an earlier picture. In 61088, a split reverses the videos of a package.
+ */
+const SEEDS = [1, 3, 4, 5, 9, 12, 16, 18, 61016, 61088];
 
 Deno.test({
   name: "e2e: a job writes the files that sleap-nn alone would, or is refused",

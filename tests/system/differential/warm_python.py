@@ -43,6 +43,7 @@ PRELOADED = [
     "torch._dynamo",
     "unfinished",
 ]
+ORDERED_VIDEOS = Path(__file__).parents[3] / "lib/sleap/python/ordered_videos.py"
 CRASHING_RUN = re.compile(r"run_name=\W?crashed-")
 
 
@@ -105,6 +106,9 @@ def execute(link: socket.socket, folder: Path) -> int:
         record_reads(folder / "reads")
     if any(CRASHING_RUN.search(arg) for arg in sys.argv):
         crash_in_second_epoch()
+    if "READING" in environment and "train" in sys.argv[1:3]:
+        # The difference "Packed videos". `packed_splits.py` tests this program by itself.
+        runpy.run_path(str(ORDERED_VIDEOS))["save_videos_in_order"]()
     if environment.get("READING", "plain") != "plain":
         read_from_start(is_complete=environment["READING"] == "exact and complete")
     try:
