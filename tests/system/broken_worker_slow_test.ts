@@ -97,7 +97,7 @@ Deno.test("e2e: on a room's only worker, a broken GPU loses no job, and a job ca
     trained(await train("moved", 0));
 
     await Deno.writeTextFile(join(folder, "box", "broken-GPU-one"), ECC);
-    match(failed(await train("kept", 1)).message, /ECC.*No other worker can run the job/);
+    match(failed(await train("kept", 6)).message, /ECC.*No other worker can run the job/);
     match(await printed(stage, "why"), /is queued.* box failed its sleap-nn self-test: .*ECC/);
     await Deno.remove(join(folder, "box", "broken-GPU-one"));
     const isRepaired = async () => (await faults())?.join() === "true,false" || undefined;

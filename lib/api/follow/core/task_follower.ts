@@ -434,7 +434,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       parentJobId(this.#id)
     }\` to resume it.`;
     const message = `${problemOf(failure)}. No other worker can run the job. ${next}`;
-    return new Failure(failure.kind, message, { cause: failure.cause });
+    // A machine's fault is no failure of the job, which stays queued.
+    const kind = run.end?.suspect === undefined ? failure.kind : "no_worker";
+    return new Failure(kind, message, { cause: failure.cause });
   }
 
   /** Returns whether to retry after a failure: until the deadline, unless the record makes it final. */
