@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { JobOwner } from "../../../lib/files/core/job_record.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { invitedAs } from "../../net/link/hello_self.ts";
+import { eventually } from "../../support/condition.ts";
 import { CLIENT } from "../../support/linked_peers.ts";
 import { REQUEST, SPEC } from "./job_service_lab.ts";
 import { jobServiceTests, ONE, TWO, WAITS, WRITES } from "./job_service_scene.ts";
@@ -105,7 +106,7 @@ test(
 );
 
 test(
-  "a worker that has stopped sends no results: it would wait for its client",
+  "a worker that has stopped closes the link instead of sending results",
   WRITES,
   async (lab) => {
     const client = await lab.client();
@@ -113,7 +114,7 @@ test(
     await client.next("job_done");
     await lab.service.stop();
     client.end.say({ type: "job_fetch", job_id: ONE });
-    match((await client.next("transfer_failed")).reason, /The worker is stopping/);
+    match(await eventually("the end", () => client.end.closedBecause), /The worker is stopping/);
   },
 );
 

@@ -161,7 +161,10 @@ export class JobHistory {
 
   #send(asked: PendingFetch, results: Manifest): void {
     const { client, linkId, isDelivery, request: { job_id: jobId } } = asked;
-    if (this.#isStopping) return this.#withhold(asked, "The worker is stopping");
+    // A refusal would be final, but a client that loses its link looks for the results elsewhere.
+    if (this.#isStopping) {
+      return this.#emit({ type: "close_link", linkId, reason: "The worker is stopping" });
+    }
     this.#clients.markServed(client);
     this.#emit({ type: "send_results", linkId, jobId, results, isDelivery });
   }

@@ -263,10 +263,10 @@ Deno.test("worker jobs: a removed member's jobs are cancelled, including those f
   ]);
 });
 
-Deno.test("worker jobs: a worker that stops sends no results: it would wait for its client", () => {
+Deno.test("worker jobs: a stopping worker closes the link, so that the client fetches elsewhere", () => {
   const scene = new WorkerScene();
   scene.come(ADA, "ada");
   scene.step({ type: "stopping" });
   scene.say(ADA, FETCH);
-  deepEqual(scene.lookedUp(recordOf("job_done")), ["tell ada failed: The worker is stopping"]);
+  deepEqual(scene.lookedUp(recordOf("job_done")), ["close_link ada"]);
 });
