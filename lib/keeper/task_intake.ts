@@ -88,7 +88,8 @@ export class TaskIntake {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
       const wanted = [];
       for (const file of files) {
-        if (!await this.#linkFromSibling(id, file, folder)) wanted.push(file);
+        // The file that was damaged may be the very one that its siblings share.
+        if (earlier || !await this.#linkFromSibling(id, file, folder)) wanted.push(file);
       }
       await this.#download(link, offer, { files: wanted }, folder);
       if (checkpoints.length > 0) {
