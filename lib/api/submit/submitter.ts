@@ -138,14 +138,15 @@ export class JobSubmitter {
     } finally {
       const tasks = keeper.tasksOf(this.jobId);
       const [last, job_rejected] = [tasks.at(-1)?.info, this.#numbers - tasks.length];
-      if (last !== undefined && tasks.length < last.count) {
-        keeper.record(last.id, {
-          job_size: tasks.length,
-          ...(job_rejected > 0 && { job_rejected }),
-        });
-      }
+      const ended = last !== undefined && tasks.length < last.count ? [last.id] : [];
+      keeper.recordAll(ended, {
+        job_size: tasks.length,
+        ...(job_rejected > 0 && { job_rejected }),
+      });
       const earlier = this.plan.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ?? [];
-      reportWithdrawals([this.jobId, ...earlier], keeper);
+      const carriers = reportWithdrawals([this.jobId, ...earlier], keeper);
+      // An interrupted command exits next, and the keepers would wait for the rest of the job.
+      if (signal.aborted) await keeper.confirm([...ended, ...carriers]);
       await uploading?.[Symbol.asyncDispose]();
     }
   }

@@ -265,8 +265,8 @@ class TaskDecision {
   #isUnreportedFailure(): boolean {
     const { info, record, hasInputs, inputLoss } = this.#task;
     return this.#info.self === undefined && (hasInputs || inputLoss !== undefined) &&
-      this.#state === "failed" && info.count > 1 && !info.after.some((id) => this.#isPart(id)) &&
-      record.runs.length === 0 && record.holders.length === 0;
+      this.#state === "failed" && info.count > 1 && record.runs.length === 0 &&
+      record.holders.length === 0;
   }
 
   /** Whether a dependency belongs to the task's own job. */
@@ -451,9 +451,9 @@ class TaskDecision {
           isExcluded(worker),
       });
     // The record of a failure needs no model, which may be the very thing that is gone. Nor does a
-    // result that is handed over without inputs.
+    // result that is handed over without inputs. Other parts may never leave the owner's computer.
     const needed = this.#state === "failed" || (handover !== undefined && !hasInputs)
-      ? dependencies.filter((one) => one !== undefined && this.#isPart(one.info.id))
+      ? dependencies.filter((one) => self !== undefined && one && this.#isPart(one.info.id))
       : dependencies;
     const lackedBy = (worker: PeerId) =>
       needed.filter((one) =>

@@ -103,6 +103,18 @@ Deno.test("a laptop hands over the record of a batch's task that has failed ther
   }
 });
 
+Deno.test("a laptop hands over the record of a failed merge, whose shard no worker has", () => {
+  const shard = task({ request: "cancel" }, { id: taskIdIn(INFO.id, 1), count: 2 });
+  const id = taskIdIn(INFO.id, 2);
+  const merge = task({ failure: "Its model was withdrawn" }, {
+    id,
+    count: 2,
+    after: [shard.info.id],
+  });
+  const bench = new SchedulerBench(undefined, [shard, merge]);
+  deepEqual(bench.begun("replicate").map(({ operation }) => operation.task), [id]);
+});
+
 Deno.test("a laptop offers a refused task again within a minute, unless it can start it", () => {
   const offers = [[TRAINING], []].map((after) => {
     const bench = refusedTask(after);
