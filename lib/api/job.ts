@@ -1,6 +1,6 @@
 /** Implements all operations on a job or task, for programs and for every front end. */
 
-import { stillQueued } from "../base/failure.ts";
+import { Failure, stillQueued } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
@@ -101,9 +101,15 @@ export class Job implements PublicJob {
     const { reviewJob } = await import("./review/job_review.ts");
     const given = options.signal && { signal: options.signal };
     return await reviewJob(this.id, options, async () => {
-      const rows = await this.quality(given);
-      if (rows.every(({ predictions }) => predictions !== undefined)) return rows;
-      await this.follow({ ...given, watch() {}, isFetchOnly: true });
+      const isSaved = async () => (await this.quality(given)).every((row) => row.predictions);
+      try {
+        if (!await isSaved()) await this.follow({ ...given, watch() {}, isFetchOnly: true });
+      } catch (error) {
+        // Another command may have filled the results folder meanwhile.
+        if (!(error instanceof Failure && error.kind === "no_place" && await isSaved())) {
+          throw error;
+        }
+      }
       return await this.quality(given);
     }, this.#room.store);
   };
