@@ -9,7 +9,7 @@ import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isClosedTask, isFinished, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
+import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
@@ -142,10 +142,12 @@ export class BatchDelivery implements Delivery {
     // Add placeholders for unknown videos, so that a partial batch does not look complete.
     const size = taskIds === undefined ? tasks[0]?.info.count ?? 0 : 0;
     const start = this.#places.length;
-    const absent = Array.from({ length: size - from - listed.length }, (_, at): BatchVideoView => {
-      const name = `video ${from + listed.length + at + 1} of ${size}`;
-      return { name, bytes: 0, predictions: "", state: "queued" };
-    });
+    const numbers = new Set(all.slice(0, from + listed.length).map(({ id }) => taskNumber(id)));
+    const absent = Array.from({ length: size }, (_, at) => at + 1)
+      .filter((number) => !numbers.has(number))
+      .map((number): BatchVideoView => (
+        { name: `video ${number} of ${size}`, bytes: 0, predictions: "", state: "queued" }
+      ));
     this.#hasTasks = true;
     this.#growing = mayGrow
       ? { selection, listed: from + listed.length, readAt: systemClock.now() }
