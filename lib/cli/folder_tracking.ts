@@ -2,11 +2,14 @@
 
 import type { JobDescription } from "../api/requests/job_description.ts";
 import type { FolderWatchEvent } from "../api/watch/folder_watch.ts";
+import { withUnsavedJobs } from "../api/watch/unsaved_jobs.ts";
 import { awaitWatchPlan } from "../api/watch/watch_plan.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
+import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { ConfigError } from "../settings/setting.ts";
 import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
 import { printBatchQuality } from "./batch/batch_summary.ts";
@@ -22,6 +25,22 @@ import type { Io } from "./terminal/io.ts";
  * @throws {Failure} If the room refuses this member.
  */
 export async function trackArrivals(
+  description: JobDescription,
+  flags: SubmissionFlags & WatchFlags,
+  io: Io,
+): Promise<never> {
+  try {
+    return await watchFolders(description, flags, io);
+  } catch (error) {
+    if (!(error instanceof UsageError && error.kind === "bad_input")) throw error;
+    const folders = description.kind === "track" ? description.files : [];
+    throw await withRoom(flags, io, ({ options }) => withUnsavedJobs(error, folders, options))
+      // Nothing was submitted without a room.
+      .catch((other: unknown) => other instanceof ConfigError ? error : other);
+  }
+}
+
+async function watchFolders(
   description: JobDescription,
   flags: SubmissionFlags & WatchFlags,
   io: Io,

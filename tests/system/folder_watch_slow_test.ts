@@ -18,6 +18,7 @@ async function watchScene(stage: Stage, names: readonly string[]) {
   return {
     at,
     hold: scene.hold,
+    model: scene.model,
     predictions,
     watch: (...more: string[]) => onLaptop(stage, ...words, ...more),
     worker: () => stage.worker("a", [...scene.trainer, "--untried"]),
@@ -116,6 +117,23 @@ Deno.test("killed and doubled watches neither repeat nor lose a video", () =>
     await said(watch(), "predicted");
     deepEqual(await runs(), ["a.mp4", "b.mp4", "c.mp4", "d.mp4"]);
     equal(existsSync(predictions("a")), false);
+  }));
+
+Deno.test("a watch that loses its model names the job that it has not saved", () =>
+  onStage("auto", async (stage) => {
+    const { watch, worker, record, saved, runs, hold, model } = await watchScene(stage, ["a.mp4"]);
+    await worker();
+    await Deno.writeTextFile(hold, "");
+    const watcher = watch();
+    const jobId = z.string().parse((await said(watcher, "submitted"))["job_id"]);
+    await eventually("a run", async () => (await runs()).length === 1 || undefined, STEP_MS);
+    await Deno.writeTextFile(join(model, "best.ckpt"), "other weights");
+    await record("b.mp4");
+    await endsWith(watcher, 3, STEP_MS);
+    match(watcher.text.stderr, RegExp(`has changed .* run \`sleap-rtc follow ${jobId}\`\\.`));
+    await Deno.remove(hold);
+    await endsWith(onLaptop(stage, "follow", jobId), 0, STEP_MS);
+    await saved("a");
   }));
 
 Deno.test("a watch refuses what it cannot do before it starts", () =>

@@ -71,7 +71,8 @@ interface Attempt {
   readonly state: "none" | "pending" | "tracked" | "failed" | "cancelled";
 }
 
-type Records = Pick<RoomOptions, "jobsFolder" | "log"> & {
+/** Where this computer keeps its records, and the room that they are about. */
+export type Records = Pick<RoomOptions, "jobsFolder" | "log"> & {
   readonly room: Pick<RoomOptions["room"], "roomId">;
 };
 
