@@ -132,7 +132,7 @@ async function awaitUnattended(lab: DayLab): Promise<void> {
   lab.faults.push(`${names} should finish without a laptop, but the webhook has not reported it`);
 }
 
-/** Only the watch may deliver its videos: a `follow` would hide that it has overlooked one. */
+/** Only the watch may deliver its videos, or a `follow` that it asks for. Any other would hide a lost one. */
 async function finishWatch(plan: PlannedJob, lab: DayLab): Promise<void> {
   await onWatch(plan, "start", lab);
   const watch = runningWatch(lab);
@@ -150,11 +150,16 @@ async function finishWatch(plan: PlannedJob, lab: DayLab): Promise<void> {
   }, lab);
   watch.wasInterrupted = watch.isRunning;
   await watch.program.end();
+  const advice = watch.record.message.matchAll(/`sleap-rtc follow (job-\w+)`/g);
+  for (const [, jobId = ""] of advice) {
+    const command = follow(lab.computer(plan.person), { plan, jobId }, lab);
+    await settle(() => !command.isRunning, lab);
+  }
 }
 
 /** Whether all that is left of a job waits for its owner's computer. */
 function isAway({ states, reasons }: JobRecord): boolean {
-  const waiting = reasons.filter((reason) => !/: done on \w+$/.test(reason));
+  const waiting = reasons.filter((reason) => !/: (done|failed|cancelled)( on \w+)?$/.test(reason));
   return states.jobs === "queued" &&
     waiting.every((reason) => reason.endsWith(": waits for a computer that has its inputs"));
 }

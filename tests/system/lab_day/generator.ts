@@ -141,9 +141,10 @@ const DESTRUCTIVE: Readonly<Record<string, Script>> = {
 const PLAIN_SEEDS = [3831, 2261, 1123, 232, 282, 302];
 /**
  * In 802, a laptop queues a task again after the worker that first queued it is retired. In 521, the
- * release a89c847a loses a watched video and a published model.
+ * release a89c847a loses a watched video and a published model. In 62201, a watch that was killed while
+ * it saved finds its model withdrawn. In 62223, a file that two tasks share is damaged.
  */
-export const PINNED_SEEDS = [...PLAIN_SEEDS, 802, 521];
+export const PINNED_SEEDS = [...PLAIN_SEEDS, 62223, 62201, 802, 521];
 
 /** Returns the day of a seed. Its routines have their own random stream. */
 export function generateDay(seed: number): Schedule {

@@ -25,6 +25,8 @@ Deno.test("lab day: the seeds that pin past faults keep their days", () => {
       "f68cb3f5",
       "f81c6273",
       "4209fec9",
+      "813ef67d",
+      "2cb7d0c2",
       "4e630182",
       "b589caec",
     ],

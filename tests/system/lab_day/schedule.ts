@@ -141,9 +141,10 @@ export function isTrainingJob({ kind }: Pick<PlannedJob, "kind">): boolean {
   return kind === "train" || kind === "pair" || kind === "sweep";
 }
 
-/** Returns whether a job that no worker could store may lose the laptop that has its inputs. */
+/** Returns whether a job that workers have stored only in part may lose the laptop that has the rest. */
 export function mayStrand({ steps }: Schedule): boolean {
-  return steps.some((step) => step.on === "worker" && step.action.startsWith("fill")) &&
+  const actions: string[] = steps.flatMap((step) => "action" in step ? step.action : []);
+  return ["fill disk", "fill quota", "begin"].some((action) => actions.includes(action)) &&
     steps.some((step) => step.on === "laptop" && step.action === "wipe");
 }
 
