@@ -5,6 +5,7 @@ import type { Log } from "../base/log.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
 import type { Departure } from "../keeper/core/handover.ts";
 import { groupCopies, taskCopy } from "../keeper/core/single_copy.ts";
+import { isClosedTask } from "../keeper/core/task_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { pause } from "../os/pause.ts";
 import type { FailoverService } from "./failover_service.ts";
@@ -106,7 +107,10 @@ export class WorkerDeparture {
 
   async #report(): Promise<HandoverReport> {
     const handovers = await this.#parts.failover.keeper.handovers();
-    const last = handovers.filter(({ isLastCopy }) => isLastCopy);
+    // Nobody misses a withdrawn model.
+    const last = handovers.filter(({ isLastCopy, task }) =>
+      isLastCopy && !(task.info.model && isClosedTask(task))
+    );
     return {
       is_copying: handovers.some(({ isPending }) => isPending),
       only_here: groupCopies(last.map(({ task }) => taskCopy(task))),

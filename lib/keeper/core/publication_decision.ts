@@ -5,7 +5,7 @@
  * 1. Two lasting workers have the files, until the model is withdrawn. One that leaves hands them
  *    over first.
  * 2. The other lasting workers have the record, so the name stays taken while those two are away.
- * 3. Records never expire, so a withdrawn name stays taken too.
+ * 3. Records never expire, and the last one is handed over, so a withdrawn name stays taken too.
  * 4. There is no consensus, so two contents can get one name at once. Both then spread like any
  *    other publication, and clients refuse to resolve the name.
  */
@@ -14,7 +14,7 @@ import type { PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import { HOLDERS_MAX, type TaskInfo } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
-import { Handover } from "./handover.ts";
+import { Handover, type HandoverState } from "./handover.ts";
 import { chooseKeeper, takesModels } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { DecisionInfo, KeptTask, NextSteps } from "./task_decision.ts";
@@ -37,11 +37,16 @@ export function decidePublication(task: KeptTask, details: DecisionInfo): NextSt
     if (now < at) wakeAt = Math.min(wakeAt, at);
     return now >= at;
   };
-  const handover = departure === undefined || isReleased
-    ? undefined
-    : new Handover(task, { self, presence, departure, isPast });
+  const handover = departure && new Handover(task, { self, presence, departure, isPast });
+  const holders = record.holders.flatMap(({ worker, has }) => has === "nothing" ? [] : worker);
+  const isLastRecord = isReleased && handover !== undefined &&
+    !holders.some((worker) => handover.mayStay(worker));
+  const stateOf = (operations: readonly TaskOperation[]): HandoverState | undefined => {
+    if (!isReleased) return handover?.state(operations);
+    return isLastRecord ? { isLastCopy: true, isPending: operations.length > 0 } : undefined;
+  };
   if (!presence.isWatching) {
-    return { operations: [], isReleased, peers: [], wakeAt, handover: handover?.state([]) };
+    return { operations: [], isReleased, peers: [], wakeAt, handover: stateOf([]) };
   }
   const isPassedOver = (worker: PeerId) => !isPast(passedOver.get(worker) ?? -Infinity);
   // A worker that has returned with an earlier release neither serves the model nor copies it.
@@ -50,7 +55,6 @@ export function decidePublication(task: KeptTask, details: DecisionInfo): NextSt
     isPresent(worker) ||
     (!presence.isAlive(worker) && !isPast(presence.goneAt(worker, info.grace_ms)))
   );
-  const holders = record.holders.flatMap(({ worker, has }) => has === "nothing" ? [] : worker);
   const operations: TaskOperation[] = [];
   const isLeader = [...keepers, ...holders].find(isPresent) === self;
   const isFull = record.holders.length >= HOLDERS_MAX;
@@ -62,14 +66,14 @@ export function decidePublication(task: KeptTask, details: DecisionInfo): NextSt
     ? chooseKeeper(presence.workers, choice)
     : undefined;
   if (next !== undefined) operations.push({ type: "replicate", task: info.id, to: next });
-  if (isLeader && record.holders.length < RECORD_HOLDERS_MAX) {
+  if (isLastRecord || isLeader && record.holders.length < RECORD_HOLDERS_MAX) {
     const to = presence.workers.filter(takesModels).map(({ peer_id }) => peer_id)
       .find((worker) => worker !== next && !holders.includes(worker) && !isExcluded(worker));
     if (to) operations.push({ type: "replicate", task: info.id, to, isRecordOnly: true });
   }
   const peers = presence.workers.map(({ peer_id }) => peer_id)
     .filter((worker) => worker !== self && presence.keepsModels(worker));
-  return { operations, isReleased, peers, handover: handover?.state(operations), wakeAt };
+  return { operations, isReleased, peers, handover: stateOf(operations), wakeAt };
 }
 
 /** Returns why a new publication cannot join the known ones, or `undefined` if it can. */

@@ -88,6 +88,20 @@ Deno.test("publication: a withdrawal deletes the files, fails waiting tasks, and
   deepEqual(offers(bench), [["record", B.peer_id]]);
 });
 
+Deno.test("publication: a leaving worker waits until one that stays knows of a withdrawal", () => {
+  const withdrawn = published([[A, "record"]], { request: "cancel" });
+  const bench = new SchedulerBench(A.peer_id, [withdrawn], [A]);
+  const states = () => bench.scheduler.handovers.map((one) => [one.isLastCopy, one.isPending]);
+  bench.step({ type: "leaving", departure: "retirement" });
+  deepEqual(states(), [[true, false]]);
+  bench.workers = [A, B];
+  bench.wait(0);
+  deepEqual([offers(bench), states()], [[["record", B.peer_id]], [[true, true]]]);
+  const { record } = published([[A, "record"], [B, "record"]]);
+  bench.step({ type: "record_update", id: ID, record, from: B.peer_id });
+  deepEqual(states(), []);
+});
+
 Deno.test("publication: a client hands a prediction only to a worker with the model's files", () => {
   const model = published([[A, "record"], [OLD, "inputs"], [B, "inputs"], [C, "record"]]);
   const bench = new SchedulerBench(undefined, [], [A, B, C, OLD]);
