@@ -31,6 +31,8 @@ const videosSchema = z.array(z.object({
   seed: z.int(),
   scene: z.string(),
   fault: z.string().nullable(),
+  /** Whether the fault hides no animal and no movement, like a freeze of an empty floor. */
+  is_harmless: z.boolean(),
   record: z.string(),
 }));
 
@@ -72,6 +74,8 @@ export const bench: Bench = {
       spoiled: 0,
       found: 0,
       named: 0,
+      harmless: 0,
+      harmless_found: 0,
       unspoiled: 0,
       flagged: 0,
       flagged_with_all_rules: 0,
@@ -93,7 +97,7 @@ export const bench: Bench = {
       }));
       const rows = assessQuality(inputs, videos[0]?.scene === "empty" ? ABSENCE : []);
       const withAllRules = assessQuality(inputs);
-      for (const [at, { scene, fault, record }] of videos.entries()) {
+      for (const [at, { scene, fault, is_harmless: isHarmless, record }] of videos.entries()) {
         const flags = rows[at]?.flags ?? [];
         const isFlagged = Number(flags.length > 0);
         const isNamed = flags.some(({ kind }) => kind === NAMED_BY[fault ?? ""]);
@@ -101,6 +105,8 @@ export const bench: Bench = {
           total.spoiled++;
           total.found += isFlagged;
           total.named += Number(isNamed);
+          total.harmless += Number(isHarmless);
+          total.harmless_found += Number(isHarmless) * isFlagged;
         } else {
           total.unspoiled++;
           total.flagged += isFlagged;

@@ -179,16 +179,28 @@ def animal_mask(image: Any, radius: int, near: Any) -> tuple[Any, Any]:
     return ((radius - np.hypot(y - center[0], x - center[1])) / 3).clip(0, 1)[..., None], center
 
 
-def plant(rng: Any, fault: str, images: Any, radius: int) -> Any:
-    """Spoils a stretch of 15% to 60% of the frames, and at least 12, or else the whole video."""
-    length = max(12, int(len(images) * rng.uniform(0.15, 0.6)))
-    start = rng.integers(len(images) - length + 1)
-    part, images = slice(start, start + length), images.astype(np.float32)
+def choose_stretch(rng: Any, frames: int) -> slice:
+    """Returns 15% to 60% of the frames, and at least 12."""
+    length = max(12, int(frames * rng.uniform(0.15, 0.6)))
+    start = rng.integers(frames - length + 1)
+    return slice(start, start + length)
+
+
+def hides_nothing(fault: "str | None", poses: Any, part: slice) -> bool:
+    """Returns whether no animal moves by a pixel during a freeze, or none is there to be blurred."""
+    if fault == "frozen":
+        return bool(np.abs(poses[part] - poses[part.start]).max() < 1)
+    return fault == "blurred" and bool((poses < 0).all())
+
+
+def plant(rng: Any, fault: str, images: Any, part: slice, radius: int) -> Any:
+    """Spoils a stretch, or else the whole video."""
+    images = images.astype(np.float32)
     if fault == "blank":
         noise = rng.normal(0, rng.choice([0, 2]), images[part].shape)
         images[part] = rng.choice([0, 16, 128, 255]) + noise
     elif fault == "frozen":
-        images[part] = images[start]
+        images[part] = images[part.start]
     elif fault == "dim":
         images *= rng.uniform(0.3, 0.6)
     elif fault == "blurred":
@@ -197,7 +209,7 @@ def plant(rng: Any, fault: str, images: Any, radius: int) -> Any:
     center, floor = None, np.median(images)
     for at, image in enumerate(images if fault in ANIMAL_FAULTS else []):
         mask, center = animal_mask(image, radius, center)
-        is_inside = start <= at < start + length
+        is_inside = part.start <= at < part.stop
         # sleap-nn's tracker forgets an animal after five frames.
         if (fault == "lost" and is_inside) or (fault == "fragmented" and at % 10 >= 4):
             image += mask * (floor - image)
@@ -231,15 +243,21 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
         turn = seed // len(SCENES) + seed
         fault = faults[(turn * SPOILED + number) % len(faults)] if number < SPOILED else None
         predictions, record = Path(f"{stem}.slp"), Path(f"{stem}.json")
+        if source == "generated":
+            poses = act(rng, scene, length + rng.integers(-5, 6))
+            images = film(rng, poses, scene)
+        else:
+            half = halves[seed >= REPORTING_SEED]
+            images = half[(start := rng.integers(len(half) - length)) : start + length]
+        if fault in ANIMAL_FAULTS:
+            images = plant(rng, fault, images, choose_stretch(rng, len(images)), radius)
+        images = switch_lights(rng, images) if "night" in scene else images
+        is_harmless = False
+        if fault in PICTURE_FAULTS:
+            part = choose_stretch(rng, len(images))
+            images = plant(rng, fault, images, part, radius)
+            is_harmless = source == "generated" and hides_nothing(fault, poses, part)
         if not predictions.exists():
-            if source == "generated":
-                images = film(rng, act(rng, scene, length + rng.integers(-5, 6)), scene)
-            else:
-                half = halves[seed >= REPORTING_SEED]
-                images = half[(start := rng.integers(len(half) - length)) : start + length]
-            images = plant(rng, fault, images, radius) if fault in ANIMAL_FAULTS else images
-            images = switch_lights(rng, images) if "night" in scene else images
-            images = plant(rng, fault, images, radius) if fault in PICTURE_FAULTS else images
             video = encode(rng, images, stem)
             if fault == "truncated":
                 os.truncate(video, int(video.stat().st_size * rng.uniform(0.6, 0.95)))
@@ -249,7 +267,8 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
         if predictions.exists():
             sys.argv = ["-c", order, "", str(predictions), str(folder / "names.json"), str(record)]
             exec(program, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
-        videos.append({"seed": seed, "scene": scene, "fault": fault, "record": record.name})
+        planted = {"fault": fault, "is_harmless": is_harmless}
+        videos.append({"seed": seed, "scene": scene, **planted, "record": record.name})
     (folder / "studies.json").write_text(json.dumps(videos))
 
 
