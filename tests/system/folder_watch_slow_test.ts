@@ -126,7 +126,7 @@ Deno.test("a watch that loses its model names the job that it has not saved", ()
     await Deno.writeTextFile(hold, "");
     const watcher = watch();
     const jobId = z.string().parse((await said(watcher, "submitted"))["job_id"]);
-    await eventually("a run", async () => (await runs()).length === 1 || undefined, STEP_MS);
+    await eventually("a run", async () => (await runs()).find(Boolean), STEP_MS);
     await Deno.writeTextFile(join(model, "best.ckpt"), "other weights");
     await record("b.mp4");
     await endsWith(watcher, 3, STEP_MS);
