@@ -144,7 +144,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
       FOLLOWER,
       "run.end !== undefined || presence.isAlive(run.worker)",
       "true",
-      1535,
+      12217,
     ],
     [
       "a failed task is awaited",
