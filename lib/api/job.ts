@@ -14,7 +14,6 @@ import {
   type RoomConnection,
 } from "./connection/job_context.ts";
 import { followJob, type FollowOptions } from "./follow/following.ts";
-import { hasUnfinishedDownload } from "./follow/unfinished_download.ts";
 import type {
   DownloadOptions,
   JobStatus,
@@ -208,11 +207,11 @@ export class Job implements PublicJob {
     hasSucceeded: boolean,
   ): Promise<JobResults | undefined> {
     const { store } = this.#room;
-    const result = await store.results(this.id, await store.target(this.id, output), {
+    const result = await store.tasks.results(this.id, await store.target(this.id, output), {
       hasSucceeded,
     });
     if (result === undefined) return undefined;
-    const isFetchedOnly = (await store.runs.find(this.id))?.fetched_to !== undefined;
+    const isFetchedOnly = (await store.tasks.read(this.id)).run?.saved?.isFetchedOnly === true;
     return {
       type: "results",
       result,
@@ -237,8 +236,8 @@ export class Job implements PublicJob {
   async ownFolder(output: string | undefined): Promise<string | undefined> {
     const target = await this.#room.store.target(this.id, output);
     const keeper = this.#room.isOpen ? (await this.#room.open()).keeper : undefined;
-    const task = keeper?.scheduler.get(jobOfRunId(this.id));
-    if (keeper && task && hasUnfinishedDownload(task, target, keeper.store)) return undefined;
+    const { download } = await this.#room.store.tasks.read(this.id, { place: target, keeper });
+    if (download === "partial") return undefined;
     const ids = (await this.#room.store.submission(this.id))?.tasks.map(({ id }) => id) ??
       taskIds(keeper?.tasksOf(this.id) ?? []);
     const isOwn = target.layout === undefined && ids.every((id) => id === this.id);

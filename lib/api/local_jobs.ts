@@ -2,11 +2,13 @@
 
 import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
-import type { JobRecord } from "../client/job/job_records.ts";
+import type { RecordedStatus } from "../client/core/job_state.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
-import { LocalStore } from "./connection/local_store.ts";
+import { recordedStatus } from "./local/core/local_state.ts";
+import type { SavedRun } from "./local/local_tasks.ts";
+import { LocalStore } from "./local/local_store.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
@@ -48,13 +50,16 @@ export class LocalJobs {
   }
 
   /** Returns the local record of a job's run. */
-  run(id: JobId): Promise<JobRecord | undefined> {
-    return this.#store.runs.find(id);
+  async run(id: JobId): Promise<SavedRun | undefined> {
+    return (await this.#store.tasks.read(id)).run;
   }
 
   /** Returns the runs that were followed here, newest first. */
-  runs(onUnreadable: (reason: string) => void): Promise<readonly JobRecord[]> {
-    return this.#store.runs.list(onUnreadable);
+  async runs(
+    onUnreadable: (reason: string) => void,
+  ): Promise<readonly (SavedRun & { readonly standing: RecordedStatus })[]> {
+    const followed = await this.#store.tasks.followed(onUnreadable);
+    return followed.map((local) => ({ ...local.run, standing: recordedStatus(local) }));
   }
 
   /**
@@ -82,7 +87,7 @@ export class LocalJobs {
     output: string | undefined,
   ): Promise<{ folder: string; files?: SavedResults }> {
     const target = await this.#store.target(id, output);
-    const files = await this.#store.results(id, target);
+    const files = await this.#store.tasks.results(id, target);
     return { folder: target.outputFolder, ...(files && { files }) };
   }
 }

@@ -12,6 +12,7 @@ const INTERNALS = [
   "lib/api/tasks/",
   "lib/api/compat/",
   "lib/api/connection/",
+  "lib/api/local/",
   "lib/keeper/",
   "lib/client/job/",
 ];

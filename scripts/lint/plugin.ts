@@ -16,6 +16,7 @@ import { jobApi } from "./job_api.ts";
 import { layers } from "./layers.ts";
 import { platformCalls } from "./platform_calls.ts";
 import { purity } from "./purity.ts";
+import { taskFiles } from "./task_files.ts";
 
 const plugin: Deno.lint.Plugin = {
   name: "house",
@@ -25,6 +26,7 @@ const plugin: Deno.lint.Plugin = {
     purity,
     doors,
     "job-api": jobApi,
+    "task-files": taskFiles,
     "platform-calls": platformCalls,
     "file-name": fileName,
     "opening-sentence": openingSentence,

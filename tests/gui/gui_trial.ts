@@ -9,7 +9,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { z } from "zod";
-import { LocalStore } from "../../lib/api/connection/local_store.ts";
+import { LocalStore } from "../../lib/api/local/local_store.ts";
 import { reviewJob } from "../../lib/api/review/job_review.ts";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { Program } from "../../lib/demo/lab/program.ts";

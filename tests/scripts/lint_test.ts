@@ -203,6 +203,20 @@ testRule("job-api", {
   ],
 });
 
+testRule("task-files", {
+  kept: [
+    caseOf("lib/api/local/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
+    caseOf("lib/keeper/a.ts", 'import { TaskStore } from "./task_store.ts";'),
+    caseOf("lib/api/a.ts", "export const a = [].toString;"),
+  ],
+  breaks: [
+    caseOf("lib/api/watch/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
+    caseOf("lib/api/a.ts", 'import { JobRecords as A } from "../client/job/job_records.ts";'),
+    caseOf("lib/api/a.ts", 'import { readProvenance } from "../client/job/provenance.ts";'),
+    caseOf("lib/api/a.ts", "export const a = folder.stagingFolder;"),
+  ],
+});
+
 testRule("doors", {
   kept: [
     caseOf("lib/mesh/replica/automerge.ts", 'import * as A from "@automerge/automerge/slim";'),

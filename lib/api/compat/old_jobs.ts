@@ -7,9 +7,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { RecordedStatus } from "../../client/core/job_state.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
-import { isUnfetched, type JobRecord } from "../../client/job/job_records.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
 import { withdrawJob } from "../../client/job/withdrawal.ts";
 import { linkedEvent } from "../../client/job/worker_session.ts";
@@ -28,6 +26,7 @@ import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import type { FollowedLocalTask, LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { keepDaysOf } from "../view/job_view.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
@@ -35,14 +34,6 @@ import type { TaskView } from "../view/task_view.ts";
 /** The `kind` of a task that represents an old job, whose real kind is unknown. */
 const OLD_KIND = "";
 const GRACE_MS = 30 * SECOND_MS;
-
-const STATES = {
-  running: { state: "unknown" },
-  done: { state: "succeeded" },
-  failed: { state: "failed" },
-  cancelled: { state: "cancelled" },
-  lost: { state: "failed", detail: "lost" },
-} as const satisfies Record<RecordedStatus, Pick<TaskView, "state" | "detail">>;
 
 /** Returns whether a task was synthesized by {@linkcode adoptOldJob}. */
 export function isOldJob({ info }: Task): boolean {
@@ -55,7 +46,7 @@ export async function importOldCopy(
   { keeper, store, options }: JobContext,
 ): Promise<void> {
   if (keeper.store.hasJournal(id)) return;
-  const [copy, known] = [await keeper.store.copy(id), await store.runs.find(id)];
+  const [copy, { run: known }] = [await keeper.store.copy(id), await store.tasks.read(id)];
   if (copy === undefined || known?.room_id !== options.room.roomId) return;
   const { job_id, worker, started_at_ms: at_ms, room_id, heard } = known;
   const header = headerOf(copy.info.spec, room_id, at_ms);
@@ -79,7 +70,8 @@ export async function adoptOldJob(
   watch?: ProgressWatcher,
 ): Promise<void> {
   const { keeper, store, options: { room } } = context;
-  const known = await store.runs.find(id);
+  const local = await store.tasks.read(id, { keeper });
+  const known = local.run;
   const { list } = keeper;
   const runId = newestRunIn(list, known?.job_id ?? id);
   const holder = holderOf(list, runId);
@@ -91,7 +83,7 @@ export async function adoptOldJob(
   // A worker keeps its jobs when it joins another room.
   const worker = currentPeerId(known.worker, list.workers);
   if (known.room_id === room.roomId || list.workers.some(({ peer_id }) => peer_id === worker)) {
-    return adopt({ ...known, worker }, context);
+    return adopt({ ...known, worker }, context, local);
   }
   throw new Failure(
     "no_worker",
@@ -102,11 +94,13 @@ export async function adoptOldJob(
 
 /** Returns the last known state of the runs that this computer has followed in a room. */
 export function followedRuns(
-  records: readonly JobRecord[],
+  followed: readonly FollowedLocalTask[],
   roomId: RoomId,
   { workers }: WorkerList,
 ): TaskView[] {
-  return records.filter(({ room_id }) => room_id === roomId).map((record) => {
+  return followed.filter(({ run }) => run.room_id === roomId).map((local) => {
+    const { state, isLost, run: record } = local;
+    const isUnfetched = record.saved === undefined && state !== "cancelled";
     const worker = currentPeerId(record.worker, workers);
     const days = keepDaysOf(
       workers.find(({ peer_id }) => peer_id === worker) ??
@@ -116,7 +110,9 @@ export function followedRuns(
     const kept = { retention: "unfetched", sinceMs: record.started_at_ms } as const;
     return {
       jobId: record.job_id,
-      ...STATES[record.standing],
+      // Only the room can tell whether a run is still going.
+      state: state === "queued" || state === "running" ? "unknown" : state,
+      detail: isLost ? "lost" : undefined,
       worker,
       position: undefined,
       isOurs: true,
@@ -125,13 +121,13 @@ export function followedRuns(
       startedAtMs: record.started_at_ms,
       epochs: record.heard.epochs,
       queueStatus: undefined,
-      ...(days !== undefined && isUnfetched(record) && { expiresAtMs: expiryMs(kept, days) }),
+      ...(days !== undefined && isUnfetched && { expiresAtMs: expiryMs(kept, days) }),
     };
   });
 }
 
 /** Returns the entry for a video of a batch, which earlier releases sent as a job of its own. */
-export function oldBatchEntry(record: JobRecord): SubmittedTask {
+export function oldBatchEntry(record: SavedRun): SubmittedTask {
   const { job_id, output_folder, package: input = output_folder, request_sha256 } = record;
   return {
     id: jobOfRunId(job_id),
@@ -158,10 +154,11 @@ export async function withdrawOldJob(
 }
 
 function adopt(
-  run: Pick<JobRecord, "job_id" | "worker" | "started_at_ms"> & Partial<JobRecord>,
+  run: Pick<SavedRun, "job_id" | "worker" | "started_at_ms"> & Partial<SavedRun>,
   { keeper, options: { room } }: JobContext,
+  local?: LocalTask,
 ): void {
-  const { job_id: runId, worker, started_at_ms: at_ms, standing = "running", home } = run;
+  const { job_id: runId, worker, started_at_ms: at_ms } = run;
   const [id, number] = [jobOfRunId(runId), runNumberOf(runId)];
   const { peerId, membership: { pass } } = keeper.session;
   const info: TaskInfo = {
@@ -177,10 +174,11 @@ function adopt(
     grace_ms: GRACE_MS,
     after: [],
   };
-  const state = standing === "done" ? "succeeded" : standing;
+  const state = local?.isLost ? "lost" : local?.state ?? "unknown";
+  const hasEnded = state !== "unknown" && state !== "queued" && state !== "running";
   const details: Partial<Run> = {
-    ...(state !== "running" && { end: { state, at_ms } }),
-    ...(state === "succeeded" && home && { is_fetched: true }),
+    ...(hasEnded && { end: { state, at_ms } }),
+    ...(state === "succeeded" && local?.download === "here" && { is_fetched: true }),
   };
   const suffix = runId.slice(`${id}run${number}`.length);
   keeper.borrow(

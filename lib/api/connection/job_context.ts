@@ -5,7 +5,7 @@ import { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { pruneClientFolder } from "../../keeper/retention_pass.ts";
 import { clockDoubt } from "../../net/room/server_clock.ts";
 import type { ObservedEvent } from "../view/job_event.ts";
-import { LocalStore } from "./local_store.ts";
+import { LocalStore } from "../local/local_store.ts";
 
 /** The options for joining a room, and the location of the local job records. */
 export interface RoomOptions extends LinkedOptions {

@@ -7,7 +7,7 @@ import { count } from "../../base/text/amount.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
-import { isClosedTask, isFinished, taskState } from "../../keeper/core/task_record.ts";
+import { isFinished, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
@@ -16,7 +16,7 @@ import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
@@ -26,7 +26,6 @@ import { saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
 import type { TaskDriver } from "./task_driver.ts";
-import { hasUnfinishedDownload } from "./unfinished_download.ts";
 
 /** Interval between reports that the room has no worker for the batch. */
 const PAUSE_MS = 30 * SECOND_MS;
@@ -104,7 +103,7 @@ export class BatchDelivery implements Delivery {
 
   /** Lists the videos of an earlier batch, and follows those whose predictions are not here. */
   async load(selection: BatchSelection): Promise<void> {
-    const { keeper } = this.#context;
+    const { keeper, store } = this.#context;
     const { output, taskIds, isFetchOnly, skipsDownloaded } = selection;
     const from = this.#growing?.listed ?? 0;
     const tasks = keeper.tasksOf(this.#id);
@@ -120,14 +119,13 @@ export class BatchDelivery implements Delivery {
     const videos: { video: VideoEntry; view: BatchVideoView; error: string | undefined }[] = [];
     for (const video of listed) {
       const { id, name, place, entry } = video;
-      const task = keeper.scheduler.get(id);
-      const isUnfinished = task !== undefined && hasUnfinishedDownload(task, place, keeper.store);
-      const maker = isUnfinished ? undefined : await place.maker();
-      const found = maker === id ? await earlier.count(place.predictions) : undefined;
-      const isElsewhere = task && taskState(task) === "succeeded" && isClosedTask(task) &&
-        !isUnfinished && !await place.isFilled() && !existsSync(place.folder);
+      const { task, state, download, predictions } = await store.tasks.read(id, { place, keeper });
+      const found = download === "here" ? await earlier.count(place.predictions) : undefined;
+      // A video that was downloaded by itself lies in a folder of its own, and is moved into place.
+      const isElsewhere = state === "succeeded" && download === "elsewhere" &&
+        predictions === "absent" && !existsSync(place.folder);
       if (skipsDownloaded && isElsewhere) continue;
-      const error = maker !== undefined
+      const error = predictions === "foreign" && download !== "partial"
         ? `${place.predictions} ${FOREIGN_PREDICTIONS}`
         : task && entry?.error === undefined
         ? undefined
@@ -222,7 +220,7 @@ export class BatchDelivery implements Delivery {
     const study = studyOf(this.#description ?? (await store.submission(this.#id))?.description);
     const table = { log, study, isAppended: this.#observer.appendsQuality };
     const quality = await saveBatchQuality(this.#id, videos, this.#places, table);
-    for (const id of this.#unassessed) await store.markAssessed(id);
+    for (const id of this.#unassessed) await store.tasks.markAssessed(id);
     return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos, quality };
   }
 
@@ -232,7 +230,7 @@ export class BatchDelivery implements Delivery {
 
   #markUnassessed(id: JobId): void {
     if (!this.#observer.appendsQuality) return;
-    this.#context.store.markUnassessed(id);
+    this.#context.store.tasks.markUnassessed(id);
     this.#unassessed.push(id);
   }
 
@@ -267,7 +265,7 @@ export class BatchDelivery implements Delivery {
     const wanted = new Set(taskIds);
     const videos: VideoEntry[] = [];
     for (const jobId of new Set([this.#id, ...taskIds.map(parentJobId)])) {
-      const old = await store.runs.find(jobId);
+      const { run: old } = await store.tasks.read(jobId);
       const entries = (await store.submission(jobId))?.tasks ?? (old ? [oldBatchEntry(old)] : []);
       for (const entry of entries) {
         const { id, name, stem = id, error } = entry;

@@ -19,7 +19,7 @@ import {
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { type Study, trackAdvice } from "../requests/study.ts";
-import type { VideoPlace } from "../requests/video_place.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import type { BatchQuality } from "../view/job_end.ts";
 

@@ -2,16 +2,11 @@
 
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import {
-  failureReason,
-  isClosedTask,
-  type Task,
-  taskState,
-} from "../../keeper/core/task_record.ts";
+import { failureReason, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
-import type { ResultTarget } from "../connection/local_store.ts";
+import type { ResultTarget } from "../local/local_tasks.ts";
 import { awaitFailureReports, findTasks, isBatch, isShard } from "../tasks/job_tasks.ts";
 import type { JobEnd } from "../view/job_end.ts";
 import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
@@ -19,7 +14,6 @@ import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
 import { partTarget } from "./part_results.ts";
 import type { FollowSettings } from "./task_driver.ts";
-import { hasUnfinishedDownload } from "./unfinished_download.ts";
 
 export interface FollowOptions extends BatchObserver, BatchSelection {
   /** Whether to repeat what an earlier command has shown. */
@@ -108,17 +102,17 @@ export async function followJob(
     ? undefined
     : await context.store.target(id, output);
   const fetched = tasks.filter((task) => !isShard(task) && taskState(task) !== "cancelled");
-  const isSaved = (task: Task) =>
-    target !== undefined && isClosedTask(task) &&
-    !hasUnfinishedDownload(
-      task,
-      partTarget(task.info, target, fetched.length),
-      context.keeper.store,
-    );
-  if (skipsDownloaded && fetched.length > 0 && fetched.every(isSaved)) {
+  const isSaved = async ({ info }: Task) => {
+    if (target === undefined) return false;
+    const place = partTarget(info, target, fetched.length);
+    const { download } = await context.store.tasks.read(info.id, { place, keeper: context.keeper });
+    return download === "here" || download === "elsewhere";
+  };
+  const saved = skipsDownloaded ? await Promise.all(fetched.map(isSaved)) : [];
+  if (saved.length > 0 && saved.every(Boolean)) {
     const failed = fetched.find((task) => taskState(task) === "failed");
     if (failed) throw new Failure("job_failed", `The job failed: ${failureReason(failed)}`);
-    return { type: "downloaded", folder: (await context.store.results(id, target))?.folder };
+    return { type: "downloaded", folder: (await context.store.tasks.results(id, target))?.folder };
   }
   await using following = new Following(jobOfRunId(id), context, target, options);
   await following.delivery.load(options);

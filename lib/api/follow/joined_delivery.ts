@@ -21,7 +21,7 @@ import {
 import { parentJobId, type TaskInfo, type TaskState } from "../../protocol/job/task.ts";
 import { PREDICTION_TITLE, trainingTitle } from "../../sleap/runner/stage_title.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { ResultTarget } from "../connection/local_store.ts";
+import type { ResultTarget } from "../local/local_tasks.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../tasks/job_tasks.ts";
 import { findMissingModels } from "../tasks/missing_models.ts";
@@ -99,7 +99,7 @@ export class JoinedDelivery implements Delivery {
     for (const task of tasks.filter(({ info }) => this.#outcomes.has(info.id))) {
       const { id } = task.info;
       const result = this.#isSplit && (isFetchOnly || !isFromStart)
-        ? await store.results(id, this.#targetOf(id), { hasSucceeded: !isFetchOnly })
+        ? await store.tasks.results(id, this.#targetOf(id), { hasSucceeded: !isFetchOnly })
         : undefined;
       const hasFiles = taskState(task) === "succeeded" ||
         (!this.#isSweep && newestRun(task.record)?.end?.state === "failed");

@@ -14,7 +14,7 @@ import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
 import { decodeFileName } from "../../protocol/name/name_encoding.ts";
-import type { ResultTarget } from "../connection/local_store.ts";
+import type { ResultTarget } from "../local/local_tasks.ts";
 import type { SweepRun } from "../requests/sweep_table.ts";
 
 /**

@@ -5,11 +5,11 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { JobState, type TrainingOutcome } from "../../client/core/job_state.ts";
+import { JobState, recordedOutcome, type TrainingOutcome } from "../../client/core/job_state.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { followToEnd, type JobResult } from "../../client/job/following.ts";
 import type { DrivenJob } from "../../client/job/job_driver.ts";
-import { type JobRecord, recordedOutcome } from "../../client/job/job_records.ts";
+import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
 import { eligibleWorkers, queueStatusOf, waitingJob } from "../../client/job/queue_status.ts";
 import { isRejection, type Rejection } from "../../client/job/rejection.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
@@ -21,6 +21,7 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { RunRequest } from "../../keeper/run_start.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
+import { requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
@@ -28,8 +29,8 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { showsTrainedModel } from "../../sleap/runner/stage_title.ts";
 import { askOldKeepers } from "../compat/old_keepers.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { ResultTarget } from "../connection/local_store.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import type { ResultTarget } from "../local/local_tasks.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import { mayRestart } from "../tasks/job_tasks.ts";
 import { runRecord } from "../tasks/run_record.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
@@ -88,6 +89,7 @@ export class TaskDriver {
   readonly #context: JobContext;
   readonly #settings: FollowSettings;
   readonly #follower: TaskFollower<JobResult>;
+  readonly #records: JobRecords;
   /** Aborts the current attempt. */
   #left = new AbortController();
   #followed: { key: string; state: JobState; shown: number; folder: ResultFolder } | undefined;
@@ -103,6 +105,7 @@ export class TaskDriver {
     this.#task = task;
     this.#context = context;
     this.#settings = settings;
+    this.#records = new JobRecords(context.options.jobsFolder);
     this.#follower = new TaskFollower(task.id, {
       scheduler: keeper.scheduler,
       mayRestart,
@@ -243,7 +246,7 @@ export class TaskDriver {
     job: Omit<DrivenJob, "state">,
     isSalvage: boolean,
   ): Promise<JobResult | Rejection> {
-    const { keeper, store, options: { log } } = this.#context;
+    const { keeper, options: { log } } = this.#context;
     const { id, target } = this.#task;
     const { run, worker } = source;
     const isFetchOnly = isSalvage || this.#settings.isFetchOnly;
@@ -271,7 +274,7 @@ export class TaskDriver {
         reattachMs: this.#settings.reattachMs,
         folder,
         record,
-        records: target instanceof VideoPlace ? undefined : store.runs,
+        records: target instanceof VideoPlace ? undefined : this.#records,
         ranOn: run.worker,
         knownOutcome: outcomeOfRun(keeper.scheduler.get(id), run) ??
           (known?.job_id === job.jobId ? recordedOutcome(known) : undefined),
@@ -281,7 +284,7 @@ export class TaskDriver {
           isReceived = true;
           // A fetch without the log receives no events, so nothing else saves the record.
           if (state.heard.sequence === 0 && known?.job_id === job.jobId) {
-            store.runs.save({ ...known, home: results, ...fetchedTo(target) });
+            this.#records.save({ ...known, home: results, ...fetchedTo(target) });
           }
           const { isStoppedEarly } = state.outcome;
           const success = { digest: resultsDigest(results), isStoppedEarly };
@@ -304,9 +307,7 @@ export class TaskDriver {
     const { id, entry, target, wantsReplay } = this.#task;
     const { isFromStart, signal } = this.#settings;
     const isNew = aim.type === "run";
-    const known = isNew || target instanceof VideoPlace
-      ? undefined
-      : await this.#context.store.runs.find(id);
+    const known = isNew || target instanceof VideoPlace ? undefined : await this.#records.find(id);
     const isSameRun = known?.job_id === jobId;
     if (isNew || this.#followed?.key !== runKey(run)) {
       const isResumed = isSameRun && !isFromStart && !isFetchOnly && this.#followed === undefined;
@@ -316,8 +317,8 @@ export class TaskDriver {
         state: wantsReplay ? new JobState() : heard,
         shown: heard.heard.sequence,
         folder: target instanceof VideoPlace
-          ? new VideoFolder(target, jobId)
-          : await prepareFolder(target, jobId, known),
+          ? new VideoFolder(target, jobId, { hasExisted: entry?.stem === target.stem })
+          : await prepareFolder(target, jobId, { entry, known }),
       };
     }
     const { folder } = this.#followed;
@@ -367,8 +368,11 @@ export function queueEventOf(task: Task, keeper: LocalKeeper): SubmissionEvent |
 async function prepareFolder(
   { outputFolder, layout }: ResultTarget,
   jobId: JobId,
-  known: JobRecord | undefined,
+  { entry, known }: { entry: SubmittedTask | undefined; known: JobRecord | undefined },
 ): Promise<ResultFolder> {
+  const { parent } = new ResultFolder(outputFolder, jobId, layout);
+  const submitted = entry && new ResultFolder(entry.output_folder, jobId, entry.layout);
+  if (parent === submitted?.parent) await requireMounted(parent);
   try {
     return await ResultFolder.prepare(outputFolder, jobId, layout);
   } catch (cause) {

@@ -8,18 +8,22 @@ import { PROVENANCE_NAME } from "../../client/job/provenance.ts";
 import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
 import { hasFilesAt, moveIfAbsent } from "../../client/job/safe_move.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
+import { requireMounted } from "../../os/mount_point.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
-import type { VideoPlace } from "../requests/video_place.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 
 /** Files are moved under the download lock, so a second command finds all of them or none. */
 export class VideoFolder extends ResultFolder {
   readonly #place: VideoPlace;
   readonly #runId: JobId;
+  readonly #hasExisted: boolean;
 
-  constructor(place: VideoPlace, runId: JobId) {
+  /** @param hasExisted Whether the place's folder was created when the video was submitted. */
+  constructor(place: VideoPlace, runId: JobId, { hasExisted = false } = {}) {
     super(place.folder, runId);
+    this.#hasExisted = hasExisted;
     this.#place = place;
     this.#runId = runId;
   }
@@ -29,7 +33,8 @@ export class VideoFolder extends ResultFolder {
   }
 
   override async tryLock(log: Log = SILENT_LOG): Promise<AsyncDisposable | undefined> {
-    await Deno.mkdir(dirname(this.path), { recursive: true });
+    if (this.#hasExisted) await requireMounted(this.parent);
+    await Deno.mkdir(this.parent, { recursive: true });
     return await super.tryLock(log);
   }
 

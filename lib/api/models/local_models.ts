@@ -4,16 +4,16 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
+import type { JobId } from "../../base/id.ts";
 import { modelTypes, PROVENANCE_NAME } from "../../client/job/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import type { SavedRun } from "../local/local_tasks.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import { groupSteps, type LocalModel, type ModelStep, OUTCOME_FAULTS } from "./core/local_model.ts";
 import type { OpenTraining } from "./core/name_meaning.ts";
 import { describeStep } from "./model_step.ts";
@@ -59,7 +59,7 @@ export class LocalModels {
         const known = this.#known.get(model.folder);
         const step = known?.changedMs === changedMs
           ? known.step
-          : await describeStep(model, name, { runs: this.#store.runs, warn: this.#warn });
+          : await describeStep(model, name, { tasks: this.#store.tasks, warn: this.#warn });
         this.#known.set(model.folder, { changedMs, step });
         steps.push(step);
       }
@@ -70,36 +70,30 @@ export class LocalModels {
 
   /** Returns the trainings whose models have not all arrived, for one project or else for all. */
   async trainings(project: string | undefined): Promise<OpenTraining[]> {
-    const runs = new Map(
-      (await this.#store.runs.list(this.#warn)).map((run) => [jobOfRunId(run.job_id), run]),
-    );
-    const submissions = await this.#store.submissions(this.#warn);
-    return submissions.flatMap(({ job_id: jobId, run_name, submitted_at_ms, tasks }) => {
+    const trainings: OpenTraining[] = [];
+    for (const submission of await this.#store.submissions(this.#warn)) {
+      const { job_id: jobId, run_name, submitted_at_ms, tasks } = submission;
       const [task] = tasks;
       const { kind, runner, predict } = task?.request_facts?.options ?? {};
-      if (task === undefined || kind !== "train" || !savesTo(project, task)) return [];
+      if (task === undefined || kind !== "train" || !savesTo(project, task)) continue;
       const types = modelTypes(task.request_facts);
       // The prediction of a split training is its last task.
-      const parts = predict === true && tasks.length > 1 ? tasks.slice(0, -1) : tasks;
-      const isSweep = parts.length > Math.max(1, types.length);
-      const records = parts.map(({ id }) => runs.get(id));
-      const faults = records.map((run) =>
-        run?.standing === "failed" || run?.standing === "cancelled"
-          ? OUTCOME_FAULTS[run.standing]
-          : undefined
-      );
-      if (records.every((run) => run?.home !== undefined)) return [];
-      const isRunning = isSweep && records.some((run, at) => !run?.home && !faults[at]);
-      return {
+      const entries = predict === true && tasks.length > 1 ? tasks.slice(0, -1) : tasks;
+      const isSweep = entries.length > Math.max(1, types.length);
+      const parts = await Promise.all(entries.map(({ id }) => this.#progressOf(id)));
+      if (parts.every(({ isHere }) => isHere)) continue;
+      const isRunning = isSweep && parts.some(({ isHere, fault }) => !isHere && !fault);
+      trainings.push({
         jobId,
         runName: decodeNames(run_name),
         runner: String(runner),
         types,
         isSweep,
         submittedAtMs: submitted_at_ms,
-        fault: isRunning ? undefined : faults.find((fault) => fault !== undefined),
-      };
-    });
+        fault: isRunning ? undefined : parts.find(({ fault }) => fault)?.fault,
+      });
+    }
+    return trainings;
   }
 
   /** Returns `folder` if it has models or awaits some, or else the project that it lies in. */
@@ -128,6 +122,16 @@ export class LocalModels {
     return undefined;
   }
 
+  /** A damaged run record must not hide the other models. */
+  async #progressOf(id: JobId): Promise<{ isHere: boolean; fault: string | undefined }> {
+    const local = await this.#store.tasks.read(id).catch((error: unknown) =>
+      this.#warn(errorMessage(error))
+    );
+    const state = local?.state;
+    const fault = state === "failed" || state === "cancelled" ? OUTCOME_FAULTS[state] : undefined;
+    return { isHere: local?.download === "here", fault };
+  }
+
   /** A `models` folder alone makes no project: it needs labels beside it, or a model from a job. */
   async #isProject(folder: string): Promise<boolean> {
     // SLEAP exports packages into `models`.
@@ -151,10 +155,10 @@ export class LocalModels {
   async #roots(project: string | undefined): Promise<Set<string>> {
     const projects = new Set(project === undefined ? [] : [project]);
     const roots = new Set<string>();
-    for (const record of await this.#store.runs.list(this.#warn)) {
-      const { folder, layout } = downloadPlace(record);
-      const isTraining = (record.request_facts?.options["kind"] ?? "train") === "train";
-      if (record.home === undefined || !isTraining) continue;
+    for (const { run } of await this.#store.tasks.followed(this.#warn)) {
+      const isTraining = (run.request_facts?.options["kind"] ?? "train") === "train";
+      if (run.saved === undefined || !isTraining) continue;
+      const { folder, layout } = run.saved;
       if (layout === undefined && isWithin(project ?? folder, folder)) roots.add(folder);
       if (layout !== undefined && project === undefined) projects.add(folder);
     }
@@ -181,7 +185,7 @@ export function outsideModels(folder: string): string {
 /** Returns whether a training's results go to the project, or to an `--output` folder within it. */
 function savesTo(
   project: string | undefined,
-  { output_folder, layout }: Pick<JobRecord, "output_folder" | "layout">,
+  { output_folder, layout }: Pick<SavedRun, "output_folder" | "layout">,
 ): boolean {
   if (project === undefined) return true;
   return layout ? pathKey(project) === pathKey(output_folder) : isWithin(project, output_folder);

@@ -3,7 +3,6 @@
 import { basename, dirname } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import type { TrainingOutcome } from "../../client/core/job_state.ts";
-import { type JobRecords, recordedOutcome } from "../../client/job/job_records.ts";
 import { modelTypes, type Provenance, readModelProvenance } from "../../client/job/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
@@ -13,6 +12,7 @@ import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import { type ModelMetrics, readModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import type { LocalTasks } from "../local/local_tasks.ts";
 import type { ModelStep } from "./core/local_model.ts";
 
 /** SLEAP names a run after its local start time, as in `260807_175658`. */
@@ -20,7 +20,7 @@ const TIMESTAMP = /(?<!\d)(?:20)?(\d\d)(\d\d)(\d\d)_(\d\d)(\d\d)(\d\d)(?!\d)/;
 
 /** Where further facts come from, and where unreadable files are reported. */
 export interface StepSources {
-  readonly runs: JobRecords;
+  readonly tasks: LocalTasks;
   warn(note: string): void;
 }
 
@@ -28,7 +28,7 @@ export interface StepSources {
 export async function describeStep(
   model: TrainedModelFolder,
   runner: string,
-  { runs, warn }: StepSources,
+  { tasks, warn }: StepSources,
 ): Promise<ModelStep> {
   const { folder } = model;
   const { type = runner, runName: configuredName = "", trainerVersion } = await readModelInfo(
@@ -43,7 +43,7 @@ export async function describeStep(
   const runName = typeof given === "string" ? decodeNames(given) : undefined;
   const [, stem, frames] = /^(.+?)(?:\.[a-z_]+)?\.n=(\d+)/.exec(basename(folder)) ?? [];
   const errorMedianPx = metrics?.error_median_px ?? undefined;
-  const ended = provenance && await runOutcome(provenance, runs);
+  const ended = provenance && await runOutcome(provenance, tasks);
   const isTrained = ended === "failed" && errorMedianPx !== undefined && provenance !== undefined &&
     hasLaterStage(type, provenance);
   // A publication has only the files that prediction needs.
@@ -71,12 +71,11 @@ export async function describeStep(
 /** The provenance of earlier releases has no outcome, but this computer may have the job's record. */
 async function runOutcome(
   { job_id: runId, outcome }: Provenance,
-  runs: JobRecords,
+  tasks: LocalTasks,
 ): Promise<TrainingOutcome | undefined> {
   if (outcome !== undefined || !isJobId(runId)) return outcome;
-  const record = await runs.find(runId);
-  if (record === undefined) return undefined;
-  return record.heard.is_diverged ? "diverged" : recordedOutcome(record);
+  const { run } = await tasks.read(runId);
+  return run?.heard.is_diverged ? "diverged" : run?.outcome;
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { statSync } from "node:fs";
 import { UsageError } from "../../base/usage_error.ts";
-import type { JobRecord } from "../../client/job/job_records.ts";
 import {
   describeInputs,
   type JobRequest,
@@ -17,6 +16,7 @@ import { FileSet } from "../../os/disk/file_set.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import type { SavedRun } from "../local/local_tasks.ts";
 
 /** Checks the existing predictions of one batch. */
 export class EarlierPredictions implements AsyncDisposable {
@@ -46,7 +46,7 @@ export class EarlierPredictions implements AsyncDisposable {
   async verify(
     predictions: string,
     request: JobRequest,
-    lastJob?: JobRecord,
+    lastJob?: SavedRun,
   ): Promise<string | undefined> {
     const job: OriginalJob = request.original ?? request;
     const input = packagePlace(request);
@@ -58,7 +58,7 @@ export class EarlierPredictions implements AsyncDisposable {
     const isListed = (files: readonly { sha256: string }[] = []) =>
       files.some((file) => file.sha256 === sha256);
     const record = await readProvenance(provenancePathOf(predictions));
-    const maker = isListed(lastJob?.home?.files) ? lastJob : undefined;
+    const maker = isListed(lastJob?.saved?.files) ? lastJob : undefined;
     const info = maker?.request_facts ?? record?.request;
     if (info) {
       const difference = await this.#comparison.difference(info, job);

@@ -4,7 +4,6 @@ import { join, posix } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { downloadPlace, type JobRecord } from "../../client/job/job_records.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
@@ -13,6 +12,7 @@ import type { InputFile } from "../../sleap/labels/input_bundle.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
+import type { SavedRun } from "../local/local_tasks.ts";
 
 /** Where the models of a training job are, or will be. */
 export interface TrainingModels {
@@ -105,21 +105,19 @@ function requirePipeline(jobId: JobId, types: readonly string[]): void {
  */
 export async function downloadedModels(
   jobId: JobId,
-  record: JobRecord,
+  { job_id: runId, saved, request_facts: request }: SavedRun,
   runner: string,
 ): Promise<TrainingModels> {
-  const { job_id: runId, home, request_facts: request } = record;
-  const { folder: place, layout } = downloadPlace(record);
   if (request !== undefined) requireTraining(jobId, request.options, runner);
   const { isNeeded, wanted } = modelFilesOf(runner);
-  const files = home?.files.filter(({ path }) => isNeeded(posix.basename(path))) ?? [];
-  if (files.length === 0) {
+  const files = saved?.files.filter(({ path }) => isNeeded(posix.basename(path))) ?? [];
+  if (saved === undefined || files.length === 0) {
     throw new UsageError(`${jobId} has made no model (${wanted}). Name a training with --after.`);
   }
-  const found = await new ResultFolder(place, runId, layout).find({ files });
+  const found = await new ResultFolder(saved.folder, runId, saved.layout).find({ files });
   if (found === undefined) {
     throw new UsageError(
-      `The model of ${jobId} was downloaded to ${place}, but has been moved, changed or ` +
+      `The model of ${jobId} was downloaded to ${saved.folder}, but has been moved, changed or ` +
         "deleted. Name its folder with --model.",
       { kind: "bad_input" },
     );

@@ -10,13 +10,13 @@ import {
   type RequestInfo,
 } from "../../client/job/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import type { LocalStore } from "../local/local_store.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
 const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
 
 /** What this computer knows about earlier jobs. */
-export type SubmittedJobs = Pick<LocalStore, "submission" | "results" | "publishedFolders">;
+export type SubmittedJobs = Pick<LocalStore, "submission" | "tasks" | "publishedFolders">;
 
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
@@ -54,7 +54,7 @@ export async function trainingLabels(
     folders.push(...await history.publishedFolders(job));
     for (const { id, request_facts: info } of (await history.submission(job))?.tasks ?? []) {
       trainings.push(info);
-      const { folder = "", files = [] } = await history.results(id) ?? {};
+      const { folder = "", files = [] } = await history.tasks.results(id) ?? {};
       folders.push(...files.map(({ path }) => dirname(join(folder, path))));
     }
   }

@@ -3,7 +3,6 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { JobRecord } from "../../client/job/job_records.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   failureReason,
@@ -20,6 +19,7 @@ import { jobAccess } from "../../protocol/member/job_access.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
+import type { LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";
 import { LocalModels } from "../models/local_models.ts";
 import { publishedInputs, requirePublished } from "../models/published_models.ts";
@@ -49,17 +49,15 @@ export async function findTrainingModels(
   if (isPublicationId(id)) {
     return publishedInputs(id, await requirePublished((await room.open()).keeper), runner);
   }
-  const known = await room.store.runs.find(id);
-  if (known?.home !== undefined && known.standing === "done") {
-    return await usableModels(room, id, known, runner);
-  }
+  const known = await room.store.tasks.read(id);
+  if (hasModelsHere(known)) return await usableModels(room, id, known.run, runner);
   const context = await room.open();
   const { keeper, options: { signal } } = context;
   await subscribeToJobs([id], context);
   const task = keeper.scheduler.get(id) ?? keeper.tasksOf(parentJobId(id))[0];
   if (task === undefined) {
     throw new UsageError(
-      known === undefined
+      known.run === undefined
         ? `${id} is not one of your jobs in this room. Run \`sleap-rtc jobs\` to list them.`
         : `No worker in this room keeps ${id}. Run \`sleap-rtc follow ${id}\`, ${DOWNLOAD}.`,
       // A watch waits out an error with this cause.
@@ -76,10 +74,9 @@ export async function findTrainingModels(
     throw new UsageError(`${id} is not a training. Name a training with --after.`);
   }
   if (task.info.id !== id) return await partModels(room, id, runner);
-  // A job that was downloaded but never followed has no outcome in its record.
-  if (known?.home !== undefined && taskState(task) === "succeeded") {
-    return await usableModels(room, id, known, runner);
-  }
+  // A job that was downloaded but never followed has no outcome here until its keepers have answered.
+  const current = await room.store.tasks.read(id, { keeper });
+  if (hasModelsHere(current)) return await usableModels(room, id, current.run, runner);
   requirePending(task);
   requireKeeper(task, keeper);
   const spec = (await room.store.submission(id))?.tasks[0]?.request_facts?.options ??
@@ -110,25 +107,28 @@ export async function findTrainingFault(
   const tasks = context.keeper.tasksOf(id).filter(({ info }) => info.kind === "train");
   if (tasks.length === 0) return "no worker in this room keeps it";
   const faults: (string | undefined)[] = [];
-  for (const task of tasks) {
-    const state = taskState(task);
+  for (const { info } of tasks) {
+    const { state, download } = await room.store.tasks.read(info.id, { keeper: context.keeper });
     if (state === "failed" || state === "cancelled") faults.push(OUTCOME_FAULTS[state]);
-    else if ((await room.store.runs.find(task.info.id))?.home === undefined) {
-      faults.push(isClosedTask(task) ? "its model was downloaded elsewhere" : undefined);
-    }
+    else if (download === "elsewhere") faults.push("its model was downloaded elsewhere");
+    else if (download !== "here") faults.push(undefined);
   }
   const isSweep = tasks[0]?.info.part?.role === "variant";
   return isSweep && faults.includes(undefined) ? undefined : faults.find(Boolean);
+}
+
+function hasModelsHere(local: LocalTask): local is LocalTask & { readonly run: SavedRun } {
+  return local.state === "succeeded" && local.download === "here" && local.run !== undefined;
 }
 
 /** @throws {UsageError} If the downloaded models have diverged, or lack half of their pair. */
 async function usableModels(
   room: RoomConnection,
   id: JobId,
-  record: JobRecord,
+  run: SavedRun,
   runner: string,
 ): Promise<TrainingModels> {
-  const found = await downloadedModels(id, record, runner);
+  const found = await downloadedModels(id, run, runner);
   const local = new LocalModels(room.store, (note) => room.options.log.write("warning", note));
   const steps = (await Promise.all(found.folders.map((folder) => local.stepsIn(folder)))).flat();
   const model = modelOf(steps);

@@ -16,7 +16,7 @@ import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
 import { type BatchPlan, buildRequest, prepareInput } from "../requests/job_plan.ts";
 import { resultStems } from "../requests/result_stems.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
 
@@ -76,7 +76,7 @@ async function scanFiles(
   { description, files, subfolders, tracking, context }: BatchPlan,
   { store, options: { room, signal } }: RoomConnection,
 ): Promise<BatchVideo[]> {
-  const runs = (await store.runs.list(context.tell)).toReversed();
+  const runs = (await store.tasks.followed(context.tell)).map(({ run }) => run).toReversed();
   const lastRuns = new Map(runs.map((run) => [run.output_folder, run]));
   const submitted = new Map(
     (await store.submissions(context.tell)).toReversed()

@@ -9,7 +9,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { type JobDescription, parseDescription } from "../requests/job_description.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import { subscribedJobs } from "../tasks/job_listing.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { findModel } from "../view/job_models.ts";
@@ -46,7 +46,7 @@ export async function rerunDescription(
   if (submission?.description === undefined) {
     const why = submission !== undefined
       ? "it was not submitted with train, track or run"
-      : await room.store.runs.find(jobId) === undefined
+      : (await room.store.tasks.read(jobId)).run === undefined
       ? "it was not submitted from this computer"
       : "it is from an earlier release or another computer, or its options have expired";
     throw new UsageError(`Cannot rerun ${jobId}: ${why}. Repeat the original command instead.`);

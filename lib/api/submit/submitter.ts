@@ -31,7 +31,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
 import { withAbsolutePaths } from "../requests/job_description.ts";

@@ -3,7 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { resultStems } from "../requests/result_stems.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 
 /** One video of a batch. */

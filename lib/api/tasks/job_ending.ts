@@ -263,8 +263,7 @@ async function endRun(
     keeper.record(id, { ...runChange(run, { end }), request: "cancel" });
     return { worker, ending: { type: "cancelled" } };
   } finally {
-    const known = state.standing === "running" ? undefined : await store.runs.find(id);
-    if (known?.job_id === jobId) store.runs.save({ ...known, standing: state.standing });
+    if (state.standing !== "running") await store.tasks.recordEnd(id, state.standing, jobId);
   }
 }
 
@@ -353,17 +352,13 @@ async function awaitEndings(
  */
 async function cancelTasks(
   ids: readonly JobId[],
-  { keeper, store: { runs: records } }: JobContext,
+  { keeper, store }: JobContext,
   signal: AbortSignal,
 ): Promise<PeerId> {
   const old: PeerId[] = [];
   const tasks = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);
   for (const id of ids) old.push(...await askOldKeepers(id, "cancel", keeper, signal));
   keeper.recordAll(ids, { request: "cancel" });
-  for (const id of ids) {
-    const known = id === parentJobId(id) ? await records.find(id) : undefined;
-    if (known !== undefined) records.save({ ...known, standing: "cancelled" });
-  }
   const carriers = reportWithdrawals(ids, keeper);
   const [[confirmed = old[0]]] = await Promise.all([keeper.confirm(ids), keeper.confirm(carriers)]);
   // The worker of a run keeps its task, even if it was lost before it could say so.
@@ -373,7 +368,14 @@ async function cancelTasks(
   };
   const isKept = tasks.some((task) => keepersOf(task).length > 0 || task.record.runs.some(mayKeep));
   const worker = confirmed ?? (isKept ? undefined : keeper.list.workers[0]?.peer_id);
-  if (worker !== undefined) return worker;
+  if (worker !== undefined) {
+    // The confirmation may have brought the news that a task has succeeded.
+    const cancelled = tasks.filter((task) => taskState(task) === "cancelled");
+    for (const id of taskIds(cancelled).filter((id) => id === parentJobId(id))) {
+      await store.tasks.recordEnd(id, "cancelled");
+    }
+    return worker;
+  }
   throw new Failure(
     "worker_lost",
     "The job is cancelled on this computer, but no worker that keeps it is responding. " +

@@ -71,12 +71,10 @@ export async function subscribedJobs(
   { keeper, store, options }: JobContext,
   unread = (reason: string): void => options.log.write("warning", `Skipped one job: ${reason}`),
 ): Promise<JobView[]> {
-  const records = await store.runs.list(unread);
+  const followed = await store.tasks.followed(unread, keeper);
   const partial = new Map(
-    records.flatMap(({ job_id, heard, home }) =>
-      home && heard.done !== "whole"
-        ? [[jobOfRunId(job_id), home.files.map(({ path }) => path)]]
-        : []
+    followed.flatMap(({ id, run: { heard, saved } }) =>
+      saved && heard.done !== "whole" ? [[id, saved.files.map(({ path }) => path)]] : []
     ),
   );
   return jobViews({
@@ -84,7 +82,7 @@ export async function subscribedJobs(
     self: { client_id: keeper.session.peerId, pass: keeper.session.membership.pass },
     tasks: keeper.jobIds.flatMap((id) => keeper.tasksOf(id)).filter((task) => !isOldJob(task)),
     submissions: await store.submissions(unread),
-    followed: followedRuns(records, options.room.roomId, keeper.list),
+    followed: followedRuns(followed, options.room.roomId, keeper.list),
     runId: (id, run) => keeper.store.runId(id, run),
     partialResults: (id) => partial.get(id),
   });

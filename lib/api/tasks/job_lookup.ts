@@ -7,7 +7,8 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import { recordedStatus } from "../local/core/local_state.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import { type JobView, type StateLabel, stateLabel, type TaskView } from "../view/task_view.ts";
 
 /** Candidates that an error lists. */
@@ -38,9 +39,10 @@ export async function localJobs(
     const job = { jobId: job_id, runName: run_name, isOurs: true, atMs: submitted_at_ms };
     jobs.set(job_id, { ...job, standing: "submitted" });
   }
-  for (const { job_id, run_name, standing, started_at_ms } of await store.runs.list(unread)) {
-    const id = jobOfRunId(job_id);
+  for (const local of await store.tasks.followed(unread)) {
+    const { id, run: { job_id, run_name, started_at_ms } } = local;
     if (parentJobId(id) !== id) continue;
+    const standing = recordedStatus(local);
     const atMs = jobs.get(id)?.atMs ?? started_at_ms;
     jobs.set(id, { jobId: job_id, runName: run_name, isOurs: true, standing, atMs });
   }

@@ -17,9 +17,9 @@ import {
 } from "../../sleap/quality/result_quality.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import { studyOf } from "../requests/study.ts";
-import type { VideoPlace } from "../requests/video_place.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 import type { Submission } from "../view/submission_record.ts";
 import { batchVideos, submittedVideos } from "./batch_videos.ts";
 import { findTasks, isBatch } from "./job_tasks.ts";
@@ -116,11 +116,12 @@ export class JobQuality {
     const key = `${source} ${output}`;
     const known = this.#downloaded.get(key);
     if (known?.predictions !== undefined && existsSync(known.predictions)) return known;
-    const isPlaced = await place?.isFilled() && (await place?.maker() ?? source) === source;
+    const { predictions } = await this.#store.tasks.read(source, { place });
+    const isPlaced = predictions === "own" || predictions === "unrecorded";
     const target = output === undefined ? undefined : await this.#store.target(source, output);
     const results = isPlaced
       ? await place?.results()
-      : await this.#store.results(source, target, { hasSucceeded: true });
+      : await this.#store.tasks.results(source, target, { hasSucceeded: true });
     const found = results && await downloadedQuality(results);
     if (found !== undefined) this.#downloaded.set(key, found);
     return found;

@@ -2,7 +2,6 @@
 
 import { basename, dirname } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { downloadPlace } from "../../client/job/job_records.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import type { JobContext } from "../connection/job_context.ts";
@@ -21,12 +20,12 @@ export async function lastDownload(
   id: JobId,
   context: JobContext,
 ): Promise<LastDownload | undefined> {
-  const { store } = context;
-  const run = await store.runs.find(id);
-  if (run?.home !== undefined) {
+  const { store, keeper } = context;
+  const { run } = await store.tasks.read(id, { keeper });
+  if (run?.saved !== undefined) {
     return {
-      key: `${run.job_id} ${downloadPlace(run).folder}`,
-      files: async () => await store.results(id) ?? await videoResults(id, context),
+      key: `${run.job_id} ${run.saved.folder}`,
+      files: async () => await store.tasks.results(id) ?? await videoResults(id, context),
     };
   }
   const files = await videoResults(id, context);
@@ -38,6 +37,7 @@ async function videoResults(id: JobId, context: JobContext): Promise<ResultFiles
   if (id === parentJobId(id)) return undefined;
   const videos = await batchVideos(parentJobId(id), context, undefined);
   const place = videos.find((video) => video.id === id)?.place;
-  if (place === undefined || await place.maker() !== id) return undefined;
+  const { predictions } = await context.store.tasks.read(id, { place, keeper: context.keeper });
+  if (place === undefined || predictions !== "own") return undefined;
   return { folder: dirname(place.predictions), files: [{ path: basename(place.predictions) }] };
 }

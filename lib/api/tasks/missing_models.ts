@@ -9,7 +9,7 @@ import { taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { LocalStore } from "../connection/local_store.ts";
+import type { LocalStore } from "../local/local_store.ts";
 import { type JobModel, jobModels, type MissingModels, missingModels } from "../view/job_models.ts";
 import { knownTasks } from "./job_tasks.ts";
 import { RunPeek } from "./run_peek.ts";
@@ -52,7 +52,7 @@ export async function findMissingModels(
   if (models.length < 2) return undefined;
   const paths = tasks[0]?.info.part !== undefined
     ? undefined
-    : (await context.store.runs.find(id))?.home?.files.map(({ path }) => path) ??
+    : (await context.store.tasks.read(id)).run?.saved?.files.map(({ path }) => path) ??
       (isCut ? await listResults(id, context) : undefined);
   return missingModels(id, tasks, models, paths);
 }
@@ -78,11 +78,11 @@ export async function missingFromDownload(
   id: JobId,
   store: LocalStore,
 ): Promise<MissingModels | undefined> {
-  const known = await store.runs.find(id);
+  const { run: known } = await store.tasks.read(id);
   if (known === undefined || known.heard.done === "whole" || parentJobId(id) !== jobOfRunId(id)) {
     return undefined;
   }
   const jobId = jobOfRunId(id);
-  const paths = known.home?.files.map(({ path }) => path);
+  const paths = known.saved?.files.map(({ path }) => path);
   return missingModels(jobId, [], jobModels(jobId, [], known.request_facts), paths);
 }

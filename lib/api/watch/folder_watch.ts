@@ -8,6 +8,8 @@
  *    batch has ended. A second watch waits, and then finds the predictions or the task.
  * 3. Every batch has the model that the watch began with. If it changes or is gone, the watch ends.
  * 4. Every call that a scan or a decision makes to a share is asynchronous, and has a deadline.
+ * 5. A submitted video is looked after until its results are saved, even if the video is moved away
+ *    or the watch is restarted. The journal lists those videos, and not the folder.
  */
 
 import { dirname, join, relative, resolve } from "node:path";
@@ -18,6 +20,7 @@ import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { HangGuard } from "../../os/hang_guard.ts";
+import { requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, isWithin, withSlashes } from "../../os/platform/paths.ts";
@@ -25,6 +28,7 @@ import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { RoomConnection, type RoomOptions } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { followJob, type FollowOptions } from "../follow/following.ts";
+import { LocalStore } from "../local/local_store.ts";
 import { resultStems } from "../requests/result_stems.ts";
 import { prepareBatch } from "../submit/prepared_plan.ts";
 import { submitAndFollow } from "../submit/submission.ts";
@@ -35,6 +39,7 @@ import type { BatchQuality, JobEnd } from "../view/job_end.ts";
 import { VideoArrivals } from "./core/video_arrivals.ts";
 import { FolderScanner } from "./folder_scanner.ts";
 import { SavedRecordings } from "./saved_recordings.ts";
+import { unsavedVideos } from "./unsaved_jobs.ts";
 import { type ModelLoss, VideoHistory } from "./video_history.ts";
 import { LostModel, nextBatchPlan, SHARE_MS, type WatchPlan } from "./watch_plan.ts";
 
@@ -43,6 +48,8 @@ const BATCHES_MAX = 4;
 /** Results folders that are locked at one time. Each takes an open file. */
 const LOCKS_MAX = 100;
 const LOCK_NAME = ".sleap-rtc-watch.lock";
+/** The version of a submitted video that is no longer in its folder. */
+const UNSEEN = "";
 const SCAN_MS_MAX = 10 * SECOND_MS;
 /** How long the end waits for batches, which a hung share may hold up. */
 const END_MS = 10 * SECOND_MS;
@@ -77,6 +84,10 @@ export class FolderWatch {
   readonly #locks = new Map<string, Disposable>();
   readonly #scanners: readonly FolderScanner[];
   readonly #saved = new SavedRecordings();
+  /** Submitted videos whose results may be unsaved (invariant 5). */
+  readonly #unsaved = new Set<string>();
+  /** The folders that results have gone into. One that vanishes may be on a share that is away. */
+  readonly #usedFolders = new Set<string>();
   /** For each video, the first task that has failed because the workers lacked the model. */
   readonly #repeated = new Map<string, JobId>();
   /** The last message about each subject. */
@@ -117,16 +128,29 @@ export class FolderWatch {
 
   async #loop(): Promise<never> {
     const { signal } = this.#room;
+    await this.#recall();
     for (;;) {
       signal.throwIfAborted();
       const startedAt = systemClock.now();
       const found = await Promise.all(this.#scanners.map((scanner) => scanner.scan()));
-      this.#arrivals.see(new Map(found.flat()), systemClock.now());
+      const unseen = this.#unsaved.values().map((file) => [file, UNSEEN] as const);
+      this.#arrivals.see(new Map([...unseen, ...found.flat()]), systemClock.now());
       await this.#startBatches(startedAt).catch((error: unknown) => this.#retryAfter(error));
       this.#unlockIdleFolders();
       // A large tree is scanned for at most a tenth of the time.
       const restMs = 9 * Math.max(...this.#scanners.map(({ workMs }) => workMs));
       await pause(Math.max(Math.min(this.#options.settleMs / 2, SCAN_MS_MAX), restMs), signal);
+    }
+  }
+
+  /** Takes up the work of earlier watches. Results with another `--output` belong to another command. */
+  async #recall(): Promise<void> {
+    for (const { package: file, stem = "" } of await unsavedVideos(this.#plan.files, this.#room)) {
+      if (dirname(stem) === dirname(this.#stemOf(file))) this.#unsaved.add(file);
+    }
+    const store = new LocalStore(this.#room.jobsFolder);
+    for (const { tasks } of await store.submissions((note) => this.#note(note, note))) {
+      for (const { stem } of tasks) if (stem !== undefined) this.#usedFolders.add(dirname(stem));
     }
   }
 
@@ -170,6 +194,7 @@ export class FolderWatch {
         if (need.note !== undefined) this.#note(`need ${file}`, need.note);
         if (need.type === "nothing") {
           this.#arrivals.finish(file);
+          this.#unsaved.delete(file);
           continue;
         }
         const { place, bytes, modelLoss } = need;
@@ -216,16 +241,20 @@ export class FolderWatch {
     videos: readonly PlacedVideo[],
     work: (connection: RoomConnection, following: FollowOptions) => Promise<JobEnd>,
   ): void {
-    const wanted = new Set(videos.map(({ place }) => place.predictions));
+    for (const { file } of videos) this.#unsaved.add(file);
+    const files = new Map(videos.map(({ place, file }) => [place.predictions, file]));
     const batch = (async () => {
       await using connection = new RoomConnection(this.#room);
       const end = await work(connection, {
         appendsQuality: true,
-        watch: (event) => this.#report(event, wanted),
+        watch: (event) => this.#report(event, files),
         persistsUntilMs: Infinity,
       });
-      const quality = end.type === "videos" ? end.quality : undefined;
-      if (quality !== undefined) this.#options.report({ type: "quality", quality });
+      if (end.type !== "videos") return;
+      for (const { state, predictions } of end.videos) {
+        if (state === "succeeded") this.#unsaved.delete(files.get(predictions) ?? "");
+      }
+      if (end.quality) this.#options.report({ type: "quality", quality: end.quality });
     })().catch((error: unknown) => this.#retryAfter(error)).finally(() => {
       this.#batches.delete(batch);
       for (const { file } of videos) this.#arrivals.postpone(file, systemClock.now());
@@ -234,7 +263,7 @@ export class FolderWatch {
   }
 
   /** @param wanted The predictions to report on. An earlier job also lists what it has rejected. */
-  #report({ task: video, event }: ObservedEvent, wanted: ReadonlySet<string>): void {
+  #report({ task: video, event }: ObservedEvent, wanted: ReadonlyMap<string, unknown>): void {
     const { report } = this.#options;
     if (event.type === "note") return this.#note(video ? event.note : "room", event.note);
     if (event.type === "submitted") {
@@ -257,7 +286,9 @@ export class FolderWatch {
     try {
       // A lock that comes after the deadline is kept too, so that it is released like any other.
       await this.#guard.run(folder, async () => {
+        await this.#requireMounted(folder);
         await Deno.mkdir(folder, { recursive: true });
+        this.#usedFolders.add(folder);
         const lock = await tryLockFile(join(folder, LOCK_NAME), {
           // Colleagues who may write to the folder may watch it too.
           open: (path, options) => Deno.open(path, { ...options, mode: 0o666 }),
@@ -272,6 +303,12 @@ export class FolderWatch {
       this.#arrivals.postpone(file, systemClock.now());
       return false;
     }
+  }
+
+  /** An `--output` folder that is still there may have been emptied, so only its absence counts. */
+  async #requireMounted(folder: string): Promise<void> {
+    const root = resolve(this.#plan.description.output ?? folder);
+    if (this.#usedFolders.values().some((used) => isWithin(root, used))) await requireMounted(root);
   }
 
   #unlockIdleFolders(): void {

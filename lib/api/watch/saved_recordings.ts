@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { type FileGroup, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { VideoPlace } from "../local/video_place.ts";
 
 /** A video as it was when it was submitted. */
 export type Recording = FileGroup["files"][number];

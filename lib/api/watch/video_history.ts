@@ -12,21 +12,15 @@
 import { dirname, extname, join, win32 } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { MINUTE_MS } from "../../base/time.ts";
-import {
-  failureReason,
-  isClosedTask,
-  type Task,
-  taskState,
-} from "../../keeper/core/task_record.ts";
-import { TaskStore } from "../../keeper/task_store.ts";
-import { modifiedMs, pathKind } from "../../os/folder_content.ts";
+import { failureReason, type Task } from "../../keeper/core/task_record.ts";
+import { infoIfPresent, modifiedMs, pathKind } from "../../os/folder_content.ts";
 import { lacksDependency } from "../../protocol/compat/sentences.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
-import { LocalStore } from "../connection/local_store.ts";
-import { hasUnfinishedDownload } from "../follow/unfinished_download.ts";
-import { VideoPlace } from "../requests/video_place.ts";
+import { LocalStore } from "../local/local_store.ts";
+import type { LocalTasks } from "../local/local_tasks.ts";
+import { VideoPlace } from "../local/video_place.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { type Recording, recordingBehind, type SavedRecordings } from "./saved_recordings.ts";
 
@@ -72,7 +66,7 @@ interface Attempt {
 }
 
 /** Where this computer keeps its records, and the room that they are about. */
-export type Records = Pick<RoomOptions, "jobsFolder" | "log"> & {
+export type RecordsPlace = Pick<RoomOptions, "jobsFolder"> & {
   readonly room: Pick<RoomOptions["room"], "roomId">;
 };
 
@@ -83,45 +77,45 @@ export class VideoHistory {
   readonly #byFile: ReadonlyMap<string, readonly SubmittedTask[]>;
   readonly #bySize: ReadonlyMap<number | undefined, readonly SubmittedTask[]>;
   readonly #savedIn = new Map<string, ReadonlyMap<number | undefined, readonly string[]>>();
-  readonly #journals: TaskStore;
-  readonly #store: LocalStore;
-  readonly #tasks = new Map<JobId, Task>();
+  readonly #tasks: LocalTasks;
   readonly #options: HistoryOptions;
 
   private constructor(
     entries: readonly SubmittedTask[],
-    records: Records,
+    tasks: LocalTasks,
     options: HistoryOptions,
   ) {
     this.#entries = new Map(entries.map((entry) => [entry.stem, entry]));
     this.#byFile = Map.groupBy(this.#entries.values(), (entry) => entry.package);
     this.#bySize = Map.groupBy(this.#entries.values(), (entry) => recordingOf(entry)?.bytes);
-    this.#journals = new TaskStore(records.jobsFolder, records.log);
-    this.#store = new LocalStore(records.jobsFolder);
+    this.#tasks = tasks;
     this.#options = options;
   }
 
-  static async read(records: Records, options: HistoryOptions): Promise<VideoHistory> {
-    const submissions = await new LocalStore(records.jobsFolder).submissions(options.tell);
+  static async read(records: RecordsPlace, options: HistoryOptions): Promise<VideoHistory> {
+    const store = new LocalStore(records.jobsFolder);
+    const submissions = await store.submissions(options.tell);
     const entries = submissions.toReversed()
       .filter(({ room_id }) => room_id === records.room.roomId)
       .flatMap(({ tasks }) => tasks.filter(({ error }) => error === undefined));
-    return new VideoHistory(entries, records, options);
+    return new VideoHistory(entries, store.tasks, options);
   }
 
   /** @throws {Error} If the video or its results cannot be read. */
   async needOf(file: string): Promise<VideoNeed> {
-    const { size: bytes, mtime } = await Deno.stat(file);
-    if (bytes === 0) return { type: "nothing", note: `Skipping ${file} while it is empty.` };
     const usual = await this.#attemptAt(await this.#placeOf(file));
     const isOwn = (stem: string) =>
       stem.startsWith(usual.place.stem) && TIME_TAG.test(stem.slice(usual.place.stem.length));
-    // An earlier recording under this name is delivered first, even if it has been overwritten.
+    // An earlier recording under this name is delivered first, even if it is overwritten or gone.
     const own = (this.#byFile.get(file) ?? []).flatMap(({ stem = "" }) => isOwn(stem) ? stem : []);
     for (const stem of [usual.place.stem, ...own]) {
-      const attempt = await this.#attemptAt(new VideoPlace(stem));
-      if (attempt.state === "pending") return this.#needAfter(attempt, file, bytes);
+      const { place, task, state } = await this.#attemptAt(new VideoPlace(stem));
+      if (state === "pending" && task) return { type: "follow", place, taskId: task.info.id };
     }
+    const video = await infoIfPresent(file);
+    if (video === undefined) return { type: "nothing" };
+    const { size: bytes, mtime } = video;
+    if (bytes === 0) return { type: "nothing", note: `Skipping ${file} while it is empty.` };
     if (usual.state === "tracked" && usual.recording === undefined) {
       return await unrecordedNeed(file, mtime, usual.place);
     }
@@ -170,22 +164,16 @@ export class VideoHistory {
 
   async #attemptAt(place: VideoPlace): Promise<Attempt> {
     const entry = this.#entries.get(place.stem);
-    const task = entry && this.#taskOf(entry.id);
-    const isFilled = await place.isFilled();
-    const submitted = { place, task, recording: entry && recordingOf(entry) };
-    if (task !== undefined && hasUnfinishedDownload(task, place, this.#journals)) {
-      return { ...submitted, state: "pending" };
-    }
-    if (isFilled) {
+    const local = entry && await this.#tasks.read(entry.id, { place });
+    const submitted = { place, task: local?.task, recording: entry && recordingOf(entry) };
+    if (local?.isOwed && local.task) return { ...submitted, state: "pending" };
+    if (await place.isFilled()) {
       const recording = await recordingBehind(place) ?? submitted.recording;
-      const lacksRow = task !== undefined && this.#store.isUnassessed(task.info.id) &&
-        await place.maker() === task.info.id;
-      return { place, task, recording, state: lacksRow ? "pending" : "tracked" };
+      return { ...submitted, recording, state: "tracked" };
     }
-    if (task === undefined) return { ...submitted, state: "none" };
-    const state = taskState(task);
-    if (state === "failed" || state === "cancelled") return { ...submitted, state };
-    return { ...submitted, state: isClosedTask(task) ? "tracked" : "pending" };
+    if (local?.task === undefined) return { ...submitted, state: "none" };
+    const { state } = local;
+    return { ...submitted, state: state === "failed" || state === "cancelled" ? state : "tracked" };
   }
 
   /** Returns the stems of the results that were submitted, or saved in `folder`, for that size. */
@@ -236,12 +224,6 @@ export class VideoHistory {
       const place = new VideoPlace(number === 1 ? stem : `${stem}-${number}`);
       if ((await this.#attemptAt(place)).state === "none") return place;
     }
-  }
-
-  #taskOf(id: JobId): Task | undefined {
-    // The store gives each journal only once.
-    for (const task of this.#journals.read(parentJobId(id))) this.#tasks.set(task.info.id, task);
-    return this.#tasks.get(id);
   }
 }
 

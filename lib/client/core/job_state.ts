@@ -167,6 +167,15 @@ export function outcomeOf(
   };
 }
 
+/** Returns how a run ended, or `undefined` if its last event has not arrived. */
+export function recordedOutcome(
+  { standing, heard }: Pick<JobState, "standing" | "heard">,
+): TrainingOutcome | undefined {
+  if (standing === "running") return undefined;
+  if (standing !== "done") return standing === "cancelled" ? standing : "failed";
+  return heard.done === "stopped_early" ? heard.done : "completed";
+}
+
 function valLossesAfter(
   before: SavedProgress["val_losses"],
   loss: number | null,

@@ -5,11 +5,11 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
-import type { JobOutcome, TrainingOutcome } from "../core/job_state.ts";
+import { type JobOutcome, recordedOutcome, type TrainingOutcome } from "../core/job_state.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
-import { type JobRecord, type JobRecords, recordedOutcome } from "./job_records.ts";
+import type { JobRecord, JobRecords } from "./job_records.ts";
 import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";

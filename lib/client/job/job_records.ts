@@ -11,11 +11,7 @@ import { readJsonFile } from "../../os/json_file.ts";
 import { manifestSchema } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
-import {
-  recordedStatusSchema,
-  savedProgressSchema,
-  type TrainingOutcome,
-} from "../core/job_state.ts";
+import { recordedStatusSchema, savedProgressSchema } from "../core/job_state.ts";
 import { requestFactsSchema, workerFactsSchema } from "./provenance.ts";
 import { resultLayoutSchema } from "./result_layout.ts";
 
@@ -139,15 +135,6 @@ export function downloadPlace(
   { fetched_to, output_folder, layout }: JobRecord,
 ): NonNullable<JobRecord["fetched_to"]> {
   return fetched_to ?? { folder: output_folder, layout };
-}
-
-/** Returns how a run ended, or `undefined` if its last event has not arrived. */
-export function recordedOutcome(
-  { standing, heard }: Pick<JobRecord, "standing" | "heard">,
-): TrainingOutcome | undefined {
-  if (standing === "running") return undefined;
-  if (standing !== "done") return standing === "cancelled" ? standing : "failed";
-  return heard.done === "stopped_early" ? heard.done : "completed";
 }
 
 /** Whether the job's worker may hold results that were never downloaded here. */

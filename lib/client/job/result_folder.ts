@@ -40,9 +40,10 @@ interface Part {
 export class ResultFolder {
   /** The job's own results folder, or the root of the layout. */
   readonly path: string;
+  /** Exists from the start of a download until it is finished. */
+  readonly stagingFolder: string;
   readonly #jobId: JobId;
   readonly #layout: ResultLayout | undefined;
-  readonly #incomplete: string;
   readonly #lock: string;
 
   /**
@@ -56,7 +57,7 @@ export class ResultFolder {
     const beside = layout === undefined
       ? join(dirname(this.path), `.${basename(this.path)}.${jobId}`)
       : join(this.path, `.${jobId}`);
-    this.#incomplete = `${beside}.incomplete`;
+    this.stagingFolder = `${beside}.incomplete`;
     this.#lock = `${beside}.lock`;
   }
 
@@ -68,9 +69,9 @@ export class ResultFolder {
   static async prepare(path: string, jobId: JobId, layout?: ResultLayout): Promise<ResultFolder> {
     const folder = new ResultFolder(path, jobId, layout);
     try {
-      const isMoved = folder.isUnfinished && !existsSync(folder.files);
+      const isMoved = existsSync(folder.stagingFolder) && !existsSync(folder.files);
       if (layout === undefined && !isMoved) await requireEmpty(folder.path);
-      await Deno.mkdir(dirname(folder.#incomplete), { recursive: true });
+      await Deno.mkdir(folder.parent, { recursive: true });
       await folder.#requireWritable();
     } catch (cause) {
       if (cause instanceof Failure) throw cause;
@@ -87,13 +88,18 @@ export class ResultFolder {
   /** Checks that the staging folder can be created. */
   async #requireWritable(): Promise<void> {
     try {
-      await Deno.mkdir(this.#incomplete);
-      await removePath(this.#incomplete);
+      await Deno.mkdir(this.stagingFolder);
+      await removePath(this.stagingFolder);
     } catch (error) {
       // A folder that a sync client keeps open is used for the download, and removed after it.
-      if (isSystemError(error, "busy") && existsSync(this.#incomplete)) return;
+      if (isSystemError(error, "busy") && existsSync(this.stagingFolder)) return;
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }
+  }
+
+  /** The folder that must exist for a download. It is created when the job is submitted. */
+  get parent(): string {
+    return dirname(this.stagingFolder);
   }
 
   /** The context for disk errors. The worker keeps the results, so the download can be retried. */
@@ -107,19 +113,14 @@ export class ResultFolder {
     return this.#layout !== undefined;
   }
 
-  /** Whether a download has started here, and has not been finished. */
-  get isUnfinished(): boolean {
-    return existsSync(this.#incomplete);
-  }
-
   /** The staging folder for complete files. */
   get files(): string {
-    return join(this.#incomplete, "files");
+    return join(this.stagingFolder, "files");
   }
 
   /** The staging folder for partial files. */
   get parts(): string {
-    return join(this.#incomplete, "parts");
+    return join(this.stagingFolder, "parts");
   }
 
   /**
@@ -199,7 +200,7 @@ export class ResultFolder {
    */
   async finish(log: Log = SILENT_LOG): Promise<void> {
     await removeTemporary(this.#lock, log);
-    await removeTemporary(this.#incomplete, log);
+    await removeTemporary(this.stagingFolder, log);
   }
 
   #partsOf(results: Manifest): Part[] {

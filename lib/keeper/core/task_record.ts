@@ -128,6 +128,12 @@ export function needsDependencies(task: Task): boolean {
   return !isClosedTask(task) && taskState(task) !== "failed";
 }
 
+/** Returns whether a task has failed because the machine or trainer of its last run died. */
+export function isLostTask(task: Task): boolean {
+  return taskState(task) === "failed" && task.record.failure === undefined &&
+    newestRun(task.record)?.end?.state === "lost";
+}
+
 /** Returns why a failed task failed. */
 export function failureReason({ record }: Task): string {
   const { end, number = 0 } = newestRun(record) ?? {};

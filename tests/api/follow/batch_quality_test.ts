@@ -8,7 +8,7 @@ import {
   saveQualityTable,
 } from "../../../lib/api/follow/batch_quality.ts";
 import { studyOf } from "../../../lib/api/requests/study.ts";
-import { VideoPlace } from "../../../lib/api/requests/video_place.ts";
+import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
-import { VideoPlace } from "../../../lib/api/requests/video_place.ts";
+import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import type { FileEntry, Manifest } from "../../../lib/protocol/job/manifest.ts";
@@ -70,3 +70,16 @@ test(
     ]);
   },
 );
+
+Deno.test("video folder: nothing is saved below an empty mount point", () =>
+  withFolder(async (folder) => {
+    const [mount, output] = [join(folder, "nas"), join(folder, "nas", "lab", "predictions")];
+    const video = new VideoFolder(new VideoPlace(join(output, "a")), INFO.id, { hasExisted: true });
+    await Deno.mkdir(mount);
+    await assert.rejects(video.tryLock(), { kind: "no_place" });
+    assert.deepEqual(await namesIn(mount), []);
+    // A folder that was deleted from a mounted share is created again.
+    await Deno.mkdir(join(mount, "videos"));
+    await using lock = await video.tryLock();
+    assert.ok(lock);
+  }));

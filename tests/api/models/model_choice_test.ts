@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { basename, join, resolve } from "node:path";
-import { LocalStore } from "../../../lib/api/connection/local_store.ts";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { LocalModels } from "../../../lib/api/models/local_models.ts";
 import { chooseModels, requireLocalModel } from "../../../lib/api/models/model_choice.ts";
 import type { PublishedModel } from "../../../lib/api/models/published_models.ts";
@@ -13,6 +13,7 @@ import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/client/core/job_state.ts";
 import type { JobRecord } from "../../../lib/client/job/job_records.ts";
+import { JobRecords } from "../../../lib/client/job/job_records.ts";
 import {
   readModelProvenance,
   type RequestInfo,
@@ -108,7 +109,7 @@ class Project {
 
   /** Records that a task has ended, and that its files are downloaded. */
   finish(id: string, standing: JobRecord["standing"]): void {
-    this.store.runs.save({
+    new JobRecords(join(this.folder, ".jobs")).save({
       ...{ job_id: jobIdSchema.parse(id), room_id: ROOM, worker: WORKER, run_name: "flies" },
       ...{ output_folder: this.folder, layout: [{ from: "", to: "models/" }], started_at_ms: 0 },
       ...{ standing, heard: NO_PROGRESS, home: { files: [] } },

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { LocalStore } from "../../../lib/api/connection/local_store.ts";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { reviewWarnings } from "../../../lib/api/requests/further_labels.ts";
 import { reviewJob } from "../../../lib/api/review/job_review.ts";
 import { provenancePathOf, type RequestInfo } from "../../../lib/client/job/provenance.ts";

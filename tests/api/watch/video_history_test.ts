@@ -1,17 +1,23 @@
-/** Tests what a video needs when only the provenance records remain, as after 90 days. */
+/** Tests what a video needs, mostly when only the provenance records remain, as after 90 days. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { basename, join } from "node:path";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { resultStems } from "../../../lib/api/requests/result_stems.ts";
-import { VideoPlace } from "../../../lib/api/requests/video_place.ts";
+import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { SavedRecordings } from "../../../lib/api/watch/saved_recordings.ts";
+import { unsavedVideos } from "../../../lib/api/watch/unsaved_jobs.ts";
 import { VideoHistory, type VideoNeed } from "../../../lib/api/watch/video_history.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { type Provenance, provenancePathOf } from "../../../lib/client/job/provenance.ts";
+import { TaskStore } from "../../../lib/keeper/task_store.ts";
+import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
+import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";
 
+const ROOM = { roomId: roomIdSchema.parse("abcdefgh") };
 const TIME = new Date(2026, 2, 1, 9, 15);
 
 async function saveResults(path: string, { predictions }: VideoPlace): Promise<void> {
@@ -41,8 +47,7 @@ async function sceneIn(folder: string) {
   const saved = new SavedRecordings();
   await Deno.mkdir(at("predictions"));
   const needOf = async (name: string): Promise<VideoNeed> => {
-    const room = { roomId: roomIdSchema.parse("abcdefgh") };
-    const history = await VideoHistory.read({ jobsFolder: at("jobs"), log: SILENT_LOG, room }, {
+    const history = await VideoHistory.read({ jobsFolder: at("jobs"), room: ROOM }, {
       saved,
       stemOf: (file) => resultStems([file])[0] ?? file,
       isWatched: (file) => file.startsWith(folder),
@@ -68,7 +73,7 @@ async function sceneIn(folder: string) {
     ok(need.type === "nothing", need.type);
     return need.note ?? "";
   };
-  return { at, record, track, noteOn };
+  return { at, record, track, noteOn, needOf };
 }
 
 Deno.test("each recording under a reused name gets results of its own, once", () =>
@@ -104,4 +109,26 @@ Deno.test("an empty video, and one that is newer than unrecorded predictions, ar
     equal(await noteOn("a.mp4"), "");
     await Deno.utime(at("a.mp4"), TIME, new Date(2026, 2, 2));
     match(await noteOn("a.mp4"), /newer than .*a\.predictions\.slp/);
+  }));
+
+Deno.test("a submitted video is followed until it is saved, even if it has been archived", () =>
+  withFolder(async (folder) => {
+    const { at, needOf } = await sceneIn(folder);
+    const [jobsFolder, id, room_id] = [at("jobs"), taskIdIn(INFO.id, 1), ROOM.roomId];
+    const stem = at("predictions/a");
+    new LocalStore(jobsFolder).addTask(
+      { version: 1, job_id: INFO.id, room_id, run_name: "", submitted_at_ms: 0, is_batch: true },
+      { id, name: "a.mp4", package: at("a.mp4"), output_folder: `${stem}.predictions`, stem },
+    );
+    const journal = new TaskStore(jobsFolder, SILENT_LOG);
+    const afterRun = async (details: { is_fetched?: true }) => {
+      const finished = task({ runs: [run(1, "succeeded", details)] }, { id });
+      journal.describe({ info: finished.info, room_id, run_suffixes: "" });
+      journal.save(finished);
+      journal.flush();
+      const unsaved = await unsavedVideos([folder], { jobsFolder, log: SILENT_LOG, room: ROOM });
+      return [unsaved.map((entry) => entry.id), (await needOf("a.mp4")).type];
+    };
+    deepEqual(await afterRun({}), [[id], "follow"]);
+    deepEqual(await afterRun({ is_fetched: true }), [[], "nothing"]);
   }));

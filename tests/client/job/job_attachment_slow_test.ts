@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { LocalStore } from "../../../lib/api/connection/local_store.ts";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
@@ -168,7 +168,7 @@ test("a reattached client gets the remaining events and the results", LEARNS, as
   equal(await Deno.readTextFile(join(result.folder, "best.ckpt")), "weights\n");
   const after = await recordsOf(request).find(jobId);
   equal(after?.standing, "done");
-  deepEqual(await new LocalStore(recordsOf(request).folder).results(jobId), result);
+  deepEqual(await new LocalStore(recordsOf(request).folder).tasks.results(jobId), result);
 
   const twice = await failureOf(followJob(scene.follow, scene.options));
   equal(twice.kind, "no_place");

@@ -3,6 +3,7 @@
 import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { followedRuns, placesToAsk } from "../../../lib/api/compat/old_jobs.ts";
+import { type FollowedLocalTask, LocalTasks } from "../../../lib/api/local/local_tasks.ts";
 import { stateLabel } from "../../../lib/api/view/task_view.ts";
 import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
 import type { LogLevel } from "../../../lib/base/log.ts";
@@ -181,7 +182,17 @@ Deno.test("record writer: a write error is logged once, and a download after it 
     deepEqual((await records.find(ONE))?.home, { files: [] });
   }));
 
-Deno.test("job list: active jobs come first, then our finished ones, and each shows if it is ours", () => {
+/** Saves the records, and reads them back in the same order. */
+async function followed(records: readonly JobRecord[]): Promise<FollowedLocalTask[]> {
+  let tasks: FollowedLocalTask[] = [];
+  await withFolder(async (folder) => {
+    for (const one of records) new JobRecords(folder).save(one);
+    tasks = await new LocalTasks(folder).followed(fail);
+  });
+  return records.flatMap(({ job_id }) => tasks.filter(({ id }) => id === job_id));
+}
+
+Deno.test("job list: active jobs come first, then our finished ones, and each shows if it is ours", async () => {
   const busy = (job_id: typeof ONE, client_id: typeof ADA) => ({
     status: "busy" as const,
     current_job: { job_id, client_id },
@@ -204,7 +215,7 @@ Deno.test("job list: active jobs come first, then our finished ones, and each sh
     record({ job_id: named("job-away1111", isJobId), room_id: named("room99999", isRoomId) }),
   ];
   const self = { client_id: ADA, pass: { name: "ada" } };
-  const jobs = untaskedViews(seen, self, followedRuns(records, ROOM, seen));
+  const jobs = untaskedViews(seen, self, followedRuns(await followed(records), ROOM, seen));
   deepEqual(jobs.map((job) => [job.jobId, stateLabel(job), job.isOurs, job.epochs]), [
     [ONE, "running", true, 2],
     [other, "reserved", false, undefined],
@@ -226,12 +237,12 @@ Deno.test("a job is looked for on its current worker first, and never on offline
   deepEqual(places, ["gpu-d-dddddddddddddddddddd", "gpu-a-aaaaaaaaaaaaaaaaaaaa"]);
 });
 
-Deno.test("job list: unfetched results show the expiry that their worker is set to", () => {
-  const expiry = (job: JobRecord, properties = {}) => {
+Deno.test("job list: unfetched results show the expiry that their worker is set to", async () => {
+  const expiry = async (job: JobRecord, properties = {}) => {
     const workers = [worker(job.worker, { metadata: { tags: [], properties } })];
-    return followedRuns([job], ROOM, list(workers, []))[0]?.expiresAtMs;
+    return followedRuns(await followed([job]), ROOM, list(workers, []))[0]?.expiresAtMs;
   };
-  equal(expiry(record(), { keep_results_days: 30 }), 1_000 + 30 * DAY_MS);
-  equal(expiry(record({ home: { files: [] } }), { keep_results_days: 30 }), undefined);
-  equal(expiry(record()), undefined);
+  equal(await expiry(record(), { keep_results_days: 30 }), 1_000 + 30 * DAY_MS);
+  equal(await expiry(record({ home: { files: [] } }), { keep_results_days: 30 }), undefined);
+  equal(await expiry(record()), undefined);
 });

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { LocalStore } from "../../../lib/api/connection/local_store.ts";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
 import { readProvenance } from "../../../lib/client/job/provenance.ts";
@@ -195,7 +195,8 @@ test("results that arrive during Ctrl-C are recorded", WRITES, async ({ signalin
     /Ctrl-C/,
   );
   const [record] = await recordsOf(request).list(() => {});
-  const result = record && await new LocalStore(recordsOf(request).folder).results(record.job_id);
+  const result = record &&
+    await new LocalStore(recordsOf(request).folder).tasks.results(record.job_id);
   ok(result);
   equal((await readProvenance(join(result.folder, "provenance.json")))?.job_id, result.jobId);
 });

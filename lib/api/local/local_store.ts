@@ -1,6 +1,6 @@
 /**
- * Stores this computer's job data other than task journals: the submissions, the destinations of
- * their results, and how far each run was followed and downloaded. It never contacts a worker.
+ * Stores what this computer has submitted, and where the results are to go. `tasks` tells what became
+ * of it.
  */
 
 import { existsSync } from "node:fs";
@@ -9,12 +9,6 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
-import { outcomeOf } from "../../client/core/job_state.ts";
-import type { JobResult } from "../../client/job/following.ts";
-import { downloadPlace, JobRecords } from "../../client/job/job_records.ts";
-import { ResultFolder } from "../../client/job/result_folder.ts";
-import type { ResultLayout } from "../../client/job/result_layout.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -27,23 +21,17 @@ import {
   type SubmittedTask,
   submittedTaskSchema,
 } from "../view/submission_record.ts";
+import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 
 const taskSchemaFor = compiledForMany(submittedTaskSchema);
 
-/** The destination of a job's results. */
-export interface ResultTarget {
-  readonly outputFolder: string;
-  readonly layout?: ResultLayout | undefined;
-}
-
 /** The jobs of one installation. A submission is a file of JSON lines: its header, then its tasks. */
 export class LocalStore {
-  /** The runs that were followed here. */
-  readonly runs: JobRecords;
+  readonly tasks: LocalTasks;
   readonly #folder: string;
 
   constructor(folder: string) {
-    this.runs = new JobRecords(folder);
+    this.tasks = new LocalTasks(folder);
     this.#folder = join(folder, "submitted");
   }
 
@@ -106,31 +94,9 @@ export class LocalStore {
     if (output !== undefined) return { outputFolder: resolve(output) };
     const submission = await this.submission(parentJobId(id));
     // All parts of a split job share its destination.
-    const chosen = await this.runs.find(id) ??
+    const chosen = (await this.tasks.read(id)).run ??
       submission?.tasks.find((task) => !submission.is_batch || task.id === jobOfRunId(id));
     return { outputFolder: resolve(chosen?.output_folder ?? id), layout: chosen?.layout };
-  }
-
-  /**
-   * Returns a task's results if they were downloaded and are unchanged.
-   *
-   * @param target Defaults to the destination of the last download.
-   * @param hasSucceeded Set to ignore the files of a failed run.
-   */
-  async results(
-    id: JobId,
-    target?: ResultTarget,
-    { hasSucceeded = false } = {},
-  ): Promise<JobResult | undefined> {
-    const known = await this.runs.find(id);
-    if (known?.home === undefined || (hasSucceeded && known.standing !== "done")) return undefined;
-    const { job_id: jobId, worker, heard, home } = known;
-    const last = downloadPlace(known);
-    const { outputFolder, layout } = target ??
-      { outputFolder: last.folder, layout: last.layout };
-    const folder = new ResultFolder(outputFolder, jobId, layout);
-    const found = folder.isUnfinished ? undefined : await folder.find(home);
-    return found && { jobId, worker, ...found, ...outcomeOf(heard) };
   }
 
   /** Records the folders that a model was published from. The room does not get their labels. */
@@ -146,25 +112,6 @@ export class LocalStore {
     if (!existsSync(path)) return [];
     const folders = decodeJson(await Deno.readTextFile(path), z.array(z.string()));
     return folders.ok ? folders.value : [];
-  }
-
-  /** Records that a watch has yet to add a task to its quality table. */
-  markUnassessed(id: JobId): void {
-    const path = this.#unassessedPathOf(id);
-    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    Deno.writeTextFileSync(path, "");
-  }
-
-  markAssessed(id: JobId): Promise<void> {
-    return removeIfPresent(this.#unassessedPathOf(id));
-  }
-
-  isUnassessed(id: JobId): boolean {
-    return existsSync(this.#unassessedPathOf(id));
-  }
-
-  #unassessedPathOf(id: JobId): string {
-    return join(dirname(this.#folder), "unassessed", id);
   }
 
   #publicationPathOf(id: JobId): string {

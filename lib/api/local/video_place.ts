@@ -2,11 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { isJobId, type JobId } from "../../base/id.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { QUALITY_NAME } from "../../sleap/runner/result_files.ts";
@@ -40,13 +38,6 @@ export class VideoPlace {
   async isFilled(): Promise<boolean> {
     const info = await infoIfPresent(this.predictions);
     return info?.isFile === true && info.size > 0;
-  }
-
-  /** Returns the task that made the predictions, if they and their provenance record exist. */
-  async maker(): Promise<JobId | undefined> {
-    if (!await this.isFilled()) return undefined;
-    const runId = (await readProvenance(provenancePathOf(this.predictions)))?.job_id;
-    return runId !== undefined && isJobId(runId) ? jobOfRunId(runId) : undefined;
   }
 
   /** Returns the results that came with the predictions. A user may have deleted some. */

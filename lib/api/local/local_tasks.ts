@@ -1,0 +1,219 @@
+/**
+ * Reads everything that this computer has stored about a task: its journal, its run record, the
+ * provenance of its predictions, its staging folder and a watch's marker. Other code asks here instead
+ * of reading these, which a lint rule enforces. It never contacts a worker.
+ */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { JobId } from "../../base/id.ts";
+import { SILENT_LOG } from "../../base/log.ts";
+import {
+  outcomeOf,
+  recordedOutcome,
+  type RecordedStatus,
+  type TrainingOutcome,
+} from "../../client/core/job_state.ts";
+import type { JobResult } from "../../client/job/following.ts";
+import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
+import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import { ResultFolder } from "../../client/job/result_folder.ts";
+import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { mergeRecords, resultRuns, type Task } from "../../keeper/core/task_record.ts";
+import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { TaskStore } from "../../keeper/task_store.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
+import { jobIdSchema } from "../../protocol/name/name.ts";
+import { VideoPlace } from "./video_place.ts";
+import {
+  type LocalState,
+  localState,
+  type PredictionsOrigin,
+  type TaskFiles,
+} from "./core/local_state.ts";
+
+/** The destination of a job's results. */
+export interface ResultTarget {
+  readonly outputFolder: string;
+  readonly layout?: ResultLayout | undefined;
+}
+
+/** What a reading includes besides the files in the data folder. */
+export interface ReadOptions {
+  /** The destination of the results, which may have a staging folder or predictions. */
+  readonly place?: ResultTarget | VideoPlace | undefined;
+  /** A keeper that has subscribed to the task. Its record is at least as recent as the journal. */
+  readonly keeper?: Pick<LocalKeeper, "scheduler" | "store"> | undefined;
+}
+
+/** A run record without the fields that only {@linkcode localState} may interpret. */
+export interface SavedRun extends Omit<JobRecord, "standing" | "home" | "fetched_to"> {
+  /** How this run ended, if its last event has arrived. */
+  readonly outcome: TrainingOutcome | undefined;
+  /** Its last download. `isFetchedOnly` is set if that command did not show the run. */
+  readonly saved:
+    | NonNullable<JobRecord["fetched_to"]> & NonNullable<JobRecord["home"]> & {
+      readonly isFetchedOnly: boolean;
+    }
+    | undefined;
+}
+
+/** One task, as this computer knows it. */
+export interface LocalTask extends LocalState {
+  readonly id: JobId;
+  readonly task: Task | undefined;
+  readonly run: SavedRun | undefined;
+}
+
+/** A task that has a run record. */
+export interface FollowedLocalTask extends LocalTask {
+  readonly run: SavedRun;
+}
+
+const NO_PLACE: Omit<TaskFiles, "task" | "record"> = {
+  isStaged: false,
+  predictions: "unread",
+  isUnassessed: false,
+};
+
+/** The tasks of one installation. */
+export class LocalTasks {
+  readonly #folder: string;
+  readonly #records: JobRecords;
+  readonly #journals: TaskStore;
+  /** The store returns each line of a journal only once. */
+  readonly #journaled = new Map<JobId, Task>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    this.#records = new JobRecords(folder);
+    // The keeper that writes the journals reports damaged lines.
+    this.#journals = new TaskStore(folder, SILENT_LOG);
+  }
+
+  /**
+   * Returns the task that `id` names, or whose run it names.
+   *
+   * @throws {Error} If its run record is damaged, or its destination cannot be read.
+   */
+  async read(id: JobId, { place, keeper }: ReadOptions = {}): Promise<LocalTask> {
+    const taskId = jobOfRunId(id);
+    const task = this.#taskOf(taskId, keeper);
+    const isVideo = place instanceof VideoPlace;
+    const { outputFolder, layout } = isVideo ? { outputFolder: place.folder } : place ?? {};
+    const runs = task ? [...resultRuns(task.record), ...task.record.runs.slice(-1)] : [];
+    const runIds = new Set(runs.map((run) => (keeper?.store ?? this.#journals).runId(taskId, run)));
+    const folders = outputFolder === undefined
+      ? []
+      : [...runIds].map((runId) => new ResultFolder(outputFolder, runId, layout));
+    // A video that was downloaded by itself has a record, but is not at its place in the batch.
+    const record = isVideo ? undefined : await this.#records.find(taskId);
+    const state = localState({
+      task,
+      record,
+      isStaged: (await Promise.all(folders.map(isStaged))).includes(true),
+      predictions: isVideo ? await originOf(place, taskId) : "unread",
+      isUnassessed: existsSync(this.#markerOf(taskId)),
+    });
+    return { ...state, id: taskId, task, run: record && savedRun(record) };
+  }
+
+  /**
+   * Returns the tasks that were followed here, newest first.
+   *
+   * @param onUnreadable Called for each unreadable run record.
+   */
+  async followed(
+    onUnreadable: (reason: string) => void,
+    keeper?: ReadOptions["keeper"],
+  ): Promise<FollowedLocalTask[]> {
+    return (await this.#records.list(onUnreadable)).map((record) => {
+      const id = jobOfRunId(record.job_id);
+      const task = this.#taskOf(id, keeper);
+      return { ...localState({ ...NO_PLACE, task, record }), id, task, run: savedRun(record) };
+    });
+  }
+
+  /**
+   * Returns a task's results if they were downloaded and are unchanged.
+   *
+   * @param target Defaults to the destination of the last download.
+   * @param hasSucceeded Set to ignore the files of a failed run.
+   */
+  async results(
+    id: JobId,
+    target?: ResultTarget,
+    { hasSucceeded = false } = {},
+  ): Promise<JobResult | undefined> {
+    const { run, download } = await this.read(id);
+    if (run?.saved === undefined || download === "due") return undefined;
+    const { job_id: jobId, worker, heard, saved, outcome } = run;
+    if (hasSucceeded && outcome !== "completed" && outcome !== "stopped_early") return undefined;
+    const { outputFolder, layout } = target ?? { outputFolder: saved.folder, layout: saved.layout };
+    const folder = new ResultFolder(outputFolder, jobId, layout);
+    const found = await isStaged(folder) ? undefined : await folder.find(saved);
+    return found && { jobId, worker, ...found, ...outcomeOf(heard) };
+  }
+
+  /**
+   * Records an end that a worker has confirmed to `stop` or `cancel`. The run record may be all that
+   * this computer has of the task.
+   *
+   * @param runId The run that has ended, unless the whole task has.
+   */
+  async recordEnd(id: JobId, standing: RecordedStatus, runId?: JobId): Promise<void> {
+    const record = await this.#records.find(id);
+    if (record === undefined || record.job_id !== (runId ?? record.job_id)) return;
+    this.#records.save({ ...record, standing });
+  }
+
+  /** Records that a watch has yet to add a task to its quality table. */
+  markUnassessed(id: JobId): void {
+    const path = this.#markerOf(id);
+    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    Deno.writeTextFileSync(path, "");
+  }
+
+  markAssessed(id: JobId): Promise<void> {
+    return removeIfPresent(this.#markerOf(id));
+  }
+
+  #taskOf(id: JobId, keeper: ReadOptions["keeper"]): Task | undefined {
+    if (keeper !== undefined) return keeper.scheduler.get(id);
+    for (const { info, record } of this.#journals.read(parentJobId(id))) {
+      // Several processes append to a journal, so a later line may lack what an earlier one has.
+      const known = this.#journaled.get(info.id)?.record;
+      this.#journaled.set(info.id, { info, record: known ? mergeRecords(known, record) : record });
+    }
+    return this.#journaled.get(id);
+  }
+
+  #markerOf(id: JobId): string {
+    return join(this.#folder, "unassessed", id);
+  }
+}
+
+function savedRun(record: JobRecord): SavedRun {
+  const { standing: _standing, home, fetched_to, ...rest } = record;
+  const place = fetched_to ?? { folder: record.output_folder, layout: record.layout };
+  return {
+    ...rest,
+    outcome: recordedOutcome(record),
+    saved: home && { ...place, ...home, isFetchedOnly: fetched_to !== undefined },
+  };
+}
+
+async function isStaged({ stagingFolder }: ResultFolder): Promise<boolean> {
+  // A destination that cannot be read has no download to finish, and fails the next one.
+  return await Deno.stat(stagingFolder).then(() => true, () => false);
+}
+
+async function originOf(place: VideoPlace, id: JobId): Promise<PredictionsOrigin> {
+  if (!await place.isFilled()) return "absent";
+  const provenance = await readProvenance(provenancePathOf(place.predictions));
+  const runId = jobIdSchema.safeParse(provenance?.job_id).data;
+  if (runId === undefined) return "unrecorded";
+  return jobOfRunId(runId) === id ? "own" : "foreign";
+}

@@ -1,0 +1,44 @@
+/** Keeps a laptop's files about its tasks behind one reader, so that all commands get the same answer. */
+
+import { type Fault, rule } from "./rule.ts";
+
+const READER = "lib/api/local/";
+
+/** For each name that opens such a file, the other code that may use it, and why. */
+const USERS: Readonly<Record<string, readonly string[]>> = {
+  // Keepers write the journals, and prune them.
+  TaskStore: ["lib/keeper/"],
+  // A run's record is written while the run is followed, and pruned with the journals.
+  JobRecords: ["lib/client/job/", "lib/api/follow/task_driver.ts", "lib/keeper/retention_pass.ts"],
+  // A download creates and removes its staging folder.
+  stagingFolder: ["lib/client/job/result_folder.ts"],
+  // These read what a result was made from, and not whether a task has finished.
+  readProvenance: [
+    "lib/client/job/provenance.ts",
+    "lib/api/requests/earlier_predictions.ts",
+    "lib/api/review/prediction_origin.ts",
+    "lib/api/watch/saved_recordings.ts",
+    "lib/cli/drop_in/remote_trainer.ts",
+  ],
+};
+
+function taskFileFault(path: string, name: string): Fault | undefined {
+  if (!path.startsWith("lib/") || !Object.hasOwn(USERS, name)) return undefined;
+  if ([READER, ...USERS[name] ?? []].some((prefix) => path.startsWith(prefix))) return undefined;
+  return {
+    message: `Only ${READER} may read a task's state with ${name}`,
+    hint: "Call LocalTasks.read, and add to LocalTask what it lacks",
+  };
+}
+
+/** Forbids other code to import or access those names. */
+export const taskFiles: Deno.lint.Rule = rule((path, report) => {
+  const check = (node: Deno.lint.Node) => {
+    const fault = node.type === "Identifier" ? taskFileFault(path, node.name) : undefined;
+    if (fault !== undefined) report(fault, node);
+  };
+  return {
+    ImportSpecifier: ({ imported }) => check(imported),
+    MemberExpression: ({ property }) => check(property),
+  };
+});
