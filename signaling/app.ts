@@ -3,6 +3,7 @@
 import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { causeChain } from "../lib/base/failure.ts";
+import { msBetween } from "../lib/base/time.ts";
 import { SOFTWARE_VERSION } from "../lib/protocol/name/version.ts";
 import { Authority } from "./guard/authority.ts";
 import { Buckets } from "../lib/base/bucket.ts";
@@ -32,7 +33,7 @@ export function createApp(ports: AppPorts): Hono<AppEnv> {
     // Clients choose paths and methods, so only known ones become metric labels.
     const route = PATHS.has(c.req.path) ? c.req.path : "unknown";
     const method = c.req.method === "GET" || c.req.method === "POST" ? c.req.method : "other";
-    const tookMs = clock.now() - startedAt;
+    const tookMs = msBetween(startedAt, clock.now());
     meter.count({ kind: "request_answered", route, method, status: c.res.status, tookMs });
   });
 

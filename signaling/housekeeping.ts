@@ -10,7 +10,16 @@
 import { causeChain } from "../lib/base/failure.ts";
 import type { RoomId } from "../lib/base/id.ts";
 import type { Log } from "../lib/base/log.ts";
-import { type Clock, DAY_MS, formatDuration, type Instant, SECOND_MS } from "../lib/base/time.ts";
+import {
+  type Clock,
+  DAY_MS,
+  FAR_FUTURE,
+  FAR_PAST,
+  formatDuration,
+  type Instant,
+  msBetween,
+  SECOND_MS,
+} from "../lib/base/time.ts";
 import type { Meter } from "./metrics/metric_event.ts";
 import type { LiveRooms } from "./socket/socket_hub.ts";
 import { withDeadline } from "./store/deadline.ts";
@@ -51,8 +60,8 @@ export class Housekeeping {
   readonly #latest: Promise<unknown>[] = [];
   /** When each room is due for renewal, by the wall clock: rooms also age while the computer sleeps. */
   #renewAtMs = new Map<RoomId, number>();
-  #beatAt: Instant = -Infinity;
-  #lastGoodBeatAt: Instant = -Infinity;
+  #beatAt: Instant = FAR_PAST;
+  #lastGoodBeatAt: Instant = FAR_PAST;
 
   constructor(ports: HousekeepingPorts, limits: HousekeepingLimits) {
     this.#ports = ports;
@@ -79,8 +88,8 @@ export class Housekeeping {
       const hasClockGoneBack = atMs > wallMs + this.#limits.keepMs;
       if (atMs <= wallMs || hasClockGoneBack) this.renew(roomId, rooms);
     }
-    if (clock.now() - this.#beatAt < HEARTBEAT_SECONDS * SECOND_MS) return;
-    this.#beatAt = Infinity;
+    if (msBetween(this.#beatAt, clock.now()) < HEARTBEAT_SECONDS * SECOND_MS) return;
+    this.#beatAt = FAR_FUTURE;
     this.#run("Could not record that the server is running", () => this.#beat())
       .then(() => this.#beatAt = clock.now());
   }
@@ -151,7 +160,9 @@ export class Housekeeping {
     const now = this.#nowSeconds();
     const gap = now - (last?.seen_at ?? now);
     // A jump of the clock while this server was serving is no outage.
-    const outage = Math.floor(Math.min(gap, (clock.now() - this.#lastGoodBeatAt) / SECOND_MS));
+    const outage = Math.floor(
+      Math.min(gap, msBetween(this.#lastGoodBeatAt, clock.now()) / SECOND_MS),
+    );
     if (outage >= OUTAGE_SECONDS_MIN) await this.#postponeExpiries(now - gap, outage);
     let jumped_at = last?.jumped_at ?? null;
     if (Math.abs(gap) * SECOND_MS > DAY_MS) {

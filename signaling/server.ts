@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { cpuUsage } from "node:process";
 import type { Log } from "../lib/base/log.ts";
 import type { LinkHelp } from "../lib/protocol/signal/ice_server.ts";
-import type { Clock } from "../lib/base/time.ts";
+import { type Clock, instant } from "../lib/base/time.ts";
 import { createApp } from "./app.ts";
 import type { ClusterOptions } from "./cluster_member.ts";
 import { identifyCaller } from "./guard/caller.ts";
@@ -69,7 +69,7 @@ export interface SignalingServer {
   stop(): Promise<void>;
 }
 
-const CLOCK: Clock = { now: () => performance.now(), wallMs: () => Date.now() };
+const CLOCK: Clock = { now: () => instant(performance.now()), wallMs: () => Date.now() };
 
 /**
  * Starts a server.

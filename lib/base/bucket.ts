@@ -1,6 +1,6 @@
 /** Implements token bucket rate limits. */
 
-import { type Instant, SECOND_MS } from "./time.ts";
+import { type Instant, msBetween, SECOND_MS } from "./time.ts";
 
 export interface BucketLimits {
   /** The largest burst. */
@@ -49,7 +49,7 @@ export class Bucket {
   }
 
   #refill(now: Instant): void {
-    const elapsedMs = Math.max(0, now - this.#filledAt);
+    const elapsedMs = Math.max(0, msBetween(this.#filledAt, now));
     const added = elapsedMs / SECOND_MS * this.#limits.perSecond;
     this.#level = Math.min(this.#limits.capacity, this.#level + added);
     this.#filledAt = now;

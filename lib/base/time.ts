@@ -1,10 +1,17 @@
-/** Defines the clock interface and units of time, and formats durations. */
+/** Defines monotonic instants, the clock interface and units of time, and formats durations. */
+
+declare const MONOTONIC: unique symbol;
 
 /**
- * A time on this process's monotonic clock, in milliseconds. Only differences are meaningful, and
- * instants from two machines cannot be compared.
+ * A time on this process's monotonic clock. Instants from two processes cannot be compared.
+ *
+ * It is a number of milliseconds at run time, but not for the compiler. So two instants can be
+ * compared with `<`, while an instant cannot be mixed with a date or a duration, which are numbers.
+ * A branded number would not prevent that, because TypeScript compares and adds any two numbers.
  */
-export type Instant = number;
+export interface Instant {
+  readonly [MONOTONIC]: true;
+}
 
 /** A source of the current time. */
 export interface Clock {
@@ -18,6 +25,40 @@ export const SECOND_MS = 1_000;
 export const MINUTE_MS = 60 * SECOND_MS;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
+
+/** Later than any reading of the clock, for a deadline that is not set. */
+export const FAR_FUTURE: Instant = instant(Infinity);
+/** Earlier than any reading of the clock, for an event that has not happened. */
+export const FAR_PAST: Instant = instant(-Infinity);
+
+/** Marks a reading of a monotonic clock as an instant. Never pass a date or a duration. */
+export function instant(readingMs: number): Instant {
+  return readingMs as number & Instant;
+}
+
+/** Returns the instant `durationMs` after `at`, or before it if the duration is negative. */
+export function addMs(at: Instant, durationMs: number): Instant {
+  return instant(toReading(at) + durationMs);
+}
+
+/** Returns the time from `from` to `to`, which is negative if `to` is earlier. */
+export function msBetween(from: Instant, to: Instant): number {
+  return toReading(to) - toReading(from);
+}
+
+/** Returns the earliest instant, or {@linkcode FAR_FUTURE} if there is none. */
+export function earliest(...instants: readonly Instant[]): Instant {
+  return instant(Math.min(...instants as readonly (number & Instant)[]));
+}
+
+/** Returns the latest instant, or {@linkcode FAR_PAST} if there is none. */
+export function latest(...instants: readonly Instant[]): Instant {
+  return instant(Math.max(...instants as readonly (number & Instant)[]));
+}
+
+function toReading(at: Instant): number {
+  return at as number & Instant;
+}
 
 /**
  * Formats a duration with at most two units.

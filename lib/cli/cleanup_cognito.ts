@@ -6,7 +6,8 @@ import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { Failure } from "../base/failure.ts";
-import { formatDuration } from "../base/time.ts";
+import { FAR_PAST, formatDuration, msBetween } from "../base/time.ts";
+import { systemClock } from "../os/clock.ts";
 import { delay } from "../os/pause.ts";
 import { defineCommand } from "./command/command.ts";
 import { cognitoOptions, cognitoSettings } from "./option/cognito_option.ts";
@@ -75,7 +76,7 @@ export const cleanupCognitoCommand = defineCommand({
       olderThanMs,
       isDryRun,
       isComplete,
-      tookMs: systemClock.now() - start,
+      tookMs: msBetween(start, systemClock.now()),
     });
     io.err(
       `Searching ${settings.userPoolId} for anonymous users inactive for ` +
@@ -133,7 +134,7 @@ class ProgressBar {
   readonly #io: Io;
   readonly #isDryRun: boolean;
   #usersMax = 0;
-  #drawnAtMs = -Infinity;
+  #drawnAt = FAR_PAST;
 
   constructor(io: Io, isDryRun: boolean) {
     this.#io = io;
@@ -146,9 +147,9 @@ class ProgressBar {
   }
 
   show(info: Parameters<typeof progressLine>[0]): void {
-    const nowMs = performance.now();
-    if (nowMs - this.#drawnAtMs < DRAW_INTERVAL_MS) return;
-    this.#drawnAtMs = nowMs;
+    const now = systemClock.now();
+    if (msBetween(this.#drawnAt, now) < DRAW_INTERVAL_MS) return;
+    this.#drawnAt = now;
     const { columns } = this.#io;
     const line = progressLine(info, this.#usersMax, { columns, isDryRun: this.#isDryRun });
     this.#io.draw(`\r${line}\u001b[K`);

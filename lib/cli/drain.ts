@@ -7,7 +7,7 @@ import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { isPeerId, type PeerId } from "../base/id.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { msBetween, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
@@ -127,7 +127,7 @@ async function awaitHandover(
   if (!await isWorkerRunning(folder)) return undefined;
   for (const startedAt = systemClock.now();; await pause(POLL_MS, ended)) {
     const report = await file.read();
-    const isLate = systemClock.now() - startedAt >= (report ? COPYING_MS : ANSWER_MS);
+    const isLate = msBetween(startedAt, systemClock.now()) >= (report ? COPYING_MS : ANSWER_MS);
     if (report?.is_copying === false || isLate || ended.aborted) return report;
   }
 }

@@ -1,5 +1,6 @@
 /** Keeps the checkpoints in a job's copy up to date with its run. */
 
+import { addMs, FAR_PAST, msBetween } from "../base/time.ts";
 import type { ProvenJob, RunProgress, WorkerClient } from "../client/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
@@ -36,7 +37,7 @@ export async function mirrorCheckpoints(
   { job, isLastResort = false }: MirrorOptions,
 ): Promise<void> {
   const { spec } = await link.watch(job);
-  let restUntil = 0;
+  let restUntil = FAR_PAST;
   try {
     for (let progress = link.progress; progress !== undefined; progress = link.progress) {
       await copy.saveProgress(progress.epochs);
@@ -45,13 +46,15 @@ export async function mirrorCheckpoints(
       const isOurs = !isLastResort || !(progress.is_kept || progress.is_over);
       if (isOurs && !isResting && isAhead(progress, copy)) {
         await fetchCheckpoints(link, copy, job, spec.run?.chosen_trainer);
-        restUntil = systemClock.now() + REST_FACTOR * (systemClock.now() - startedAt);
+        restUntil = addMs(systemClock.now(), REST_FACTOR * msBetween(startedAt, systemClock.now()));
       }
       if (progress.is_over) return;
       if (progress !== link.progress) continue;
       const next = link.next("copy_progress");
       // A checkpoint that was written during the pause must not wait for the next epoch.
-      await (isResting ? withinOr<unknown>(next, restUntil - startedAt, undefined) : next);
+      await (isResting
+        ? withinOr<unknown>(next, msBetween(startedAt, restUntil), undefined)
+        : next);
     }
   } finally {
     if (link.progress !== undefined) copy.saw(link.progress.epochs);

@@ -1,6 +1,7 @@
 /** Limits the disk space that all copies of tasks take together, on a worker or a laptop. */
 
 import { join } from "node:path";
+import { FAR_PAST, msBetween } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import { diskAmount, freeBytes } from "../os/disk_space.ts";
 import { infoIfPresent, namesIn } from "../os/folder_content.ts";
@@ -36,7 +37,7 @@ export class CopyQuota {
   readonly #freeBytes: typeof freeBytes;
   #reservedBytes = 0;
   /** The last measurement plus what was written since, its time, and how long the next must wait. */
-  #used = { bytes: 0, at: -Infinity, restMs: 0 };
+  #used = { bytes: 0, at: FAR_PAST, restMs: 0 };
 
   /** @param transferBytesMax Limits the inputs of one job, and likewise its checkpoints. */
   constructor(folder: string, transferBytesMax = Infinity, free = freeBytes) {
@@ -85,7 +86,7 @@ export class CopyQuota {
   }
 
   async #measureIfOlder(ageMs: number): Promise<void> {
-    if (systemClock.now() - this.#used.at < ageMs) return;
+    if (msBetween(this.#used.at, systemClock.now()) < ageMs) return;
     const restMs = REST_MS_PER_COPY *
       Math.max(0, (await namesIn(this.#folder)).length - FEW_COPIES);
     this.#used = { bytes: await ownBytesIn(this.#folder), at: systemClock.now(), restMs };

@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
-import { type Clock, type Instant, MINUTE_MS, SECOND_MS } from "../base/time.ts";
+import { type Clock, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../base/time.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
 import { systemClock } from "../os/clock.ts";
@@ -87,7 +87,7 @@ export class InputCheck {
       const now = this.#clock.now();
       const since = this.#missingSince.get(folder) ?? now;
       this.#missingSince.set(folder, since);
-      if (now - since >= MISSING_FOLDER_MS) return;
+      if (msBetween(since, now) >= MISSING_FOLDER_MS) return;
     }
     throw new Error("its folder is empty or missing; its disk may not be mounted");
   }

@@ -6,7 +6,9 @@
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { Sha256 } from "../base/id.ts";
+import { msBetween } from "../base/time.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
+import { PROCESS_START, systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../os/folder_content.ts";
 import { readJsonFile } from "../os/json_file.ts";
@@ -223,5 +225,5 @@ export class JobCopy {
 
 /** Increases while the machine sleeps, because only the wall clock advances then. */
 function sleptMs(): number {
-  return Date.now() - performance.now();
+  return systemClock.wallMs() - msBetween(PROCESS_START, systemClock.now());
 }

@@ -64,7 +64,8 @@ export class Keeper {
     this.#isStepping = true;
     try {
       for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
-        this.#perform(this.scheduler.step(next, systemClock.now()), this.#mayDeferWrite(next));
+        const effects = this.scheduler.step(next, systemClock.now(), systemClock.wallMs());
+        this.#perform(effects, this.#mayDeferWrite(next));
       }
     } finally {
       this.#isStepping = false;

@@ -6,7 +6,7 @@
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import { type Instant, SECOND_MS } from "../base/time.ts";
+import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../base/time.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
 import { QueuePlace, workerWithoutTurn } from "../client/job/queue_place.ts";
 import { type LinkedOptions, LinkedSession } from "../client/room/linked_session.ts";
@@ -76,7 +76,7 @@ export class LocalKeeper implements AsyncDisposable {
   #takesAll = false;
   #list: WorkerList | undefined;
   #outage: Failure | undefined;
-  #lookedAt: Instant = -Infinity;
+  #lookedAt: Instant = FAR_PAST;
   #looking: Promise<void> | undefined;
 
   private constructor(linked: LinkedSession, stopped: AbortController, given: LocalKeeperOptions) {
@@ -388,7 +388,7 @@ export class LocalKeeper implements AsyncDisposable {
         log.write("warning", `Cannot read the saved tasks: ${errorMessage(error)}`);
       }
       const isDue = this.#waiters.size > 0 || !this.scheduler.presence.isWatching ||
-        systemClock.now() - this.#lookedAt >= CALM_LOOK_MS;
+        msBetween(this.#lookedAt, systemClock.now()) >= CALM_LOOK_MS;
       if (isDue && this.#jobs.size > 0) {
         this.#looking ??= this.#look().finally(() => this.#looking = undefined);
       }
@@ -417,7 +417,7 @@ export class LocalKeeper implements AsyncDisposable {
     const { list, via } = await this.session.discover({});
     if (via === "admin") return list;
     const isLost = ({ peer_id }: WorkerView) =>
-      systemClock.now() - (this.#lostAt.get(peer_id) ?? -Infinity) < SERVER_LAG_MS;
+      msBetween(this.#lostAt.get(peer_id) ?? FAR_PAST, systemClock.now()) < SERVER_LAG_MS;
     const queue = cutOff?.waiting && { waiting: cutOff.waiting, stale: cutOff.stale };
     return { ...list, ...queue, workers: list.workers.filter((worker) => !isLost(worker)) };
   }

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
-import { type Instant, SECOND_MS } from "../base/time.ts";
+import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
 import type { JobFinder } from "../files/jobs/job_archive.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
@@ -128,7 +128,7 @@ export class RoomKeeper implements KeptTasks {
   #queue: OwnQueue | undefined;
   #workers: readonly (WorkerView & SeenWorker)[] = [];
   #seen: KeeperMesh["entries"] | undefined;
-  #leftAt: Instant = -Infinity;
+  #leftAt: Instant = FAR_PAST;
   #ticking = Promise.resolve();
 
   private constructor(options: RoomKeeperOptions) {
@@ -306,7 +306,7 @@ export class RoomKeeper implements KeptTasks {
     await this.#adoptions.released();
     this.#look();
     const waitMs = this.#hasNewcomer ? JOINING_MS : NOTICE_MS;
-    const mayGetHelp = systemClock.now() < this.#leftAt + waitMs;
+    const mayGetHelp = systemClock.now() < addMs(this.#leftAt, waitMs);
     return this.#keeper.scheduler.handovers
       .map((one) => one.isLastCopy && mayGetHelp ? { ...one, isPending: true } : one);
   }

@@ -6,7 +6,7 @@
 import { createReadStream } from "node:fs";
 import { Failure } from "../base/failure.ts";
 import type { Log } from "../base/log.ts";
-import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
+import { addMs, MINUTE_MS, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { IceServer } from "../net/link/lifecycle/link.ts";
 import { hostAddresses, isOffline } from "../net/link/webrtc/host_address.ts";
@@ -15,6 +15,7 @@ import { threadsOf } from "../net/link/webrtc/native.ts";
 import { loadLibrary, type NativeLibrary } from "../net/link/webrtc/native_library.ts";
 import { serverOf } from "../net/link/webrtc/native_link.ts";
 import { lingerMs } from "../net/link/webrtc/native_threads.ts";
+import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
 import { pause } from "../os/pause.ts";
 import { type Inbox, KEEP_ALIVE } from "./inbox.ts";
@@ -192,8 +193,8 @@ export class Channel implements Disposable {
   }
 
   async #until(condition: () => boolean): Promise<void> {
-    const deadline = performance.now() + STALL_MS;
-    while (this.#isOpen && performance.now() < deadline) {
+    const deadline = addMs(systemClock.now(), STALL_MS);
+    while (this.#isOpen && systemClock.now() < deadline) {
       if (condition()) return;
       await pause(10, this.ended);
     }

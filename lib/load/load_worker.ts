@@ -6,9 +6,10 @@
 import { z } from "zod";
 import type { PeerId, RoomId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { instant, msBetween, SECOND_MS } from "../base/time.ts";
 import type { RoomCredentials } from "../net/room/server_api_call.ts";
 import { SignalClient } from "../net/room/signal_client.ts";
+import { systemClock } from "../os/clock.ts";
 import { decode } from "../protocol/name/decode.ts";
 import type { FromServer } from "../protocol/signal/signal_message.ts";
 import { temporaryIdentity } from "../settings/credentials.ts";
@@ -54,7 +55,7 @@ export class LoadWorker {
   async join(): Promise<void> {
     const { server, roomId, token } = this.#room;
     const registered = Promise.withResolvers<void>();
-    const startedAt = performance.now();
+    const startedAt = systemClock.now();
     const fail = () => {
       this.#tally.failed("failed_joins");
       registered.resolve();
@@ -73,7 +74,7 @@ export class LoadWorker {
         received: (message) => {
           if (message.type === "registered_auth") {
             this.#isRegistered = true;
-            this.#tally.joined(performance.now() - startedAt);
+            this.#tally.joined(msBetween(startedAt, systemClock.now()));
             registered.resolve();
           } else this.#onMessage(message);
         },
@@ -110,7 +111,7 @@ export class LoadWorker {
   /** Sends a timestamped message to `listener`, if both workers are registered. */
   sendTo(listener: LoadWorker): void {
     if (!this.#isAvailable || !listener.#isAvailable) return;
-    const payload = { said_at: performance.now(), note: "x".repeat(100) };
+    const payload = { said_at: systemClock.now(), note: "x".repeat(100) };
     const wasSent = this.#client?.send({
       type: "peer_message",
       to_peer_id: listener.peerId,
@@ -148,7 +149,8 @@ export class LoadWorker {
     if (message.type !== "peer_message") return;
     const probe = decode(message.payload, probeSchema);
     if (!probe.ok) return;
-    this.#tally.received(performance.now() - probe.value.said_at);
+    // All simulated workers run in this process, so they share its clock.
+    this.#tally.received(msBetween(instant(probe.value.said_at), systemClock.now()));
     if (--this.#inFlight === 0) this.#onDelivered?.();
   }
 }

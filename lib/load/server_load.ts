@@ -6,10 +6,11 @@
 import { ROOMS_PER_OWNER_MAX } from "../base/limits.ts";
 import type { Log } from "../base/log.ts";
 import { pick } from "../base/random.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { addMs, msBetween, SECOND_MS } from "../base/time.ts";
 import { createRoom, signIn } from "../client/room/room_api.ts";
 import { requestServer } from "../net/paths/server_connection.ts";
 import type { RoomCredentials } from "../net/room/server_api_call.ts";
+import { systemClock } from "../os/clock.ts";
 import { systemRandom } from "../os/random_ids.ts";
 import { type ErrorCounts, LoadTally, type TallyReport } from "./load_tally.ts";
 import { LoadWorker } from "./load_worker.ts";
@@ -99,10 +100,10 @@ async function measure(options: LoadOptions): Promise<LoadReport> {
 /** Joins the workers at `JOINS_PER_SECOND`. */
 async function join(crew: readonly LoadWorker[], signal: AbortSignal): Promise<void> {
   const joined: Promise<void>[] = [];
-  const startedAt = performance.now();
+  const startedAt = systemClock.now();
   for (const worker of crew) {
     const dueMs = joined.length / JOINS_PER_SECOND * SECOND_MS;
-    while (performance.now() - startedAt < dueMs) await pause(TICK_MS);
+    while (msBetween(startedAt, systemClock.now()) < dueMs) await pause(TICK_MS);
     signal.throwIfAborted();
     joined.push(worker.join());
   }
@@ -117,14 +118,14 @@ async function exchangeMessages(
   const { server, seconds, churnPercent, messagesPerSecond = crew.length, signal } = options;
   using _exchange = options.onExchange?.();
   const byRoom = Map.groupBy(crew, (worker) => worker.roomId);
-  const ends = performance.now() + seconds * SECOND_MS;
+  const ends = addMs(systemClock.now(), seconds * SECOND_MS);
   let messages = 0;
   let rejoins = 0;
   const pendingRejoins = new Set<Promise<void>>();
   const poller = new MemoryPoller(server, memory, options.onMemory);
-  const started = performance.now();
-  while (performance.now() < ends && !signal.aborted) {
-    const passedSeconds = (performance.now() - started) / SECOND_MS;
+  const started = systemClock.now();
+  while (systemClock.now() < ends && !signal.aborted) {
+    const passedSeconds = msBetween(started, systemClock.now()) / SECOND_MS;
     for (; messages < passedSeconds * messagesPerSecond; messages++) {
       const sender = crew[messages % crew.length];
       if (sender === undefined) break;

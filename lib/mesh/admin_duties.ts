@@ -5,7 +5,7 @@
 
 import { isRequestId, type PeerId, type RequestId } from "../base/id.ts";
 import { memoizeLast } from "../base/memo.ts";
-import type { Instant } from "../base/time.ts";
+import { type Instant, msBetween } from "../base/time.ts";
 import type { PeerInfo } from "../protocol/link/mesh_message.ts";
 import { workerArgument } from "../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../protocol/worker/worker.ts";
@@ -102,7 +102,7 @@ export class AdminDuties {
     for (const { peerId, deadAt, evidenceAt } of this.#parts.membership.members) {
       const counts = deadAt === undefined
         ? evidenceAt === undefined
-        : now - deadAt < this.#parts.deadVoterGraceMs;
+        : msBetween(deadAt, now) < this.#parts.deadVoterGraceMs;
       if (counts) inGrace.add(peerId);
     }
     return inGrace;

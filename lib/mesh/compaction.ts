@@ -9,7 +9,7 @@
  */
 
 import type { PeerId } from "../base/id.ts";
-import { type Instant, MINUTE_MS, SECOND_MS } from "../base/time.ts";
+import { addMs, FAR_PAST, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../base/time.ts";
 import { HEADS_MAX } from "../protocol/link/heartbeat.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -42,7 +42,7 @@ export interface CompactionParts {
 export class Compaction {
   readonly #parts: CompactionParts;
   #retiredSince = new Map<PeerId, Instant>();
-  #sweptAt: Instant = -Infinity;
+  #sweptAt: Instant = FAR_PAST;
   /** The number of authors after the last sweep. */
   #authors = 0;
 
@@ -55,7 +55,7 @@ export class Compaction {
     const { own, state, sync } = this.#parts;
     if (state.isCompactable && this.#allReadSnapshots()) sync.compact(own.entry, now);
     const hasGrown = state.authors.size > this.#authors;
-    if (hasGrown || now >= this.#sweptAt + SWEEP_EVERY_MS) this.#sweep(now);
+    if (hasGrown || now >= addMs(this.#sweptAt, SWEEP_EVERY_MS)) this.#sweep(now);
   }
 
   /**
@@ -81,7 +81,7 @@ export class Compaction {
     const retiredSince = new Map<PeerId, Instant>();
     for (const author of this.#surplus()) {
       const since = this.#retiredSince.get(author) ?? now;
-      if (now - since >= RETIRED_MS) state.drop(author);
+      if (msBetween(since, now) >= RETIRED_MS) state.drop(author);
       else retiredSince.set(author, since);
     }
     this.#sweptAt = now;

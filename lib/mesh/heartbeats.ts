@@ -5,7 +5,7 @@
 
 import type { LinkId, PeerId } from "../base/id.ts";
 import { WORKERS_DEFAULT } from "../base/limits.ts";
-import type { Instant } from "../base/time.ts";
+import { addMs, earliest, FAR_PAST, type Instant, latest, msBetween } from "../base/time.ts";
 import {
   type HeardWorker,
   type Heartbeat,
@@ -56,8 +56,8 @@ export class Heartbeats {
   readonly #sent = new Map<LinkId, SentReport>();
   /** The latest report. Unchanged fields keep their identity, so deltas are found by reference. */
   #report: RoomReport = NO_REPORT;
-  #nextAt: Instant = -Infinity;
-  #lastAt: Instant = -Infinity;
+  #nextAt: Instant = FAR_PAST;
+  #lastAt: Instant = FAR_PAST;
   #isForAll = false;
 
   constructor(parts: HeartbeatsParts) {
@@ -79,8 +79,8 @@ export class Heartbeats {
    * rate-limited, or two workers that suspect each other would answer each other endlessly.
    */
   dueSoon(now: Instant): void {
-    const earliestAt = this.#lastAt + this.#parts.timing.heartbeatMs / EARLY_BEATS_MAX;
-    this.#nextAt = Math.min(this.#nextAt, Math.max(now, earliestAt));
+    const earliestAt = addMs(this.#lastAt, this.#parts.timing.heartbeatMs / EARLY_BEATS_MAX);
+    this.#nextAt = earliest(this.#nextAt, latest(now, earliestAt));
     this.#isForAll = true;
   }
 
@@ -95,18 +95,18 @@ export class Heartbeats {
   beat(now: Instant): void {
     if (now < this.#nextAt) return;
     const { links, timing } = this.#parts;
-    this.#nextAt = now + timing.heartbeatMs;
+    this.#nextAt = addMs(now, timing.heartbeatMs);
     this.#lastAt = now;
     const ages = this.#refreshReport(now);
     // Links with the same baseline share one message object, so that it is serialized only once.
     const beats = new Map<RoomReport, Heartbeat>();
     let turns = TURNS_PER_BEAT;
     for (const linkId of this.#rotation(links)) {
-      const { report, at } = this.#sent.get(linkId) ?? { report: NO_REPORT, at: -Infinity };
+      const { report, at } = this.#sent.get(linkId) ?? { report: NO_REPORT, at: FAR_PAST };
       const beat = beats.get(report) ??
         { type: "heartbeat", ages, ...reportDelta(this.#report, report) };
       beats.set(report, beat);
-      const isTurn = turns-- > 0 || now - at >= timing.turnMs;
+      const isTurn = turns-- > 0 || msBetween(at, now) >= timing.turnMs;
       if (isTurn || this.#isForAll || isUrgent(beat, this.#sent.size)) {
         this.#send(linkId, beat, now);
       }
@@ -118,7 +118,7 @@ export class Heartbeats {
   #rotation(links: LinkTable): LinkId[] {
     const open = new Set([...links.links].map(({ linkId }) => linkId));
     for (const linkId of this.#sent.keys()) if (!open.has(linkId)) this.#sent.delete(linkId);
-    const sentAt = (linkId: LinkId) => this.#sent.get(linkId)?.at ?? -Infinity;
+    const sentAt = (linkId: LinkId) => this.#sent.get(linkId)?.at ?? FAR_PAST;
     return [...open].sort((one, other) => sentAt(one) < sentAt(other) ? -1 : 1);
   }
 

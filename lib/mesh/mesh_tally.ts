@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../base/id.ts";
-import { type Instant, MINUTE_MS } from "../base/time.ts";
+import { addMs, FAR_PAST, type Instant, MINUTE_MS, msBetween } from "../base/time.ts";
 import type { Election } from "./election/election.ts";
 import type { DialTable } from "./links/dial_table.ts";
 import type { ServerView } from "./membership/server_view.ts";
@@ -29,7 +29,7 @@ export interface MeshTallyParts {
 
 export class MeshTally {
   readonly #parts: MeshTallyParts;
-  #reportedAt: Instant = -Infinity;
+  #reportedAt: Instant = FAR_PAST;
   #failuresReported = 0;
   #conflicts = 0;
   #conflictMs = 0;
@@ -55,7 +55,7 @@ export class MeshTally {
     const { dials, outbox, server } = this.#parts;
     const failures = dials.failures - this.#failuresReported;
     const isEmpty = failures + this.#conflicts + this.#conflictMs + this.#unknown === 0;
-    if (isEmpty || !server.reachable || now < this.#reportedAt + REPORT_EVERY_MS) return;
+    if (isEmpty || !server.reachable || now < addMs(this.#reportedAt, REPORT_EVERY_MS)) return;
     outbox.add({
       type: "tell_server",
       message: {
@@ -85,7 +85,7 @@ export class MeshTally {
     for (const [peerId, { since, isOurs }] of this.#contested) {
       if (state.contested.has(peerId)) continue;
       this.#contested.delete(peerId);
-      if (isOurs) this.#conflictMs += now - since;
+      if (isOurs) this.#conflictMs += msBetween(since, now);
     }
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import type { JobId, PeerId } from "../base/id.ts";
-import type { Instant } from "../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, type Instant, latest, msBetween } from "../base/time.ts";
 import type { FromServer } from "../protocol/signal/signal_message.ts";
 import type { Metadata } from "../protocol/worker/worker.ts";
 import type { RelayRoute } from "./links/signal_router.ts";
@@ -27,7 +27,7 @@ export class MeshNode {
   readonly #parts: Parts;
   /** Set at first contact with the server or a worker. No election runs before that. */
   #arrived = false;
-  #wakeAt: Instant = Infinity;
+  #wakeAt: Instant = FAR_FUTURE;
   #stopped = false;
   #superseded = false;
 
@@ -82,7 +82,7 @@ export class MeshNode {
    */
   #detectPause(input: Input, now: Instant): void {
     const { membership, outbox, subscribers, timing } = this.#parts;
-    const lateMs = now - this.#wakeAt;
+    const lateMs = msBetween(this.#wakeAt, now);
     if (lateMs > timing.heartbeatMs) {
       membership.compensatePause(lateMs, now);
       subscribers.compensatePause(lateMs);
@@ -91,7 +91,7 @@ export class MeshNode {
     }
     // A timer that fires early, because the clock stood still, is still consumed.
     const isUsed = input.type === "woke" && input.dueAt === this.#wakeAt;
-    if (lateMs >= 0 || isUsed) this.#wakeAt = Infinity;
+    if (lateMs >= 0 || isUsed) this.#wakeAt = FAR_FUTURE;
   }
 
   #record(input: Input, now: Instant): void {
@@ -262,7 +262,7 @@ export class MeshNode {
 
   #scheduleWake(now: Instant): void {
     const { election, dialler, roster, subscribers, outbox, heartbeats, queue } = this.#parts;
-    const nextAt = Math.min(
+    const nextAt = earliest(
       heartbeats.nextAt,
       subscribers.nextAt,
       queue.nextAt,
@@ -270,7 +270,7 @@ export class MeshNode {
       election.nextAt(now),
       dialler.nextAt(now),
     );
-    const at = Math.max(nextAt, now + 1);
+    const at = latest(nextAt, addMs(now, 1));
     if (at >= this.#wakeAt) return;
     this.#wakeAt = at;
     outbox.add({ type: "wake", at });

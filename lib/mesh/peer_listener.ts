@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../base/id.ts";
-import type { Instant } from "../base/time.ts";
+import { type Instant, msBetween } from "../base/time.ts";
 import { type Heartbeat, NO_REPORT, type RoomReport } from "../protocol/link/heartbeat.ts";
 import type { MeshMessage } from "../protocol/link/mesh_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
@@ -150,7 +150,7 @@ export class PeerListener {
     membership.recordGossip(signs, now);
     const direct = signs.filter((sign) => sign.direct).map((sign) => sign.peer_id);
     links.reported(from, direct);
-    if (!direct.includes(self) && now - link.openedAt > suspicionMs) {
+    if (!direct.includes(self) && msBetween(link.openedAt, now) > suspicionMs) {
       roster.drop(
         link.linkId,
         "The connection works in one direction only: the worker is not receiving messages",

@@ -6,7 +6,7 @@
 
 import type { JobId, LinkId, PeerId } from "../base/id.ts";
 import { haveSameItems } from "../base/memo.ts";
-import { type Instant, MINUTE_MS } from "../base/time.ts";
+import { addMs, earliest, type Instant, MINUTE_MS } from "../base/time.ts";
 import type { JobParty } from "../protocol/member/job_access.ts";
 import type { Removal } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
@@ -170,7 +170,7 @@ export class Queue {
       ...subscribers.links,
     ];
     const last = this.#lastEvaluation;
-    const isDue = last === undefined || now >= Math.min(this.nextAt, last.at + RECHECK_MS);
+    const isDue = last === undefined || now >= earliest(this.nextAt, addMs(last.at, RECHECK_MS));
     if (!isDue && haveSameItems(from, last.from)) return false;
     this.#lastEvaluation = { from, at: now };
     return true;

@@ -1,8 +1,11 @@
 /** Provides the real clock. */
 
-import type { Clock } from "../base/time.ts";
+import { type Clock, type Instant, instant } from "../base/time.ts";
+
+/** When this process started, on {@linkcode systemClock}. */
+export const PROCESS_START: Instant = instant(0);
 
 export const systemClock: Clock = {
-  now: () => performance.now(),
+  now: () => instant(performance.now()),
   wallMs: () => Date.now(),
 };

@@ -4,7 +4,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { addMs, FAR_FUTURE, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
 import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
@@ -19,7 +19,7 @@ interface Run {
   latest: ProgressSummary;
   earlier: readonly ProgressSummary[];
   /** When to replay its events. */
-  replayAt: number;
+  replayAt: Instant;
 }
 
 /**
@@ -44,10 +44,10 @@ export class EarlierModels {
     const runs = new Map<JobId, Run>();
     for (const { progress } of workers.values()) {
       for (const [runId, latest] of progress) {
-        const run = this.#runs.get(runId) ?? { latest, earlier: [], replayAt: -Infinity };
+        const run = this.#runs.get(runId) ?? { latest, earlier: [], replayAt: FAR_PAST };
         if (latest.model > run.latest.model) {
           run.earlier = [...run.earlier, run.latest];
-          run.replayAt = -Infinity;
+          run.replayAt = FAR_PAST;
         }
         run.latest = latest;
         runs.set(runId, run);
@@ -60,13 +60,13 @@ export class EarlierModels {
   }
 
   async #complete(run: Run, runId: JobId): Promise<void> {
-    run.replayAt = Infinity;
+    run.replayAt = FAR_FUTURE;
     try {
       run.earlier = await this.#replay(runId, run.latest.model);
     } catch (error) {
       const level = error instanceof Failure ? "info" : "warning";
       this.#log.write(level, `Cannot read the earlier curves of ${runId}: ${errorMessage(error)}`);
-      run.replayAt = systemClock.now() + RETRY_MS;
+      run.replayAt = addMs(systemClock.now(), RETRY_MS);
     }
   }
 }

@@ -3,7 +3,7 @@
 import { ProgressBars } from "../api/view/progress_bars.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { FAR_FUTURE, msBetween, SECOND_MS } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import { randomName } from "../os/random_ids.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
@@ -69,11 +69,11 @@ class LogTail {
   #dropped = 0;
   #note = "";
   #isComplete = false;
-  #failedAt = Infinity;
+  #failedAt = FAR_FUTURE;
   #idle: ReturnType<typeof setTimeout> | undefined;
 
   get needsRestart(): boolean {
-    return this.#closed.signal.aborted || systemClock.now() - this.#failedAt > RETRY_MS;
+    return this.#closed.signal.aborted || msBetween(this.#failedAt, systemClock.now()) > RETRY_MS;
   }
 
   async follow(id: JobId, source: LogSource): Promise<void> {

@@ -3,7 +3,7 @@
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
-import { type Instant, SECOND_MS } from "../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../base/time.ts";
 import { LinkedSession } from "../client/room/linked_session.ts";
 import { RoomMonitor, type WantedRun } from "../client/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
@@ -83,7 +83,7 @@ export class RoomFeed {
 
   #wantedRuns(): WantedRun[] {
     for (const [id, { at }] of this.#watched) {
-      if (systemClock.now() - at > WATCH_MS) this.#watched.delete(id);
+      if (msBetween(at, systemClock.now()) > WATCH_MS) this.#watched.delete(id);
     }
     const latest = (this.#jobs ?? []).filter(({ job }, index) => hasCurves(job, index));
     return [...latest.flatMap(shownRuns), ...this.#watched.values()];

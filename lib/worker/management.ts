@@ -1,9 +1,10 @@
 /** Connects a worker to its manager, and starts and stops the manager. */
 
 import { WORKERS_DEFAULT } from "../base/limits.ts";
+import { msBetween } from "../base/time.ts";
 import type { MeshView } from "../mesh/view/view.ts";
 import type { MeshPeer } from "../net/room/mesh_peer.ts";
-import { systemClock } from "../os/clock.ts";
+import { PROCESS_START, systemClock } from "../os/clock.ts";
 import type { RoomWorker } from "../pool/core/demand.ts";
 import type { WorkerManager } from "../pool/slurm/worker_manager.ts";
 import { isTryingTrainer } from "../protocol/worker/fitness.ts";
@@ -26,7 +27,7 @@ export class Management {
   readonly #over: PromiseWithResolvers<void>;
   readonly #ended = new AbortController();
   #running: Promise<void> | undefined;
-  #activeAt = 0;
+  #activeAt = PROCESS_START;
 
   /** @param over Settling it stops the worker. */
   constructor(manager: WorkerManager | undefined, over: PromiseWithResolvers<void>) {
@@ -48,7 +49,7 @@ export class Management {
         const { view } = peer;
         return { workers: workersIn(view), waiting: view.waiting, workersMax };
       },
-      idleMs: () => isOccupied(peer.view) ? 0 : systemClock.now() - this.#activeAt,
+      idleMs: () => isOccupied(peer.view) ? 0 : msBetween(this.#activeAt, systemClock.now()),
       describe,
       forget: (peerIds) => peer.forget(peerIds),
       drain,

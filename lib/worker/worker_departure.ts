@@ -2,7 +2,7 @@
 
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
-import { formatDuration, SECOND_MS } from "../base/time.ts";
+import { addMs, formatDuration, msBetween, SECOND_MS } from "../base/time.ts";
 import type { Departure } from "../keeper/core/handover.ts";
 import { groupCopies, taskCopy } from "../keeper/core/single_copy.ts";
 import { isClosedTask } from "../keeper/core/task_record.ts";
@@ -79,16 +79,21 @@ export class WorkerDeparture {
     this.#announce();
     await drained;
     const drainedAt = systemClock.now();
-    const limits = handoverLimits(policy, { drainedMs: drainedAt - startedAt, isBusy: isBusy() });
+    const limits = handoverLimits(policy, {
+      drainedMs: msBetween(startedAt, drainedAt),
+      isBusy: isBusy(),
+    });
     for (let isExplained = false; !ended.aborted; await pause(POLL_MS, ended)) {
       const pending = (await failover.keeper.handovers()).filter(({ isPending }) => isPending);
       const limitMs = pending.some(({ isLastCopy }) => isLastCopy) ? limits.lastMs : limits.spareMs;
       const now = systemClock.now();
-      if (pending.length === 0 || now >= startedAt + limitMs) return;
-      if (isExplained || now < drainedAt + QUIET_MS) continue;
+      if (pending.length === 0 || now >= addMs(startedAt, limitMs)) return;
+      if (isExplained || now < addMs(drainedAt, QUIET_MS)) continue;
       isExplained = true;
       const message = "Copying models, jobs and results to other workers for up to " +
-        `${formatDuration(startedAt + limitMs - now)}. Press Ctrl-C again to exit now.`;
+        `${
+          formatDuration(msBetween(now, addMs(startedAt, limitMs)))
+        }. Press Ctrl-C again to exit now.`;
       log.write("info", message, { event: "handing_over" });
     }
   }

@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { DAY_MS } from "../../lib/base/time.ts";
+import { DAY_MS, instant } from "../../lib/base/time.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { ClusterSession } from "../../signaling/cluster/cluster_session.ts";
 import { SIGNALING_LIMITS } from "../../signaling/guard/limits.ts";
@@ -88,7 +88,7 @@ async function* phases(servers: number): AsyncIterable<Measurement> {
       address: "10.0.0.1:40000",
       leaseMs: DAY_MS,
       limits: SIGNALING_LIMITS,
-      clock: { now: () => now, wallMs: () => now },
+      clock: { now: () => instant(now), wallMs: Date.now },
       meter: SILENT_METER,
       keepsRegistry: () => true,
       openRelay: () => undefined,

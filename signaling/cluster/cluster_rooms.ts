@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hex } from "@scure/base";
 import { z } from "zod";
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { msBetween, SECOND_MS } from "../../lib/base/time.ts";
 import { type PresentMember, presentMemberSchema } from "../../lib/protocol/member/member_list.ts";
 import { isRevoked } from "../../lib/protocol/member/removal.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
@@ -81,7 +81,7 @@ export class ClusterRooms implements RoomDriver {
     const startedAt = clock.now();
     // Waits for unregistered sockets too: a command that loses one reports the server as down.
     const isDone = () => node.isLast || (node.isDrained && sockets.size === 0);
-    while (!isDone() && clock.now() - startedAt < limits.handOverMs) {
+    while (!isDone() && msBetween(startedAt, clock.now()) < limits.handOverMs) {
       this.#session.step({ kind: "drain" });
       await sleep(DRAIN_STEP_MS);
     }
@@ -89,7 +89,7 @@ export class ClusterRooms implements RoomDriver {
       ...before,
       rooms_left: this.counts().rooms,
       sockets_left: sockets.size,
-      took_ms: Math.round(clock.now() - startedAt),
+      took_ms: Math.round(msBetween(startedAt, clock.now())),
     });
   }
 

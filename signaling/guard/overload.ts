@@ -1,6 +1,6 @@
 /** Decides whether the server is above its capacity, from its CPU time and its number of sockets. */
 
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../lib/base/time.ts";
 
 export interface OverloadLimits {
   /** The interval at which samples are due. */
@@ -49,7 +49,7 @@ export class Overload {
     const last = this.#last;
     this.#last = { cpuMs, at: now };
     if (last === undefined) return;
-    const elapsedMs = now - last.at;
+    const elapsedMs = msBetween(last.at, now);
     const isLate = elapsedMs - this.#limits.tickMs >= LATE_MS;
     const isSaturated =
       cpuMs - last.cpuMs > elapsedMs * (isLate ? CONTENDED_SHARE : SATURATED_SHARE);

@@ -1,7 +1,7 @@
 /** Tracks the rooms that have workers on this server, or recently had. An overload spares them. */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import { type Instant, MINUTE_MS } from "../../lib/base/time.ts";
+import { type Instant, MINUTE_MS, msBetween } from "../../lib/base/time.ts";
 import type { SocketId } from "../rooms/room_event.ts";
 
 /** Time for a room's last worker to return. Lower: a reboot or a network outage loses its place. */
@@ -42,7 +42,7 @@ export class ServedRooms {
   /** Forgets the rooms whose workers have not returned in time. */
   tick(now: Instant): void {
     for (const [roomId, emptiedAt] of this.#emptiedAt) {
-      if (now - emptiedAt < RETURN_MS) return;
+      if (msBetween(emptiedAt, now) < RETURN_MS) return;
       this.#emptiedAt.delete(roomId);
     }
   }

@@ -6,7 +6,7 @@
  * shorter than the last, until one is quiet enough to accept. The held frames then run in order.
  */
 
-import type { Clock, Instant } from "../../lib/base/time.ts";
+import { type Clock, type Instant, msBetween } from "../../lib/base/time.ts";
 
 /** Frames in one turn that may keep the listener from being served. */
 const CROWDED_FRAMES = 50;
@@ -76,9 +76,9 @@ export class AcceptPause {
     const isCrowded = this.#frames >= CROWDED_FRAMES;
     this.#quietTurns = isCrowded ? 0 : this.#quietTurns + 1;
     if (this.#quietTurns >= QUIET_TURNS) return this.#enter({ kind: "quiet" });
-    if (state.kind === "crowded" && isCrowded && now - state.since >= CROWDED_MS) {
+    if (state.kind === "crowded" && isCrowded && msBetween(state.since, now) >= CROWDED_MS) {
       this.#enter({ kind: "paused", since: now, held: [], bytes: 0 });
-    } else if (state.kind === "paused" && now - state.since >= PAUSE_MS_MAX) {
+    } else if (state.kind === "paused" && msBetween(state.since, now) >= PAUSE_MS_MAX) {
       this.#enter({ kind: "crowded", since: now });
     }
     this.#checkNextTurn();

@@ -2,7 +2,7 @@
 
 import type { Context, Hono } from "hono";
 import type { RoomId } from "../../lib/base/id.ts";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { msBetween, SECOND_MS } from "../../lib/base/time.ts";
 import type { Filters } from "../../lib/protocol/worker/query.ts";
 import { type Authority, orServerBusy } from "../guard/authority.ts";
 import type { AppPorts } from "./app_ports.ts";
@@ -46,7 +46,7 @@ export function addDiscoveryRoutes(
     const list = await orServerBusy(rooms.workerList(query.room_id, query.filters));
     const feature = `${c.req.method} /discover-workers`;
     meter.count({ kind: "legacy_used", feature, client: c.env.program });
-    meter.count({ kind: "discovered", way: "http", tookMs: clock.now() - startedAt });
+    meter.count({ kind: "discovered", way: "http", tookMs: msBetween(startedAt, clock.now()) });
     return c.json({ ...list, epoch: list.term }, 200, DEPRECATION);
   }
 }

@@ -12,6 +12,7 @@ import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import { freeBuffer } from "../../lib/base/buffer.ts";
 import { SIGNAL_FRAME_BYTES_MAX } from "../../lib/base/limits.ts";
+import { instant } from "../../lib/base/time.ts";
 import { identifyCaller } from "../guard/caller.ts";
 import { HttpRefusal, retryAfter, tooMany } from "../guard/http_refusal.ts";
 import type { SignalingLimits } from "../guard/limits.ts";
@@ -50,7 +51,7 @@ export class Upgrades {
   readonly #relayServer: WebSocketServer;
   readonly #open = new Set<WebSocket>();
   readonly #acceptPause = new AcceptPause({
-    clock: performance,
+    clock: { now: () => instant(performance.now()) },
     // Unlike `setImmediate`, a timer makes Deno poll its sockets first.
     afterTurn: (callback) => void (this.#turnTimer = setTimeout(callback, 1)),
   });

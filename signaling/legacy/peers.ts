@@ -5,7 +5,7 @@
 
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { CLIENTS_MAX } from "../../lib/base/limits.ts";
-import { type Instant, SECOND_MS } from "../../lib/base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../lib/base/time.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
 import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
 import { isLegacyRoom } from "../../lib/protocol/signal/legacy_room.ts";
@@ -128,7 +128,7 @@ export class LegacyPeers implements LegacyAdapter {
   /** The original answers no JSON `ping`, but its WebSocket library sends one every 20 s. */
   tick(now: Instant): void {
     for (const socket of this.#bySocket.keys()) {
-      if (now - socket.heardAt < this.#ports.limits.silenceMs) continue;
+      if (msBetween(socket.heardAt, now) < this.#ports.limits.silenceMs) continue;
       socket.end(CLOSE_CODE.policy, "The peer stopped responding");
     }
   }

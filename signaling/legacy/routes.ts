@@ -5,7 +5,7 @@
 
 import type { Context, Hono } from "hono";
 import { z } from "zod";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { msBetween, SECOND_MS } from "../../lib/base/time.ts";
 import { decodeJson } from "../../lib/protocol/name/decode.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import {
@@ -113,7 +113,7 @@ function addDiscovery(app: Hono<AppEnv>, { clock }: AppPorts, peers: LegacyPeers
       : decodeQuery(c, discoverQuerySchema);
     const old = peers.peersIn(room_id)
       .filter(({ role, bridgeFor }) => role === "worker" && bridgeFor === undefined)
-      .map((peer) => workerView(peer, clock.now() - peer.socket.heardAt));
+      .map((peer) => workerView(peer, msBetween(peer.socket.heardAt, clock.now())));
     if (old.length === 0) return;
     const list = workerListSchema.loose().parse(await c.res.json());
     const filters = "filters" in asked ? asked.filters : asked;

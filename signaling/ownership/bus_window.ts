@@ -5,7 +5,7 @@
  */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { addMs, type Instant } from "../../lib/base/time.ts";
 import type { Probe } from "./body.ts";
 import type { ServerId } from "./bus.ts";
 
@@ -73,7 +73,7 @@ export class BusWindow {
   tick(leaseMs: number, now: Instant): void {
     this.#unprobed.clear();
     for (const [id, probe] of this.#probes) {
-      probe.endsAt ??= now + leaseMs;
+      probe.endsAt ??= addMs(now, leaseMs);
       if (now >= probe.endsAt) this.acked(id);
     }
   }

@@ -4,7 +4,7 @@
  * ends here first.
  */
 
-import type { Instant } from "../../lib/base/time.ts";
+import { addMs, FAR_FUTURE, type Instant } from "../../lib/base/time.ts";
 import type { BusCommand } from "./bus.ts";
 
 /** The share of a lease that is used. The rest allows for clock drift. */
@@ -14,7 +14,7 @@ const USED_SHARE = 0.9;
 export class Lease {
   readonly #usedMs: number;
   #state: "new" | "joining" | "held" | "over" = "new";
-  #endsAt: Instant = Infinity;
+  #endsAt: Instant = FAR_FUTURE;
 
   constructor(leaseMs: number) {
     this.#usedMs = leaseMs * USED_SHARE;
@@ -42,14 +42,14 @@ export class Lease {
     if (this.#state === "held") return { kind: "renew", at: now };
     if (this.#state !== "new") return undefined;
     this.#state = "joining";
-    this.#endsAt = now + this.#usedMs;
+    this.#endsAt = addMs(now, this.#usedMs);
     return { kind: "join", at: now };
   }
 
   /** Records that the bus granted the request sent at `askedAt`. */
   renewed(askedAt: Instant): void {
     this.#state = "held";
-    this.#endsAt = askedAt + this.#usedMs;
+    this.#endsAt = addMs(askedAt, this.#usedMs);
   }
 
   /** Records that the bus is not accepting joins yet. */

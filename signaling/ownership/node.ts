@@ -5,7 +5,7 @@
 
 import type { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, instant } from "../../lib/base/time.ts";
 import { utf8Length } from "../../lib/base/utf8.ts";
 import { decode, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
 import type { Rooms } from "../rooms/rooms.ts";
@@ -167,7 +167,8 @@ export class ClusterNode {
       case "wait":
         return this.#lease.postponed();
       case "renewed":
-        return this.#lease.renewed(event.at);
+        // The bus echoes the reading that this server sent.
+        return this.#lease.renewed(instant(event.at));
       case "expired":
         return this.#fence("Redis has ended its lease");
       case "servers":

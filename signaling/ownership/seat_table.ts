@@ -2,7 +2,7 @@
  * Tracks where each peer of a room has its socket, and buffers messages for peers that are moving.
  */
 
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../lib/base/time.ts";
 import { MOVE_CODE, MOVE_MS } from "../../lib/protocol/signal/move.ts";
 import type { Registration, SocketId } from "../rooms/room_event.ts";
 import type { Admitted, OwnerMail, SeatRecord, SocketOutput } from "./body.ts";
@@ -105,7 +105,7 @@ export class SeatTable {
       if (place.kind === "socket") return !servers.has(place.server);
       const since = this.#movingSince.get(place) ?? now;
       this.#movingSince.set(place, since);
-      return now - since >= MOVE_MS;
+      return msBetween(since, now) >= MOVE_MS;
     });
   }
 

@@ -5,7 +5,7 @@
 
 import { base64urlnopad } from "@scure/base";
 import type { RoomId } from "../../lib/base/id.ts";
-import type { Clock, Instant } from "../../lib/base/time.ts";
+import { type Clock, type Instant, msBetween } from "../../lib/base/time.ts";
 import type { RandomBytes } from "../identity/credential.ts";
 import type { Meter } from "../metrics/metric_event.ts";
 import { CLOSE_CODE, refusal } from "../rooms/room_event.ts";
@@ -180,7 +180,7 @@ export class LinkRelay {
   tick(): void {
     const { clock, limits } = this.#ports;
     for (const link of [...this.#links]) {
-      const silentMs = clock.now() - link.heardAt;
+      const silentMs = msBetween(link.heardAt, clock.now());
       const isConnected = link.wires.length === 2;
       if (silentMs < (isConnected ? limits.relayIdleMs : limits.relayOpenMs)) continue;
       this.#close(

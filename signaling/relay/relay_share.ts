@@ -1,7 +1,7 @@
 /** Shares the relay's bandwidth fairly, so that no room starves the others. */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import { type Instant, SECOND_MS } from "../../lib/base/time.ts";
+import { addMs, type Instant, msBetween, SECOND_MS } from "../../lib/base/time.ts";
 
 /** The burst allowed after a pause, as time at the room's rate. Higher: rates fluctuate more. */
 const BURST_MS = 250;
@@ -24,7 +24,7 @@ export class RelayShare {
     const from = this.#usedUntil.get(roomId) ?? now;
     this.#usedUntil.set(roomId, from);
     const tookMs = bytes * this.#usedUntil.size / this.#bytesPerSecond * SECOND_MS;
-    this.#usedUntil.set(roomId, from + tookMs);
-    return Math.max(0, from + tookMs - now - BURST_MS);
+    this.#usedUntil.set(roomId, addMs(from, tookMs));
+    return Math.max(0, msBetween(now, addMs(from, tookMs)) - BURST_MS);
   }
 }

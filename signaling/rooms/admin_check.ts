@@ -3,7 +3,7 @@
  * (docs/design/mesh.md#partitions). It needs no timer, because the worker asks every second.
  */
 
-import type { Instant } from "../../lib/base/time.ts";
+import { FAR_PAST, type Instant, msBetween } from "../../lib/base/time.ts";
 
 /** The shortest interval between pings, however many workers ask. */
 const PING_MS = 500;
@@ -16,15 +16,16 @@ const ANSWER_MS = 1_500;
 const SILENCE_MS = 5_500;
 
 export class AdminCheck {
-  #pingedAt: Instant = -Infinity;
+  #pingedAt: Instant = FAR_PAST;
 
   /** Returns the next step for the admin. A claim counts as hearing it, so a new admin starts anew. */
   next({ heardAt }: { readonly heardAt: Instant }, now: Instant): "ping" | "wait" | "depose" {
     if (heardAt < this.#pingedAt) {
-      const isSilent = now - this.#pingedAt >= ANSWER_MS && now - heardAt >= SILENCE_MS;
+      const isSilent = msBetween(this.#pingedAt, now) >= ANSWER_MS &&
+        msBetween(heardAt, now) >= SILENCE_MS;
       return isSilent ? "depose" : "wait";
     }
-    if (now - this.#pingedAt < PING_MS) return "wait";
+    if (msBetween(this.#pingedAt, now) < PING_MS) return "wait";
     this.#pingedAt = now;
     return "ping";
   }

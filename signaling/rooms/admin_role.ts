@@ -6,7 +6,7 @@
  */
 
 import type { PeerId } from "../../lib/base/id.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { addMs, type Instant, msBetween } from "../../lib/base/time.ts";
 import { TERM_JUMP_MAX } from "../../lib/protocol/signal/signal_message.ts";
 import { type Refusal, refusal } from "./room_event.ts";
 import type { LiveRoomSnapshot } from "./snapshot.ts";
@@ -46,7 +46,9 @@ export class AdminRole {
   }
 
   snapshot(now: Instant): LiveRoomSnapshot["adminPlace"] {
-    const vacantMs = this.#vacantSince === undefined ? undefined : now - this.#vacantSince;
+    const vacantMs = this.#vacantSince === undefined
+      ? undefined
+      : msBetween(this.#vacantSince, now);
     return { term: this.#term, holder: this.#holder, isTaken: this.#isActive, vacantMs };
   }
 
@@ -54,7 +56,7 @@ export class AdminRole {
     this.#term = term;
     this.#holder = holder;
     this.#isActive = isTaken;
-    this.#vacantSince = vacantMs === undefined ? undefined : now - vacantMs;
+    this.#vacantSince = vacantMs === undefined ? undefined : addMs(now, -vacantMs);
   }
 
   /** Records that an eligible worker has joined. */

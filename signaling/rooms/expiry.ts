@@ -1,6 +1,6 @@
 /** Tracks when a room without workers expires, and whether its peers have been warned. */
 
-import { type Instant, MINUTE_MS } from "../../lib/base/time.ts";
+import { addMs, type Instant, MINUTE_MS, msBetween } from "../../lib/base/time.ts";
 import type { LiveRoomSnapshot } from "./snapshot.ts";
 
 /** How long before the expiry the peers are warned. */
@@ -23,7 +23,7 @@ export class Expiry {
   update(expiresAt: number | null, restMs: number | null, now: Instant): void {
     // A stored expiry only moves forward, so an earlier one is a stale read.
     if ((expiresAt ?? Infinity) < (this.#expiresAt ?? 0)) return;
-    const endsAt = restMs === null ? undefined : now + restMs;
+    const endsAt = restMs === null ? undefined : addMs(now, restMs);
     const wasMoved = expiresAt !== this.#expiresAt;
     this.#expiresAt = expiresAt;
     this.#endsAt = endsAt;
@@ -31,7 +31,7 @@ export class Expiry {
   }
 
   snapshot(now: Instant): LiveRoomSnapshot["expiry"] {
-    const restMs = this.#endsAt === undefined ? null : this.#endsAt - now;
+    const restMs = this.#endsAt === undefined ? null : msBetween(now, this.#endsAt);
     return { expiresAt: this.#expiresAt, restMs, isWarned: this.#warned };
   }
 
@@ -44,7 +44,7 @@ export class Expiry {
   due(now: Instant): ExpiryAction {
     if (this.#endsAt === undefined) return "nothing";
     if (now >= this.#endsAt) return "end";
-    if (this.#warned || now < this.#endsAt - WARNING_MS) return "nothing";
+    if (this.#warned || now < addMs(this.#endsAt, -WARNING_MS)) return "nothing";
     this.#warned = true;
     return "warning";
   }

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../../lib/base/id.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../lib/base/time.ts";
 import { utf8Length } from "../../lib/base/utf8.ts";
 import { decode } from "../../lib/protocol/name/decode.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
@@ -176,7 +176,7 @@ function forwardAnswer(
     { kind: "count", fact: { kind: "relayed", type: "worker_list" } },
   ];
   if (query !== undefined) {
-    const tookMs = now - query.askedAt;
+    const tookMs = msBetween(query.askedAt, now);
     effects.push({ kind: "count", fact: { kind: "discovered", way: "admin", tookMs } });
   }
   return effects;

@@ -2,7 +2,7 @@
 
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { CLIENTS_MAX, NEARLY_FULL_SHARE } from "../../lib/base/limits.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { addMs, type Instant, msBetween } from "../../lib/base/time.ts";
 import type { PublicKey } from "../../lib/protocol/name/identity.ts";
 import type { Role } from "../../lib/protocol/name/name.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
@@ -94,7 +94,11 @@ export class ServerRoom {
    */
   snapshot(now: Instant): LiveRoomSnapshot {
     return {
-      members: this.members.map((member) => shifted(member, -now)),
+      members: this.members.map((member) => ({
+        ...member,
+        heardAt: msBetween(now, member.heardAt),
+        pingedAt: msBetween(now, member.pingedAt),
+      })),
       adminPlace: this.#adminRole.snapshot(now),
       expiry: this.expiry.snapshot(now),
     };
@@ -102,7 +106,10 @@ export class ServerRoom {
 
   /** Loads a snapshot into a new room. */
   restore({ members, adminPlace, expiry }: LiveRoomSnapshot, now: Instant): void {
-    for (const member of members) this.#members.set(member.peer_id, shifted(member, now));
+    for (const member of members) {
+      const [heardAt, pingedAt] = [addMs(now, member.heardAt), addMs(now, member.pingedAt)];
+      this.#members.set(member.peer_id, { ...member, heardAt, pingedAt });
+    }
     this.#adminRole.restore(adminPlace, now);
     this.expiry.restore(expiry, now);
   }
@@ -185,7 +192,7 @@ export class ServerRoom {
       return [{ kind: "send", socket: member.socket, message: { ...refused, ...about } }];
     }
     const isNew = this.admin !== member || term > this.term;
-    const tookMs = now - (this.vacantSince ?? now);
+    const tookMs = msBetween(this.vacantSince ?? now, now);
     this.#adminRole.grant(member, term);
     if (!isNew) return this.#announceAdmin();
     const fields = {
@@ -332,8 +339,4 @@ function isCandidate({ role, usesRegistry }: Member): boolean {
 
 function canSee(viewer: Member, other: Member): boolean {
   return viewer.role !== other.role || (isCandidate(viewer) && isCandidate(other));
-}
-
-function shifted(member: Member, byMs: number): Member {
-  return { ...member, heardAt: member.heardAt + byMs, pingedAt: member.pingedAt + byMs };
 }

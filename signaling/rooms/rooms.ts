@@ -6,7 +6,7 @@
  */
 
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../lib/base/time.ts";
 import type { PresentMember } from "../../lib/protocol/member/member_list.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
@@ -227,11 +227,11 @@ export class Rooms {
   #tick(now: Instant): RoomsEffect[] {
     const effects: RoomsEffect[] = [];
     for (const [socket, { member }] of [...this.#seats]) {
-      if (now - member.heardAt >= this.#limits.silenceMs) {
+      if (msBetween(member.heardAt, now) >= this.#limits.silenceMs) {
         const reason = `No response for ${this.#limits.silenceMs} ms`;
         effects.push({ kind: "close", socket, code: CLOSE_CODE.policy, reason });
         effects.push(...this.#leave(socket, now));
-      } else if (now - member.pingedAt >= this.#limits.pingIntervalMs) {
+      } else if (msBetween(member.pingedAt, now) >= this.#limits.pingIntervalMs) {
         member.pingedAt = now;
         effects.push({ kind: "send", socket, message: { type: "ping" } });
       }

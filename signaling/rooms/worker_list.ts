@@ -1,6 +1,6 @@
 /** Answers worker queries from the server's own records, for clients that cannot ask the admin. */
 
-import type { Instant } from "../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../lib/base/time.ts";
 import {
   type Filters,
   type WorkerList,
@@ -23,7 +23,7 @@ export function listRoomWorkers(room: ServerRoom, filters: Filters, now: Instant
     admin_peer_id: room.admin?.peer_id ?? null,
     term: room.term,
     stale: since !== undefined,
-    stale_ms: since === undefined ? 0 : Math.max(0, now - since),
+    stale_ms: since === undefined ? 0 : Math.max(0, msBetween(since, now)),
   };
 }
 
@@ -68,7 +68,7 @@ function matchingViews(
     metadata: worker.metadata,
     is_admin: room.admin === worker,
     alive: true,
-    last_heard_ms: Math.max(0, now - worker.heardAt),
+    last_heard_ms: Math.max(0, msBetween(worker.heardAt, now)),
   }));
 }
 

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { SIGNAL_FRAME_BYTES_MAX } from "../../lib/base/limits.ts";
 import type { Log } from "../../lib/base/log.ts";
-import type { Clock, Instant } from "../../lib/base/time.ts";
+import { addMs, type Clock, type Instant } from "../../lib/base/time.ts";
 import type { LegacyRelay } from "../../lib/protocol/signal/legacy_relay.ts";
 import type { FromServer, ToServer } from "../../lib/protocol/signal/signal_message.ts";
 import type { Admission } from "../guard/admission.ts";
@@ -97,7 +97,7 @@ export class Socket {
     this.#wire = wire;
     this.#host = host;
     this.#nonce = options.nonce;
-    this.#registerBy = now + host.limits.registerMs;
+    this.#registerBy = addMs(now, host.limits.registerMs);
     this.#frames = new Bucket(host.limits.frames, now);
     this.#bytes = new Bucket(host.limits.bytes, now);
   }

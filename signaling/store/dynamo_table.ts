@@ -15,7 +15,7 @@ import {
   UpdateTimeToLiveCommand,
 } from "@aws-sdk/client-dynamodb";
 import type { Log } from "../../lib/base/log.ts";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { addMs, instant, SECOND_MS } from "../../lib/base/time.ts";
 import { awsHandlerOptions, proxyAdvice } from "./aws_connection.ts";
 import { SetupError } from "./setup_error.ts";
 import { StoreUnavailable } from "./store.ts";
@@ -87,8 +87,8 @@ export function unavailable(cause: unknown): StoreUnavailable {
 
 async function untilActive(client: DynamoDBClient, options: DynamoOptions): Promise<void> {
   const { table, createsTable } = options;
-  const deadline = performance.now() + TABLE_MS_MAX;
-  for (let isMade = false; performance.now() < deadline;) {
+  const deadline = addMs(instant(performance.now()), TABLE_MS_MAX);
+  for (let isMade = false; instant(performance.now()) < deadline;) {
     const found = await describe(client, table);
     if (found === undefined) {
       if (!createsTable) {

@@ -1,7 +1,14 @@
 /** Wraps a remote store with timeouts, a concurrency limit and a circuit breaker. */
 
 import type { RoomId } from "../../lib/base/id.ts";
-import { type Clock, type Instant, MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
+import {
+  addMs,
+  type Clock,
+  type Instant,
+  MINUTE_MS,
+  msBetween,
+  SECOND_MS,
+} from "../../lib/base/time.ts";
 import { withDeadline } from "./deadline.ts";
 import {
   type Renewal,
@@ -139,7 +146,9 @@ export class GuardedStore implements Store {
   /** Admits a request or throws. Returns whether it is the trial request. */
   #admit(): boolean {
     const { openMax, pauseMs } = this.#limits;
-    const waitMs = this.#state.kind === "pausing" ? this.#state.until - this.#clock.now() : 0;
+    const waitMs = this.#state.kind === "pausing"
+      ? msBetween(this.#clock.now(), this.#state.until)
+      : 0;
     if (this.#state.kind === "probing" || waitMs > 0) {
       const retryAfterMs = waitMs > 0 ? waitMs : pauseMs;
       throw new StoreUnavailable("Requests to the store are paused after repeated failures", {
@@ -167,7 +176,7 @@ export class GuardedStore implements Store {
     const { failuresMax, pauseMs } = this.#limits;
     const failures = this.#state.kind === "answering" ? this.#state.failures + 1 : 0;
     if (isProbe || failures >= failuresMax) {
-      this.#state = { kind: "pausing", until: this.#clock.now() + pauseMs };
+      this.#state = { kind: "pausing", until: addMs(this.#clock.now(), pauseMs) };
     } else if (this.#state.kind === "answering") this.#state = { kind: "answering", failures };
   }
 }

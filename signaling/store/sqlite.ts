@@ -9,7 +9,7 @@ import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
 import { type Log, SILENT_LOG } from "../../lib/base/log.ts";
-import { SECOND_MS } from "../../lib/base/time.ts";
+import { addMs, instant, SECOND_MS } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { type FullDiskCheck, isDiskFull, openDatabase, resultCode, SQLITE } from "./sqlite_file.ts";
 import {
@@ -247,14 +247,14 @@ export class SqliteStore implements Store {
 
   /** Runs a synchronous query, and retries while another process holds the lock. */
   async #retryWhileLocked<T>(query: () => T): Promise<T> {
-    const deadline = performance.now() + LOCKED_MS_MAX;
+    const deadline = addMs(instant(performance.now()), LOCKED_MS_MAX);
     for (;;) {
       while (this.#pause !== undefined) await this.#pause;
       try {
         return query();
       } catch (cause) {
         if (resultCode(cause) !== SQLITE.busy) throw cause;
-        if (performance.now() >= deadline) {
+        if (instant(performance.now()) >= deadline) {
           const text = `The room database was locked for more than ${LOCKED_MS_MAX} ms`;
           throw new StoreUnavailable(text, { cause, retryAfterMs: LOCKED_MS_MAX });
         }

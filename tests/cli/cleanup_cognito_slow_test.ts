@@ -5,7 +5,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, instant, MINUTE_MS } from "../../lib/base/time.ts";
 import { cleanupCognitoCommand } from "../../lib/cli/cleanup_cognito.ts";
 import { CognitoIdentity } from "../../signaling/identity/cognito.ts";
 import { CognitoPool } from "../../signaling/identity/user_pool.ts";
@@ -195,7 +195,11 @@ Deno.test("cleanup-cognito explains denied requests and invalid options", async 
 
 Deno.test("cleanup-cognito deletes real anonymous sign-ins, and keeps connected users", async () => {
   const pool = await startCognito();
-  const ports = { clock: { now: () => 0, wallMs: () => Date.now() }, randomBytes, log: SILENT_LOG };
+  const ports = {
+    clock: { now: () => instant(0), wallMs: () => Date.now() },
+    randomBytes,
+    log: SILENT_LOG,
+  };
   const identity = new CognitoIdentity(pool, ports);
   try {
     const names = [];

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { readClickLine } from "../../lib/api/requests/click_line.ts";
 import { readPredictLine } from "../../lib/api/requests/predict_line.ts";
+import { instant } from "../../lib/base/time.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
 import { guiStatus } from "../../lib/cli/drop_in/gui_channel.ts";
 import { findSleapPython, writeGuiProgram } from "../../lib/drop_in/gui_launcher.ts";
@@ -164,7 +165,7 @@ Deno.test("the status line follows a job from its upload to its download", () =>
   ];
   let view = EMPTY_JOB_PROGRESS;
   for (const [event, status] of steps) {
-    view = advance(view, event, 0);
+    view = advance(view, event, instant(0));
     ok(guiStatus(view)?.startsWith(status), String(guiStatus(view)));
   }
 });

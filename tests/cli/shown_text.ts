@@ -4,6 +4,7 @@ import { object } from "@optique/core/constructs";
 import { whyAnswer } from "../../lib/api/tasks/job_explanation.ts";
 import { Failure } from "../../lib/base/failure.ts";
 import { isJobId, isPeerId, type PeerId } from "../../lib/base/id.ts";
+import { instant } from "../../lib/base/time.ts";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { defineCommand } from "../../lib/cli/command/command.ts";
 import { failureReportOf } from "../../lib/cli/command/failure_report.ts";
@@ -111,10 +112,10 @@ export const VIEWS: Readonly<
     let view = EMPTY_JOB_PROGRESS;
     return events.flatMap((event) => {
       const before = view;
-      view = advance(view, event, 1);
+      view = advance(view, event, instant(1));
       const screen = { columns: 120, rows: 40, isColored: false };
       return [
-        ...liveLines(view, { ...fakeIo(), ...screen }, 0),
+        ...liveLines(view, { ...fakeIo(), ...screen }, instant(0)),
         ...plainLines(before, event, view, { isVerbose: true, epochStep: 1 }),
         jsonText(jsonEvent(event)),
       ];

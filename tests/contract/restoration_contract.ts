@@ -5,6 +5,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { SILENT_LOG } from "../../lib/base/log.ts";
+import { instant } from "../../lib/base/time.ts";
 import { SignedRegistration } from "../../lib/net/room/registration.ts";
 import type { MemberList } from "../../lib/protocol/member/member_list.ts";
 import { type Pass, signPass } from "../../lib/protocol/member/pass.ts";
@@ -88,7 +89,7 @@ class Server extends AppWorld {
       store: this.store,
       identity: { verify: () => Promise.reject(new Error("Nobody has signed in")) },
       log: SILENT_LOG,
-      clock: { now: () => this.nowMs, wallMs: () => this.nowMs },
+      clock: { now: () => instant(this.nowMs - START_SECONDS * 1_000), wallMs: () => this.nowMs },
       authThrottle: new AuthThrottle(SIGNALING_LIMITS),
     });
     return admission.ok ? "admitted" : admission.code;

@@ -2,6 +2,7 @@
 
 import { equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { instant } from "../../lib/base/time.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import {
@@ -33,7 +34,7 @@ async function scene(folder: string, keeper: "worker" | "laptop") {
     await Deno.symlink(video, join(copy.placeOf("inputs").folder, "a.mp4"));
   }
   const mounts = await MountTable.open(keeper === "worker" ? [{ label: "lab", path: share }] : []);
-  const clock = { ms: 0, now: () => clock.ms };
+  const clock = { ms: 0, now: () => instant(clock.ms) };
   const inputs = new InputCheck(mounts, clock);
   const check = (by: "size" | "content" = "size") =>
     inputs.require(copy, by, new AbortController().signal);

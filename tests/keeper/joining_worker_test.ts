@@ -1,6 +1,7 @@
 /** Tests that a leaving worker with an only copy waits for a replacement that is still joining. */
 
 import { deepEqual } from "node:assert/strict";
+import { addMs } from "../../lib/base/time.ts";
 import { systemClock } from "../../lib/os/clock.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { selfOf } from "../net/link/hello_self.ts";
@@ -17,7 +18,7 @@ Deno.test("handover: it waits briefly for the notice of a newcomer, and longer f
     cleanup.defer(() => Object.assign(systemClock, { now }));
     const leftAt = now();
     const pendingAfter = async (elapsedMs: number) => {
-      Object.assign(systemClock, { now: () => leftAt + elapsedMs });
+      Object.assign(systemClock, { now: () => addMs(leftAt, elapsedMs) });
       if (elapsedMs === 0) scene.keeper.leave("retirement");
       return (await scene.keeper.handovers()).map(({ isPending }) => isPending);
     };

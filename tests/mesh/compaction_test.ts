@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import { instant } from "../../lib/base/time.ts";
 import { Replica } from "../../lib/client/room/replica.ts";
 import { Compaction, DEPARTED_KEPT_MAX, RETIRED_MS } from "../../lib/mesh/compaction.ts";
 import { Membership } from "../../lib/mesh/membership/membership.ts";
@@ -47,8 +48,8 @@ function scene(standings: readonly QueueRow["standing"][] = []) {
         peer_id: peer(name),
         incarnation: 99,
         metadata: { tags: [], properties: {} },
-      }, 0);
-      membership.recordDirect(peer(name), 0);
+      }, instant(0));
+      membership.recordDirect(peer(name), instant(0));
     },
   };
 }
@@ -63,7 +64,7 @@ for (
 ) {
   Deno.test(`departed workers: ${name}`, () => {
     using room = scene(standings);
-    room.compaction.reconcile(0);
+    room.compaction.reconcile(instant(0));
     assert.deepEqual(room.withheld(), withheld);
   });
 }
@@ -72,23 +73,23 @@ Deno.test("a retired document is not fetched again, and is dropped unless its wo
   using room = scene();
   const { compaction, state } = room;
   const { heads } = state;
-  compaction.reconcile(0);
+  compaction.reconcile(instant(0));
   assert.equal(state.lacks(heads), false);
   room.meet("d1");
-  compaction.onLinkOpened(peer("d1"), 1);
+  compaction.onLinkOpened(peer("d1"), instant(1));
   assert.deepEqual(room.withheld(), ["d0"]);
-  compaction.reconcile(RETIRED_MS);
+  compaction.reconcile(instant(RETIRED_MS));
   assert.deepEqual(["d0", "d1"].map((name) => state.entries.has(peer(name))), [false, true]);
 });
 
 Deno.test("a client forgets what the worker that it watches has retired", () => {
   using room = scene();
-  const client = new Replica({ ...room.author, peerId: peer("laptop") }, 0);
+  const client = new Replica({ ...room.author, peerId: peer("laptop") }, instant(0));
   client.merge(room.state.serialise());
-  room.compaction.reconcile(0);
+  room.compaction.reconcile(instant(0));
   const heads = room.state.advertisedHeads;
   const status = { admin_peer_id: null, term: 0, stale: false, stale_ms: 0, lives: [] };
-  client.onReport({ type: "watch_report", ...status, heads }, 0);
+  client.onReport({ type: "watch_report", ...status, heads }, instant(0));
   assert.deepEqual(client.heads, heads);
 });
 
@@ -98,9 +99,9 @@ Deno.test("history is not compacted while a worker of an earlier version is in t
     room.write(index % 2 === 0 ? "busy" : "available");
   }
   room.meet("earlier");
-  room.compaction.reconcile(0);
+  room.compaction.reconcile(instant(0));
   assert.ok(room.state.isCompactable);
-  room.membership.leave(peer("earlier"), 99, 0);
-  room.compaction.reconcile(0);
+  room.membership.leave(peer("earlier"), 99, instant(0));
+  room.compaction.reconcile(instant(0));
   assert.ok(!room.state.isCompactable);
 });

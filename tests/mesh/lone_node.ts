@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../lib/base/random.ts";
+import { instant } from "../../lib/base/time.ts";
 import { MeshNode } from "../../lib/mesh/node.ts";
 import type { StateBroadcast } from "../../lib/mesh/replica/change_batch.ts";
 import type { Effect } from "../../lib/mesh/step/effect.ts";
@@ -25,11 +26,11 @@ export class LoneNode {
   #now = 0;
 
   constructor() {
-    this.#node.step({ type: "started" }, 0);
+    this.#node.step({ type: "started" }, instant(0));
   }
 
   get view(): MeshView {
-    return this.#node.view(this.#now);
+    return this.#node.view(instant(this.#now));
   }
 
   /** Registers the node in a room that contains the workers in `names`. */
@@ -60,7 +61,7 @@ export class LoneNode {
   }
 
   take(input: Input): Effect[] {
-    return this.#node.step(input, this.#now);
+    return this.#node.step(input, instant(this.#now));
   }
 
   /**
@@ -83,7 +84,7 @@ export class LoneNode {
     const effects: Effect[] = [];
     for (let second = 0; second < seconds; second++) {
       this.#now += 1_000;
-      effects.push(...this.take({ type: "woke", dueAt: this.#now }));
+      effects.push(...this.take({ type: "woke", dueAt: instant(this.#now) }));
     }
     return effects;
   }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { PeerId } from "../../lib/base/id.ts";
-import { MINUTE_MS } from "../../lib/base/time.ts";
+import { instant, MINUTE_MS } from "../../lib/base/time.ts";
 import { MeshTally } from "../../lib/mesh/mesh_tally.ts";
 import { Outbox } from "../../lib/mesh/step/outbox.ts";
 import { automergeReady } from "../sim/base/automerge.ts";
@@ -22,7 +22,7 @@ function tallied() {
   };
   const tally = new MeshTally(parts);
   const reports = (now: number) => {
-    tally.reconcile(now);
+    tally.reconcile(instant(now));
     return parts.outbox.take().flatMap((effect) => {
       if (effect.type !== "tell_server" || effect.message.type !== "mesh_report") return [];
       const { dials_failed, conflicts, conflict_ms, unknown_messages } = effect.message;

@@ -8,6 +8,7 @@ import {
   type PeerId,
   type RoomId,
 } from "../../lib/base/id.ts";
+import { instant } from "../../lib/base/time.ts";
 import type { ServerRecord } from "../../lib/mesh/step/server_record.ts";
 import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
@@ -45,5 +46,5 @@ export function serverRecord(
   workers: string,
 ): ServerRecord {
   const adminPeerId = admin === undefined ? undefined : peer(admin);
-  return { adminPeerId, term, changedAt: 0, workers: peers(workers) };
+  return { adminPeerId, term, changedAt: instant(0), workers: peers(workers) };
 }

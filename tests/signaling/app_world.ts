@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
+import { instant } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
 import { createApp } from "../../signaling/app.ts";
@@ -66,7 +67,10 @@ export class AppWorld {
 
   constructor(options: { limits?: Partial<SignalingLimits>; store?: Store } = {}) {
     const limits = limitsWith(options.limits ?? {});
-    const clock = { now: () => this.nowMs, wallMs: () => this.nowMs };
+    const clock = {
+      now: () => instant(this.nowMs - START_SECONDS * 1_000),
+      wallMs: () => this.nowMs,
+    };
     this.store = options.store ?? new MemoryStore();
     this.rooms = {
       workerList: (_room, filters) => {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { RoomId } from "../../lib/base/id.ts";
+import { instant } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { Housekeeping } from "../../signaling/housekeeping.ts";
 import { SILENT_METER } from "../../signaling/metrics/metric_event.ts";
@@ -34,7 +35,7 @@ function housekeepingAt(nowSeconds: number, store: Store) {
   const log: string[] = [];
   const removed: string[] = [];
   let uptime = 0;
-  const clock = { now: () => uptime * 1_000, wallMs: () => (nowSeconds + uptime) * 1_000 };
+  const clock = { now: () => instant(uptime * 1_000), wallMs: () => (nowSeconds + uptime) * 1_000 };
   const ports = {
     store,
     clock,
@@ -118,7 +119,7 @@ Deno.test("housekeeping: a hung sweep does not block shutdown", async () => {
 });
 
 Deno.test("housekeeping: extends more rooms than a guarded store accepts concurrently", async () => {
-  const store = new GuardedStore(new MemoryStore(), { now: () => 0 });
+  const store = new GuardedStore(new MemoryStore(), { now: () => instant(0) });
   await store.createRoom(ROOM, 100);
   const { housekeeping, rooms, log, dated } = housekeepingAt(150, store);
   for (let room = 0; room < 1_000; room++) housekeeping.renew(ROOM.room_id, rooms);

@@ -1,12 +1,14 @@
 /** Tests which run claims a worker publishes when more jobs have ended than it can list. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
+import { instant } from "../../lib/base/time.ts";
 import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
 import { CLAIMS, claimsAbout } from "../../lib/protocol/job/run_claim.ts";
 import { GuardedRun } from "../../lib/worker/guarded_run.ts";
 import { GuardedRuns } from "../../lib/worker/guarded_runs.ts";
 import { jobOf } from "../mesh/queued.ts";
 import { MOVING_SPEC, OWNER } from "../protocol/job/mandate_scene.ts";
+import { START_DATE_MS } from "../support/clocks.ts";
 import { withFolder } from "../support/condition.ts";
 import { ADA } from "./core/slot/slot_scene.ts";
 
@@ -15,7 +17,7 @@ type Ending = "job_cancelled" | "job_failed" | "job_lost";
 /** A worker with several GPUs that has started the job `long`. */
 function scene() {
   let time = 0;
-  const clock = { now: () => time, wallMs: () => time++ };
+  const clock = { now: () => instant(time), wallMs: () => START_DATE_MS + time++ };
   const runs = new GuardedRuns({ self: ADA, folder: "unused", clock });
   const mandateOf = (name: string) => ({ ...MOVING_SPEC.run.mandate, job_id: jobOf(name) });
   const start = (name: string) => {

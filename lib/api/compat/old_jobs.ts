@@ -6,7 +6,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
 import { withdrawJob } from "../../client/job/withdrawal.ts";
@@ -210,7 +210,7 @@ async function findHolder(
           const linked = linkedEvent(
             client,
             keeper.session.isNear(worker),
-            systemClock.now() - startedAt,
+            msBetween(startedAt, systemClock.now()),
           );
           const answer = await client.follow(
             { type: "job_follow", job_id: runId, after_sequence: 0 },

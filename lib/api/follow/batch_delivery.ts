@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isFinished, taskState } from "../../keeper/core/task_record.ts";
@@ -80,7 +80,7 @@ export class BatchDelivery implements Delivery {
   /** Set while the batch is submitted. A resumed one may have no submission of its own. */
   #description: unknown;
   #hasTasks = false;
-  #pausedAt: Instant = -Infinity;
+  #pausedAt: Instant = FAR_PAST;
 
   constructor(id: JobId, context: JobContext, follower: JobFollower, observer: BatchObserver) {
     this.#id = id;
@@ -193,12 +193,12 @@ export class BatchDelivery implements Delivery {
 
   async step(): Promise<boolean> {
     const now = systemClock.now();
-    if (this.#growing && now - this.#growing.readAt >= REREAD_MS) {
+    if (this.#growing && msBetween(this.#growing.readAt, now) >= REREAD_MS) {
       await this.load(this.#growing.selection);
     }
     const { stalled } = this.#follower;
     const isPaused = stalled !== undefined && !isFinished(taskState(stalled)) &&
-      now - this.#pausedAt >= PAUSE_MS &&
+      msBetween(this.#pausedAt, now) >= PAUSE_MS &&
       eligibleWorkers(this.#context.keeper.list, stalled.info.needs).length === 0;
     if (isPaused) {
       this.#pausedAt = now;

@@ -6,7 +6,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
 import { formatBytes } from "../../base/text/amount.ts";
-import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { addMs, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TaskRefused } from "../../client/room/worker_client.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
@@ -91,7 +91,8 @@ export async function publishModel(
   );
   const startedAt = systemClock.now();
   await handOver(copy, context);
-  const deadline = systemClock.now() + 2 * (systemClock.now() - startedAt) + SECOND_COPY_MS;
+  const tookMs = msBetween(startedAt, systemClock.now());
+  const deadline = addMs(systemClock.now(), 2 * tookMs + SECOND_COPY_MS);
   const { job_id: id } = copy.mandate;
   while (lacksCopy(id, keeper) && systemClock.now() < deadline) await keeper.next(signal);
   // Somebody else may have got the same name from another worker meanwhile.

@@ -1,7 +1,7 @@
 /** Waits until workers hold a job's tasks, so that the computer that submitted them can be switched off. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   isClosedTask,
@@ -84,7 +84,7 @@ export async function awaitHandOver(
   changedAt = systemClock.now();
   for (const id of ids) {
     for (let task; (task = keeper.scheduler.get(id)) && isShort(task); await keeper.next(signal)) {
-      if (systemClock.now() - changedAt > PATIENCE_MS) break;
+      if (msBetween(changedAt, systemClock.now()) > PATIENCE_MS) break;
     }
   }
   const all = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);

@@ -3,7 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { newestRun, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -171,7 +171,8 @@ class LogReader {
           ended = runId;
         } else {
           if (cursor.sequence > sequence) reachedAt = systemClock.now();
-          const mayReturn = end.kind === "worker_lost" && systemClock.now() - reachedAt < RETRY_MS;
+          const mayReturn = end.kind === "worker_lost" &&
+            msBetween(reachedAt, systemClock.now()) < RETRY_MS;
           if (!follow || !(mayRun || mayReturn)) throw end;
         }
       }

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { addMs, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
@@ -166,7 +166,7 @@ export async function awaitFailureReports(
   keeper: LocalKeeper,
   signal: AbortSignal,
 ): Promise<void> {
-  const limit = systemClock.now() + FAILURE_REPORT_MS;
+  const limit = addMs(systemClock.now(), FAILURE_REPORT_MS);
   const isUnreported = (id: JobId) =>
     keeper.scheduler.operationsOf(id).some(({ type }) => type === "replicate");
   for (const { info } of keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed")) {

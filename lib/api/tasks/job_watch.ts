@@ -1,7 +1,7 @@
 /** Keeps a list of a room's jobs up to date. */
 
 import { Failure } from "../../base/failure.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { pause } from "../../os/pause.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
@@ -33,7 +33,7 @@ export async function* watchedJobs(
   for (await pause(POLL_EVERY_MS, signal); !signal.aborted; await pause(POLL_EVERY_MS, signal)) {
     try {
       const workers = livingWorkers(await keeper.look());
-      if (workers !== asked.workers || systemClock.now() - asked.at >= ASK_EVERY_MS) {
+      if (workers !== asked.workers || msBetween(asked.at, systemClock.now()) >= ASK_EVERY_MS) {
         await subscribeToListed(context, query);
         asked = { workers, at: systemClock.now() };
       }

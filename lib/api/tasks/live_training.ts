@@ -3,7 +3,14 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import {
+  addMs,
+  FAR_FUTURE,
+  FAR_PAST,
+  type Instant,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { LiveEvent } from "../../client/job/live_event.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -29,7 +36,7 @@ interface Run {
   /** The epoch after the last that has ended. */
   epoch?: number;
   batch?: LiveModel["batches"][number];
-  retryAt: number;
+  retryAt: Instant;
   hasNote?: true;
 }
 
@@ -51,12 +58,12 @@ export class LiveTraining implements AsyncDisposable {
   /** Handles the job's next event. */
   readonly watch = (event: SubmissionEvent): void => {
     if (["started", "trained", "moving"].includes(event.type)) this.#polling?.abort();
-    if (event.type === "started") this.#run = { id: event.jobId, retryAt: 0 };
+    if (event.type === "started") this.#run = { id: event.jobId, retryAt: FAR_PAST };
     const [run, heardAt] = [this.#run, systemClock.now()];
     this.#enqueue(async () => {
       if (run !== undefined && event.type === "epoch" && isOver(event.epoch)) {
         const { epoch } = event.epoch;
-        if (systemClock.now() - heardAt < LAG_MS_MAX) await this.#update(run, epoch);
+        if (msBetween(heardAt, systemClock.now()) < LAG_MS_MAX) await this.#update(run, epoch);
         run.epoch = epoch + 1;
       }
       await this.#deliver(event);
@@ -100,7 +107,7 @@ export class LiveTraining implements AsyncDisposable {
       if (isLasting) run.hasNote = true;
       const isOldWorker = isLasting && run.model === undefined;
       if (isOldWorker || !isLasting) {
-        run.retryAt = isOldWorker ? Infinity : systemClock.now() + RETRY_MS;
+        run.retryAt = isOldWorker ? FAR_FUTURE : addMs(systemClock.now(), RETRY_MS);
       }
     } finally {
       clearTimeout(timer);

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { FAR_FUTURE, msBetween, SECOND_MS } from "../../base/time.ts";
 import { ANSWER_MS } from "../../client/core/client_timing.ts";
 import type { JobVerdict } from "../../files/core/job_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
@@ -55,7 +55,7 @@ export async function readRunLog(
   const isRunning = keeper.list.workers.flatMap(jobsOf).some((job) => job.job_id === cursor.runId);
   let end: RunLogEnd | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let answeredAt = Infinity;
+  let answeredAt = FAR_FUTURE;
   const leave = (type: "caught_up" | "paused" | "full") => {
     end ??= { type };
     left.abort(new Error("The log is no longer read"));
@@ -65,7 +65,7 @@ export async function readRunLog(
     if (follow) return;
     if (cursor.sequence >= (cursor.lastSequence ?? Infinity)) return leave("caught_up");
     if (cursor.lastSequence !== undefined || !isRunning) return;
-    const isLate = systemClock.now() - answeredAt > SHORT_PAUSE_AFTER_MS;
+    const isLate = msBetween(answeredAt, systemClock.now()) > SHORT_PAUSE_AFTER_MS;
     timer = setTimeout(() => leave("paused"), isLate ? SHORT_PAUSE_MS : PAUSE_MS);
   };
   const silent = new Failure("worker_lost", `${workerName(worker)} is not responding`);

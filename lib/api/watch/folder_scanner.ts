@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
@@ -34,7 +34,7 @@ export class FolderScanner {
   readonly #reported = new Set<string>();
   #isAway = false;
   #workMs = 0;
-  #surveyAt: Instant = -Infinity;
+  #surveyAt: Instant = FAR_PAST;
 
   constructor(folder: string, options: ScannerOptions) {
     this.#folder = folder;
@@ -62,7 +62,7 @@ export class FolderScanner {
       if (recursive) this.#report(contents);
       else if (startedAt >= this.#surveyAt) void this.#survey();
       // The next scan skips a hung path at once, so one slow scan says little.
-      const scanMs = systemClock.now() - startedAt;
+      const scanMs = msBetween(startedAt, systemClock.now());
       this.#workMs = Math.min(scanMs, 2 * this.#workMs + WORK_STEP_MS);
       return versions;
     } catch (error) {
@@ -91,7 +91,7 @@ export class FolderScanner {
 
   async #survey(): Promise<void> {
     const [folder, { guard, tell }] = [this.#folder, this.#options];
-    this.#surveyAt = Infinity;
+    this.#surveyAt = FAR_FUTURE;
     let folders = 0;
     try {
       const contents = await readFolderContents(folder, "survey", guard);
@@ -100,7 +100,7 @@ export class FolderScanner {
     } catch (error) {
       tell(`below ${folder}`, `Cannot check the subfolders of ${folder}: ${errorMessage(error)}`);
     }
-    this.#surveyAt = systemClock.now() + folders * SURVEY_REST_MS;
+    this.#surveyAt = addMs(systemClock.now(), folders * SURVEY_REST_MS);
   }
 
   #report(contents: FolderContents): void {

@@ -3,7 +3,7 @@
 import type { VideoEvent } from "../../api/view/job_event.ts";
 import type { PeerId } from "../../base/id.ts";
 import { bar, count, formatEta, formatFrameRate } from "../../base/text/amount.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint, widthOf } from "../../protocol/name/terminal_text.ts";
@@ -65,14 +65,14 @@ function totalText(view: BatchProgress, now: Instant): string {
     `${bar(done, 1, BAR_COLUMNS)} ${of("succeeded")} of ${count(videos.length, "video")}`,
     of("failed") === 0 ? "" : `${of("failed")} failed`,
     rate === 0 ? "" : formatFrameRate(rate),
-    formatEta(done - startedShare, 1 - startedShare, now - startedAt),
+    formatEta(done - startedShare, 1 - startedShare, msBetween(startedAt, now)),
   ].filter((part) => part !== "").join("  ");
 }
 
 /** Returns frames per second. */
 function frameRate({ tracking }: JobProgress): number {
   if (tracking === undefined || tracking.now <= tracking.since) return 0;
-  return (tracking.done - tracking.from) / (tracking.now - tracking.since) * SECOND_MS;
+  return (tracking.done - tracking.from) / msBetween(tracking.since, tracking.now) * SECOND_MS;
 }
 
 function workerOf({ worker, job }: VideoProgress): string {

@@ -3,6 +3,7 @@
 import { basename, join } from "node:path";
 import { SILENT_LOG } from "../../base/log.ts";
 import { count, formatBytes, formatLoss } from "../../base/text/amount.ts";
+import { msBetween } from "../../base/time.ts";
 import type { JobResult } from "../../client/job/following.ts";
 import { discoverWorkers } from "../../client/room/discovery.ts";
 import type { Discovery } from "../../client/room/session.ts";
@@ -146,7 +147,7 @@ class Demonstration {
     const workers = await this.#unlessAborted(lab.addWorkers(WORKERS));
     const startedAt = systemClock.now();
     await this.#unlessAborted(lab.meshed(workers, MESH_MS_MAX));
-    const mesh_ms = rounded(systemClock.now() - startedAt);
+    const mesh_ms = rounded(msBetween(startedAt, systemClock.now()));
     const after = `${mesh_ms} ms after the last one joined`;
     await lab.listed(workers, LISTED_MS_MAX, this.#signal, { mayServerAnswer: false });
     this.#narrator.passed(
@@ -217,7 +218,7 @@ class Demonstration {
     const elections = others.map(({ program }) => newAdmin(program, admin));
     admin.program.signal("SIGKILL");
     const elected = await this.#unlessAborted(Promise.all(elections));
-    const reelection_ms = rounded(systemClock.now() - killedAt);
+    const reelection_ms = rounded(msBetween(killedAt, systemClock.now()));
     const [first, ...rest] = elected;
     if (first === undefined || rest.some((other) => other !== first)) {
       throw new Error(`The workers elected more than one coordinator: ${elected.join(" and ")}`);

@@ -1,6 +1,6 @@
 /** Prints the demo's numbered steps with the elapsed time. */
 
-import type { Clock, Instant } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween } from "../../base/time.ts";
 import { paint, wrapText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 
@@ -22,7 +22,7 @@ export class Narrator {
   /** Seconds since the start, to one decimal place. */
   get elapsed(): string {
     // A non-breaking space keeps the unit with the number.
-    return `${((this.#clock.now() - this.#startedAt) / 1_000).toFixed(1)}\u00a0s`;
+    return `${(msBetween(this.#startedAt, this.#clock.now()) / 1_000).toFixed(1)}\u00a0s`;
   }
 
   step(title: string): void {

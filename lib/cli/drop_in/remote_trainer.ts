@@ -19,6 +19,7 @@ import {
   readProvenance,
 } from "../../client/job/provenance.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
+import { systemClock } from "../../os/clock.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { JobEnding } from "../../protocol/job/run.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
@@ -158,7 +159,7 @@ export class RemoteTrainer {
 
   #show(event: SubmissionEvent): void {
     const before = this.#view;
-    this.#view = advance(before, event, performance.now());
+    this.#view = advance(before, event, systemClock.now());
     this.gui?.show(this.#view);
     if (event.type === "waiting" && this.gui !== undefined) return;
     if (event.type === "output" && event.isOfWorker !== true) {

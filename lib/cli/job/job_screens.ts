@@ -5,6 +5,7 @@ import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { RefusedByWorkers } from "../../client/job/refusal.ts";
+import { systemClock } from "../../os/clock.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { BatchScreen } from "../batch/batch_screen.ts";
 import { printBatchDetached } from "../batch/batch_summary.ts";
@@ -46,7 +47,7 @@ export class JobScreens implements Observer {
   #showJob(event: SubmissionEvent): void {
     const { json, verbose: isVerbose } = this.#flags;
     this.#job ??= this.#outputs.map((io) =>
-      new JobScreen(io, { json, isVerbose, clock: performance })
+      new JobScreen(io, { json, isVerbose, clock: systemClock })
     );
     this.#detachment?.watch(event);
     const milestone = this.#detachment?.milestone;
@@ -57,7 +58,7 @@ export class JobScreens implements Observer {
   #showBatch(given: ObservedEvent): void {
     const { event } = given;
     this.#batch ??= this.#outputs.map((io) =>
-      new BatchScreen(io, { ...this.#flags, clock: performance })
+      new BatchScreen(io, { ...this.#flags, clock: systemClock })
     );
     if (event.type === "submitted") this.#batchId = event.jobId;
     if (this.#batchId !== undefined && (event.type === "submitted" || event.type === "videos")) {

@@ -1,8 +1,10 @@
 /** Runs `create-room --legacy` and `discover --legacy`. */
 
+import { msBetween } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Discovery } from "../../client/room/session.ts";
 import { createLegacyRoom, legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
+import { systemClock } from "../../os/clock.ts";
 import type { Filters } from "../../protocol/worker/query.ts";
 import type { Config } from "../../settings/config.ts";
 import { readAuthority } from "../../settings/server_trust.ts";
@@ -52,8 +54,8 @@ export async function discover(
   if (flags.watch || flags.from !== undefined) {
     throw new UsageError("--watch and --from cannot be used with --legacy. Remove them.");
   }
-  const startedAt = performance.now();
+  const startedAt = systemClock.now();
   const list = await listLegacyWorkers(legacyRoomAccess(config), filters, io.interruption());
-  const tookMs = performance.now() - startedAt;
+  const tookMs = msBetween(startedAt, systemClock.now());
   return { list, via: "server", tookMs, roomName: undefined, serverVersion: undefined };
 }

@@ -1,6 +1,6 @@
 /** Redraws the last lines of a terminal in place, at a limited rate. */
 
-import type { Clock, Instant } from "../../base/time.ts";
+import { addMs, type Clock, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import type { Io } from "./io.ts";
 
 /** Minimum time between redraws, so that a slow terminal does not block the command. */
@@ -14,7 +14,7 @@ export class LiveArea {
   /** Permanent lines to print above the area at the next redraw. */
   #above: string[] = [];
   #drawnLines = 0;
-  #drawnAt: Instant = -Infinity;
+  #drawnAt: Instant = FAR_PAST;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** @param lines Called at each redraw. No line may be wider than the terminal. */
@@ -30,7 +30,7 @@ export class LiveArea {
 
   /** Redraws now, or as soon as the rate limit allows. */
   update(): void {
-    const waitMs = this.#drawnAt + DRAW_INTERVAL_MS - this.#clock.now();
+    const waitMs = msBetween(this.#clock.now(), addMs(this.#drawnAt, DRAW_INTERVAL_MS));
     if (waitMs <= 0) this.#draw();
     else this.#timer ??= setTimeout(() => this.#draw(), waitMs);
   }

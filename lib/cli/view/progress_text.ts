@@ -8,7 +8,7 @@ import {
   formatFrameRate,
   share,
 } from "../../base/text/amount.ts";
-import { formatDuration, type Instant, SECOND_MS } from "../../base/time.ts";
+import { formatDuration, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { finishingStatus, hasLosses, type JobProgress, type Progress } from "./job_progress.ts";
 
 /** Plain output reports a transfer in this many steps. */
@@ -28,7 +28,7 @@ export const NOTHING_FETCHED = "nothing to download, the files are already here"
 export function transferText(progress: Progress, barColumns: number, nothing: string): string {
   const { done, from, max, since, now } = progress;
   if (max === 0) return nothing;
-  const elapsedMs = now - since;
+  const elapsedMs = msBetween(since, now);
   const moved = done - from;
   const rate = elapsedMs > 0 && moved > 0 ? `${formatBytes(moved / elapsedMs * SECOND_MS)}/s` : "";
   return joined([
@@ -51,7 +51,7 @@ export function trainingText(
 ): string {
   const { trainedMs } = view;
   const { done, from, max, since, now } = progress;
-  const elapsedMs = now - since;
+  const elapsedMs = msBetween(since, now);
   const trained = done - from;
   if (trainedMs !== undefined) {
     const filled = bar(1, 1, barColumns);
@@ -83,7 +83,7 @@ export function framesText(
   drawnAt: Instant,
 ): string {
   const { done, from, max, since, now } = progress;
-  const elapsedMs = now - since;
+  const elapsedMs = msBetween(since, now);
   const rate = elapsedMs > 0 && done > from
     ? formatFrameRate((done - from) / elapsedMs * SECOND_MS)
     : "";
@@ -139,7 +139,7 @@ function finishingText(view: JobProgress, now: Instant): string {
   const finishing = finishingStatus(view);
   if (finishing === undefined) return "";
   const { name, since } = view.resultStage ?? { ...finishing, name: FINISHING[finishing.what] };
-  return `${name}, for ${formatDuration(Math.max(0, now - since))}`;
+  return `${name}, for ${formatDuration(Math.max(0, msBetween(since, now)))}`;
 }
 
 /** Whether a new quarter was reached. */

@@ -1,6 +1,13 @@
 /** Draws `top` in full-screen mode and handles its quit key. */
 
-import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
+import {
+  addMs,
+  type Clock,
+  FAR_PAST,
+  type Instant,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import type { Io } from "../terminal/io.ts";
 import type { TerminalHold } from "../terminal/terminal_hold.ts";
 import { topLines } from "./top_display.ts";
@@ -30,7 +37,7 @@ export class TopScreen {
   readonly #hold: TerminalHold;
   readonly #interval: ReturnType<typeof setInterval>;
   #pendingDraw: ReturnType<typeof setTimeout> | undefined;
-  #drawnAt: Instant = -Infinity;
+  #drawnAt: Instant = FAR_PAST;
   #drawn = "";
 
   constructor(io: Io, options: TopScreenOptions) {
@@ -48,7 +55,7 @@ export class TopScreen {
 
   /** Redraws now, or as soon as the rate limit allows. */
   update(): void {
-    const waitMs = this.#drawnAt + DRAW_INTERVAL_MS - this.#options.clock.now();
+    const waitMs = msBetween(this.#options.clock.now(), addMs(this.#drawnAt, DRAW_INTERVAL_MS));
     if (waitMs <= 0) this.#draw();
     else this.#pendingDraw ??= setTimeout(() => this.#draw(), waitMs);
   }

@@ -1,7 +1,7 @@
 /** Shows a watched room as a live table on a terminal, and otherwise as one line per change. */
 
 import type { PeerId } from "../../base/id.ts";
-import { type Clock, SECOND_MS } from "../../base/time.ts";
+import { type Clock, msBetween, SECOND_MS } from "../../base/time.ts";
 import { BLANK_LIST, roomChanges } from "../../client/room/room_change.ts";
 import type { WatchEvent } from "../../client/room/room_watch.ts";
 import { listWorkers } from "../../mesh/view/directory.ts";
@@ -69,7 +69,7 @@ export class WatchScreen {
     const { clock, filters, list: ask } = this.#options;
     const askedAt = clock.now();
     const list = ask();
-    this.#tookMs = clock.now() - askedAt;
+    this.#tookMs = msBetween(askedAt, clock.now());
     const changes = roomChanges(this.#shown, list, filters);
     this.#shown = list;
     for (const change of changes) this.#report(change, list);

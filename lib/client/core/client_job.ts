@@ -17,7 +17,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, type Instant, msBetween } from "../../base/time.ts";
 import { isNotStarted } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobEvent, JobFromClient } from "../../protocol/link/job_message.ts";
@@ -139,7 +139,7 @@ export class ClientJob {
       case "folder_held":
         if (activity.name !== "queueing") return;
         this.#send({ type: "job_fetch", job_id: this.#options.jobId });
-        return this.#wait({ name: "fetching", until: now + OFFER_MS });
+        return this.#wait({ name: "fetching", until: addMs(now, OFFER_MS) });
       case "results_home":
         if (activity.name === "receiving") this.#end({ type: "done" });
         return;
@@ -225,7 +225,7 @@ export class ClientJob {
       case "job_stop":
         // A keeper records a run, and so tells its followers, just before it starts it.
         if (this.#options.aim.type === "follow" && isNotStarted(refusal)) {
-          return this.#wait({ name: "early", until: now + EARLY_FOLLOW_MS });
+          return this.#wait({ name: "early", until: addMs(now, EARLY_FOLLOW_MS) });
         }
         if (this.#stage !== "starting") {
           return this.#endUnserved(followRefusalFailure(refusal, activity.request.type));
@@ -306,11 +306,11 @@ export class ClientJob {
     if (this.#activity.name === "leaving") return this.#end(this.#activity.end);
     if (this.#activity.name === "away") return;
     this.#lostAt ??= now;
-    const leftMs = reattachMs - (now - this.#lostAt);
+    const leftMs = reattachMs - msBetween(this.#lostAt, now);
     if (this.#stage === "new" || leftMs <= 0) return this.#endUnserved(failure);
     this.#effects.push({ type: "close" });
     this.#notify({ type: "worker_lost", worker, reason: failure.message, leftMs });
-    this.#wait({ name: "away", until: now + ATTEMPT_EVERY_MS });
+    this.#wait({ name: "away", until: addMs(now, ATTEMPT_EVERY_MS) });
   }
 
   /** Ends after a refusal or a lost link. Allows another worker only under invariant 3. */
@@ -327,7 +327,7 @@ export class ClientJob {
     if (activity.name === "leaving") return;
     const end = { type: "failed", reason } as const;
     if (activity.name !== "asking" || activity.request.type !== "job_start") return this.#end(end);
-    this.#wait({ ...activity, name: "leaving", until: now + START_ANSWER_MS, end });
+    this.#wait({ ...activity, name: "leaving", until: addMs(now, START_ANSWER_MS), end });
   }
 
   #end(end: ClientJobEnd): void {
@@ -344,7 +344,7 @@ export class ClientJob {
     const { jobId: job_id, newRequestId } = this.#options;
     const request: ClientRequest = { ...asked, request_id: newRequestId(), job_id };
     this.#send(request);
-    this.#wait({ name: "asking", request, until: now + ANSWER_MS });
+    this.#wait({ name: "asking", request, until: addMs(now, ANSWER_MS) });
   }
 
   #wait(activity: Extract<ClientActivity, { until: Instant }>): void {

@@ -1,7 +1,7 @@
 /** Measures a link's round-trip time and upload throughput. */
 
 import { randomBytes } from "node:crypto";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
 
@@ -42,7 +42,7 @@ export async function measureSpeed(link: WorkerClient, sendingMs = SENDING_MS): 
     const rate = bytes / tookMs * SECOND_MS;
     // A busy machine delays some bursts, so keep the fastest.
     if (tookMs >= SAMPLE_MIN_MS) best = Math.max(best, rate);
-    const isOver = bytes >= BYTES_MAX || systemClock.now() - startedAt >= sendingMs;
+    const isOver = bytes >= BYTES_MAX || msBetween(startedAt, systemClock.now()) >= sendingMs;
     if (isOver) return { rttMs, bytesPerSecond: Math.max(best, rate) };
   }
 }
@@ -57,5 +57,5 @@ async function answeredAfterMs(worker: WorkerClient, bytes: number): Promise<num
     await link.drainedTo(BUFFERED_BYTES);
   }
   await worker.discover({});
-  return systemClock.now() - startedAt;
+  return msBetween(startedAt, systemClock.now());
 }

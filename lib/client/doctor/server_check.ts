@@ -3,7 +3,7 @@
  */
 
 import { lookup } from "node:dns/promises";
-import { formatDuration, SECOND_MS } from "../../base/time.ts";
+import { formatDuration, msBetween, SECOND_MS } from "../../base/time.ts";
 import { requestServer } from "../../net/paths/server_connection.ts";
 import { type Endpoint, endpointOf, proxyOf, throughProxy } from "../../net/paths/server_proxy.ts";
 import { explainBlockedNetwork, explainConnectionError } from "../../net/paths/connection_error.ts";
@@ -60,7 +60,7 @@ export async function* checkServer(
     );
   }
   const { version, timestamp } = health.value;
-  const tookMs = systemClock.now() - startedAt;
+  const tookMs = msBetween(startedAt, systemClock.now());
   const differs = version === SOFTWARE_VERSION ? "" : `, this computer has ${SOFTWARE_VERSION}`;
   const message = `${server} responded in ${
     formatDuration(tookMs)

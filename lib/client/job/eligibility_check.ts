@@ -6,7 +6,16 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
-import { type Clock, type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import {
+  addMs,
+  type Clock,
+  FAR_FUTURE,
+  type Instant,
+  latest,
+  MINUTE_MS,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newJobId } from "../../os/random_ids.ts";
@@ -122,7 +131,7 @@ export class RejectedTurns {
     }
     const { since, turns } = this.#silent.get(worker) ?? { since: now, turns: 0 };
     this.#silent.set(worker, { since, turns: turns + 1 });
-    return turns + 1 >= SILENT_TURNS_MAX && now - since >= SILENT_MS;
+    return turns + 1 >= SILENT_TURNS_MAX && msBetween(since, now) >= SILENT_MS;
   }
 }
 
@@ -180,12 +189,12 @@ export class EligibilityCheck {
   /** Records a refusal, including one that was received outside this check. */
   refused(worker: WorkerView, refusal: Failure): void {
     const isLasting = refusal instanceof RefusedByWorkers && refusal.isLasting;
-    const until = isLasting ? Infinity : this.#clock.now() + ASK_AGAIN_MS;
+    const until = isLasting ? FAR_FUTURE : addMs(this.#clock.now(), ASK_AGAIN_MS);
     this.#known.set(worker.peer_id, { incarnation: worker.incarnation, refusal, until });
     // Otherwise its pool would start one worker after another for a job that each refuses.
     const pool = poolOf(worker);
     if (pool === undefined) return;
-    this.#ruledOutPools.set(pool, Math.max(until, this.#ruledOutPools.get(pool) ?? until));
+    this.#ruledOutPools.set(pool, latest(until, this.#ruledOutPools.get(pool) ?? until));
   }
 
   /**
@@ -209,7 +218,7 @@ export class EligibilityCheck {
       const { peer_id: worker, incarnation } = view;
       const refused = await this.#ask(view);
       if (refused !== undefined) this.refused(view, refused);
-      else this.#known.set(worker, { incarnation, refusal: undefined, until: Infinity });
+      else this.#known.set(worker, { incarnation, refusal: undefined, until: FAR_FUTURE });
     }
     for (const pool of this.#expiredPools()) this.#ruledOutPools.delete(pool);
     const refusals = this.#refusals();

@@ -4,7 +4,7 @@
  */
 
 import type { Sha256 } from "../../base/id.ts";
-import type { Clock, Instant } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween } from "../../base/time.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { SubmissionEvent } from "./event.ts";
@@ -113,7 +113,7 @@ export class InputReading implements AsyncDisposable {
     if (this.#isOver) throw new Error("The inputs are no longer needed");
     this.#bytes += bytes;
     const now = clock.now();
-    if (now - this.#reportedAt < REPORT_EVERY_MS) return;
+    if (msBetween(this.#reportedAt, now) < REPORT_EVERY_MS) return;
     this.#reportedAt = now;
     watch({ type: "reading", bytes: this.#bytes, bytesMax });
   }

@@ -5,7 +5,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -255,7 +255,7 @@ class JobDriver {
   }
 
   #wake(at: Instant, now: Instant): void {
-    const cancel = this.#timers.set(at - now, () => {
+    const cancel = this.#timers.set(msBetween(now, at), () => {
       this.#pending.delete(cancel);
       this.push({ type: "woke", at });
     });

@@ -1,7 +1,7 @@
 /** Saves a job's record as its events arrive, at a limited rate. */
 
 import type { Log } from "../../base/log.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobState } from "../core/job_state.ts";
@@ -17,7 +17,7 @@ export class RecordWriter {
   readonly #state: JobState;
   readonly #log: Log;
   #record: JobRecord;
-  #writtenAt: Instant = -Infinity;
+  #writtenAt: Instant = FAR_PAST;
   #hasWarned = false;
 
   /** `options.record` is the job's saved or initial record. */
@@ -46,7 +46,7 @@ export class RecordWriter {
   /** Saves the progress after an event, unless a write was too recent. */
   onEvent(now: Instant): void {
     // The first event is saved at once, so that later commands can find the job.
-    if (this.#hasNoEvents || now - this.#writtenAt < WRITE_EVERY_MS) return;
+    if (this.#hasNoEvents || msBetween(this.#writtenAt, now) < WRITE_EVERY_MS) return;
     this.#writtenAt = now;
     this.#write();
   }

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { addMs, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { delay } from "../../os/pause.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
@@ -52,7 +52,7 @@ export async function withdrawJob(
 
 async function withdrawAt(link: WorkerClient, jobId: JobId, signal: AbortSignal): Promise<void> {
   link.say({ type: "queue_leave", job_id: jobId });
-  const until = systemClock.now() + WRITTEN_MS;
+  const until = addMs(systemClock.now(), WRITTEN_MS);
   while (waitingJob(await link.discover({}), jobId) !== undefined) {
     if (systemClock.now() > until) {
       throw new Failure(

@@ -5,7 +5,7 @@
 
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { GATHER_BYTES_MIN } from "../../files/core/source_choice.ts";
 import type { ChunkSource } from "../../files/transfer/chunk_reuse.ts";
 import { GRANTED_BYTES_MIN, grantProof } from "../../files/transfer/file_grant.ts";
@@ -108,7 +108,7 @@ export class WorkerSession {
     const workerSession = new WorkerSession(jobId, parts);
     const startedAt = systemClock.now();
     const reportLink = () => {
-      const tookMs = systemClock.now() - startedAt;
+      const tookMs = msBetween(startedAt, systemClock.now());
       options.watch(linkedEvent(workerSession.#open(), session.isNear(worker), tookMs));
     };
     const slow = setTimeout(() => options.watch({ type: "linking", worker }), SLOW_LINK_MS);

@@ -3,7 +3,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 
 /** Lists arrive once a second. After this long without one, all workers are asked. */
@@ -31,5 +31,5 @@ export function betterList(held: SourcedList, offered: SourcedList): SourcedList
 }
 
 function isOverdue({ from, at }: SourcedList, now: Instant): boolean {
-  return from === undefined || now - at > LIST_OVERDUE_MS;
+  return from === undefined || msBetween(at, now) > LIST_OVERDUE_MS;
 }

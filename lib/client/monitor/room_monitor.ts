@@ -7,7 +7,7 @@
 import pLimit from "p-limit";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, msBetween, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { pause } from "../../os/pause.ts";
 import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
@@ -65,7 +65,7 @@ export class RoomMonitor {
   readonly #tasks = new Set<Promise<void>>();
   readonly #failed = new AbortController();
   readonly #signal: AbortSignal;
-  #held: SourcedList = { list: BLANK_LIST, from: undefined, at: -Infinity };
+  #held: SourcedList = { list: BLANK_LIST, from: undefined, at: FAR_PAST };
   #runs: readonly RunRecord[] = [];
   #timeline: readonly TimelineEntry[] = [];
 
@@ -97,7 +97,7 @@ export class RoomMonitor {
         show({
           name: session.roomName ?? this.#options.room.roomId,
           list: this.#held.list,
-          listAgeMs: systemClock.now() - this.#held.at,
+          listAgeMs: msBetween(this.#held.at, systemClock.now()),
           workers: this.#probes,
           runs: this.#runs,
           timeline: this.#timeline,
@@ -130,7 +130,7 @@ export class RoomMonitor {
   }
 
   async #askServer(): Promise<void> {
-    if (systemClock.now() - this.#held.at < ASK_SERVER_AFTER_MS) return;
+    if (msBetween(this.#held.at, systemClock.now()) < ASK_SERVER_AFTER_MS) return;
     this.#onList((await this.#linked.session.discover({})).list, undefined);
   }
 

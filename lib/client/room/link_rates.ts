@@ -3,7 +3,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { LinkRow } from "../../protocol/link/watch_message.ts";
 
 /** One sample of the links of a client and of the worker that it watches. */
@@ -42,7 +42,7 @@ export function linkRates(
 ): readonly LinkRates[] {
   const { self, worker, own, reported, at } = after;
   const comparable = before?.worker === worker ? before : undefined;
-  const elapsedMs = comparable === undefined ? 0 : at - comparable.at;
+  const elapsedMs = comparable === undefined ? 0 : msBetween(comparable.at, at);
   const ratesOf = (from: PeerId, row: LinkRow, former: readonly LinkRow[]): LinkRates => {
     const earlier = former.find(({ peer_id }) => peer_id === row.peer_id);
     return {

@@ -5,7 +5,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { waitingIn } from "../../mesh/queue/waiting_list.ts";
 import type { Author } from "../../mesh/replica/author.ts";
 import type { Acceptance } from "../../mesh/replica/change_intake.ts";
@@ -101,7 +101,7 @@ export class Replica {
 
   /** Returns the workers that match `filters`, with ages as of `now`. */
   list(filters: Filters, now: Instant): WorkerList {
-    const ageMs = Math.max(0, now - this.#reportedAt);
+    const ageMs = Math.max(0, msBetween(this.#reportedAt, now));
     const { rows, entries } = this.#state;
     const { lives } = this.#status;
     const isLiving = (peerId: PeerId) => lives.get(peerId)?.alive ?? false;

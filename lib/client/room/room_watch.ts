@@ -7,7 +7,7 @@ import { fullJitterMs } from "../../base/backoff.ts";
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { msBetween, SECOND_MS } from "../../base/time.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { loadAutomerge } from "../../net/room/automerge_module.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -86,7 +86,7 @@ export class RoomWatch {
   list(filters: Filters): WorkerList {
     const now = systemClock.now();
     if (this.#watch !== undefined) return this.#watch.replica.list(filters, now);
-    return { ...BLANK_LIST, stale: true, stale_ms: now - this.#startedAt };
+    return { ...BLANK_LIST, stale: true, stale_ms: msBetween(this.#startedAt, now) };
   }
 
   /** Ends the watch. A queued job leaves the queue unless `keepsPlace` is set. */
@@ -134,7 +134,7 @@ export class RoomWatch {
     await former?.close();
     const { worker, backend: rtc } = watch;
     const watchedAt = systemClock.now();
-    const tookMs = watchedAt - startedAt;
+    const tookMs = msBetween(startedAt, watchedAt);
     this.#options.hear({ type: "watching", worker, rtc, tookMs });
     this.#options.hear({ type: "changed" });
     const failure = await Promise.race([watch.lost, aborted(this.#signal)]);
@@ -142,7 +142,7 @@ export class RoomWatch {
       this.#options.hear({ type: "lost", worker, reason: failure.message });
       this.#options.hear({ type: "changed" });
     }
-    return systemClock.now() - watchedAt;
+    return msBetween(watchedAt, systemClock.now());
   }
 
   async #open(candidates: readonly PeerId[]): Promise<WorkerWatch> {

@@ -1,5 +1,6 @@
 /** Measures the round-trip time to a worker on a link's current path. */
 
+import { msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 
 /** Number of probes. Higher: distant workers take longer. Lower: a brief delay skews the result. */
@@ -11,7 +12,7 @@ export async function shortestRoundTripMs(probe: () => Promise<unknown>): Promis
   for (let count = 0; count < PROBES; count++) {
     const startedAt = systemClock.now();
     await probe();
-    shortestMs = Math.min(shortestMs, systemClock.now() - startedAt);
+    shortestMs = Math.min(shortestMs, msBetween(startedAt, systemClock.now()));
   }
   return shortestMs;
 }

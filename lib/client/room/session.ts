@@ -8,7 +8,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { serverSignalMessage } from "../../mesh/links/signal_router.ts";
 import type { HelloSelf } from "../../net/link/hello.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
@@ -106,7 +106,7 @@ export class Session {
   readonly #near = new Set<PeerId>();
   /** The workers that are registered with the server. */
   readonly #workers = new Set<PeerId>();
-  #listedAt: Instant = -Infinity;
+  #listedAt: Instant = FAR_PAST;
   /** Workers whose direct port this session has connected to. */
   readonly #reached = new Set<PeerId>();
   readonly #leaveListeners = new Set<(peerId: PeerId) => void>();
@@ -334,7 +334,7 @@ export class Session {
     const answer = await this.#ask(filters);
     this.#memory.addWorkers(answer.list.workers.filter(({ alive }) => alive));
     const { roomName, serverVersion } = this;
-    return { ...answer, tookMs: systemClock.now() - startedAt, roomName, serverVersion };
+    return { ...answer, tookMs: msBetween(startedAt, systemClock.now()), roomName, serverVersion };
   }
 
   async #ask(
@@ -451,7 +451,8 @@ export class Session {
 
   /** Returns whether `worker` is known to be the only one in the room. */
   isOnlyWorker(worker: PeerId): boolean {
-    const isCurrent = this.#isRegistered || systemClock.now() - this.#listedAt < LISTED_MS;
+    const isCurrent = this.#isRegistered ||
+      msBetween(this.#listedAt, systemClock.now()) < LISTED_MS;
     return isCurrent && this.#workers.size === 1 && this.#workers.has(worker);
   }
 

@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import { msBetween } from "../../base/time.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { PeerLink } from "../../net/link/peer_link.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
@@ -215,7 +216,9 @@ export class WorkerLink {
   async #dialPort(message: DirectPortMessage): Promise<LinkBackend | undefined> {
     const startedAt = systemClock.now();
     const path = await dialPort(message);
-    if (path !== undefined) this.#session.notePortTime(this.worker, systemClock.now() - startedAt);
+    if (path !== undefined) {
+      this.#session.notePortTime(this.worker, msBetween(startedAt, systemClock.now()));
+    }
     this.#session.notePort(this.worker, path !== undefined);
     return path;
   }

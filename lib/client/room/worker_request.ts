@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
+import { msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import { type LinkedOptions, LinkedSession } from "./linked_session.ts";
@@ -44,7 +45,7 @@ export async function askWorker(
   return await withWorker(worker, linked, options, async (link) => {
     const startedAt = systemClock.now();
     const list = await link.discover(filters);
-    const tookMs = systemClock.now() - startedAt;
+    const tookMs = msBetween(startedAt, systemClock.now());
     const { roomName, serverVersion } = session;
     return { list, via: "worker", worker, tookMs, roomName, serverVersion };
   });

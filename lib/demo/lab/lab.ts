@@ -7,8 +7,10 @@ import { join } from "node:path";
 import { isPeerId, type PeerId } from "../../base/id.ts";
 import { WORKERS_MAX } from "../../base/limits.ts";
 import { SILENT_LOG } from "../../base/log.ts";
+import { addMs } from "../../base/time.ts";
 import { createRoom } from "../../client/room/room_api.ts";
 import { Session } from "../../client/room/session.ts";
+import { systemClock } from "../../os/clock.ts";
 import { decodeInvite, encodeInvite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess, RtcChoice } from "../../settings/config.ts";
 import { loadIdentity, newRoomSecret, type PeerIdentity } from "../../settings/credentials.ts";
@@ -170,13 +172,13 @@ export class Lab {
       signal,
     });
     try {
-      const deadline = performance.now() + limitMs;
+      const deadline = addMs(systemClock.now(), limitMs);
       for (;;) {
         signal.throwIfAborted();
         const { list, via } = await session.discover({});
         const living = list.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
         if (living.sort().join() === wanted && (via === "admin" || mayServerAnswer)) return;
-        if (performance.now() > deadline) {
+        if (systemClock.now() > deadline) {
           throw new Error(
             `The room listed ${living.join()} instead of ${wanted} after ${limitMs} ms`,
           );

@@ -1,6 +1,8 @@
 /** Runs this program as a child process and collects its JSON output. */
 
 import { channel } from "node:diagnostics_channel";
+import { addMs, msBetween } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import { variableKey } from "../../os/platform/environment.ts";
 import { type PipedChild, startPiped } from "../../os/platform/piped_child.ts";
 import { selfCommand } from "../../os/self_command.ts";
@@ -93,11 +95,11 @@ export class Program {
     limitMs: number,
     from = 0,
   ): Promise<Line> {
-    const deadline = performance.now() + limitMs;
+    const deadline = addMs(systemClock.now(), limitMs);
     for (;;) {
       const found = this.#lines.slice(from).find(wanted);
       if (found !== undefined) return found;
-      const restMs = deadline - performance.now();
+      const restMs = msBetween(systemClock.now(), deadline);
       if (this.#ended || restMs <= 0) {
         const why = this.#ended ? "it ended" : `${limitMs} ms passed`;
         throw new Error(
@@ -114,9 +116,9 @@ export class Program {
    * @throws {Error} If it is still running after `limitMs`.
    */
   async exited(limitMs: number): Promise<Deno.CommandStatus> {
-    const deadline = performance.now() + limitMs;
+    const deadline = addMs(systemClock.now(), limitMs);
     while (!this.#ended) {
-      const restMs = deadline - performance.now();
+      const restMs = msBetween(systemClock.now(), deadline);
       if (restMs <= 0) {
         throw new Error(
           `Process ${this.pid} did not exit within ${limitMs} ms\n${this.#outputTail()}`,

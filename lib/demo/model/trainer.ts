@@ -4,6 +4,8 @@ import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { z } from "zod";
 import { SeededRandom, shuffle } from "../../base/random.ts";
+import { FAR_PAST, msBetween } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
@@ -149,14 +151,14 @@ async function train(
   }
   const previews = options.live === undefined ? undefined : new DemoPreviews(options.live);
   let done = rows.length;
-  let savedAtMs = -Infinity;
+  let savedAt = FAR_PAST;
   while (done < epochs && !stops.finish.aborted) {
-    const startMs = performance.now();
+    const startedAt = systemClock.now();
     const trainLoss = model.trainEpoch(split.training, { learningRate, batchSize, random });
-    const trainedAtMs = performance.now();
+    const trainedAt = systemClock.now();
     const valLoss = model.loss(split.validation);
-    const trainTimeS = (trainedAtMs - startMs) / 1_000;
-    const valTimeS = (performance.now() - trainedAtMs) / 1_000;
+    const trainTimeS = msBetween(startedAt, trainedAt) / 1_000;
+    const valTimeS = msBetween(trainedAt, systemClock.now()) / 1_000;
     const row = { epoch: done, trainLoss, valLoss, learningRate, trainTimeS, valTimeS };
     rows.push(row);
     await previews?.add(done, model, split);
@@ -165,10 +167,10 @@ async function train(
       best = { epoch: done, valLoss, weights: [...model.weights] };
     }
     done++;
-    const isDue = done === epochs || performance.now() - savedAtMs >= CHECKPOINT_EVERY_MS;
+    const isDue = done === epochs || msBetween(savedAt, systemClock.now()) >= CHECKPOINT_EVERY_MS;
     if (options.checkpoints !== undefined && isDue) {
       await writeCheckpoint(options.checkpoints, { model: model.state, best, rows });
-      savedAtMs = performance.now();
+      savedAt = systemClock.now();
     }
     out(
       `Epoch ${done}/${epochs} train_loss=${trainLoss.toPrecision(4)} ` +

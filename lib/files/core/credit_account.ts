@@ -3,7 +3,7 @@
  * none, so a slow disk slows the sender down.
  */
 
-import type { Instant } from "../../base/time.ts";
+import { FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import { WINDOW_BYTES } from "./credit_window.ts";
 
 /** Bytes between two credits. Higher: a slow link looks dead. Lower: more messages. */
@@ -19,7 +19,7 @@ export class CreditAccount {
   #arrivedBytes = 0;
   #heldBytes = 0;
   #creditedBytes = 0;
-  #creditedAt: Instant = -Infinity;
+  #creditedAt: Instant = FAR_PAST;
 
   /**
    * Counts received bytes.
@@ -46,7 +46,7 @@ export class CreditAccount {
   /** Returns the cumulative credit to send, or `undefined` if it can wait. `isDue` forces one. */
   credit(isDue: boolean, now: Instant): number | undefined {
     const takenBytes = this.#arrivedBytes - this.#heldBytes;
-    const bytesMin = now - this.#creditedAt < CREDIT_PAUSE_MS
+    const bytesMin = msBetween(this.#creditedAt, now) < CREDIT_PAUSE_MS
       ? WINDOW_BYTES / 4
       : CREDIT_EVERY_BYTES;
     if (!isDue && takenBytes - this.#creditedBytes < bytesMin) return undefined;

@@ -5,6 +5,8 @@
 
 import { realpath } from "node:fs/promises";
 import { isAbsolute, join, relative, resolve } from "node:path";
+import { addMs } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { type SharedPlace, sharedPlaceSchema } from "../../protocol/job/manifest.ts";
@@ -137,7 +139,7 @@ export class MountTable {
    */
   async search(isWanted: (name: string) => boolean): Promise<string[]> {
     const found: string[] = [];
-    const end = performance.now() + SEARCH_MS;
+    const end = addMs(systemClock.now(), SEARCH_MS);
     let entries = 0;
     // Breadth first, since the wanted files are usually near the top.
     let folders = this.#mounts.map(({ label, root }) => ({ label, folder: root, inner: "" }));
@@ -145,7 +147,7 @@ export class MountTable {
       const below: typeof folders = [];
       for (const { label, folder, inner } of folders) {
         for (const entry of await this.#guard.run(`The mount ${label}`, () => entriesOf(folder))) {
-          if (++entries > SEARCH_ENTRIES_MAX || performance.now() > end) return found;
+          if (++entries > SEARCH_ENTRIES_MAX || systemClock.now() > end) return found;
           const name = `${inner}${entry.name}`;
           if (entry.isDirectory) {
             below.push({ label, folder: join(folder, entry.name), inner: `${name}/` });

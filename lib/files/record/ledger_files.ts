@@ -6,8 +6,9 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { Log } from "../../base/log.ts";
-import { type Clock, DAY_MS } from "../../base/time.ts";
+import { addMs, type Clock, DAY_MS, FAR_PAST, msBetween } from "../../base/time.ts";
 import { firstDayKept, type Ledger, RECORDS_MAX } from "../../mesh/ledger/ledger.ts";
+import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { pause } from "../../os/pause.ts";
@@ -40,7 +41,7 @@ export class LedgerFiles implements AsyncDisposable {
   readonly #touched = new Set<number>();
   readonly #closed = new AbortController();
   #saving: Promise<void> = Promise.resolve();
-  #writtenAt = -Infinity;
+  #writtenAt = FAR_PAST;
 
   constructor(ledger: Ledger, options: LedgerFilesOptions) {
     this.#ledger = ledger;
@@ -92,9 +93,9 @@ export class LedgerFiles implements AsyncDisposable {
   }
 
   async #write(day: number): Promise<void> {
-    const restMs = this.#writtenAt + REST_MS - performance.now();
+    const restMs = msBetween(systemClock.now(), addMs(this.#writtenAt, REST_MS));
     if (restMs > 0) await pause(restMs, this.#closed.signal);
-    this.#writtenAt = performance.now();
+    this.#writtenAt = systemClock.now();
     this.#unsaved.delete(day);
     const stored = await this.#read(day);
     const records = this.#ledger.signedOn(day);

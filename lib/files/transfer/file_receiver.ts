@@ -6,9 +6,10 @@
 
 import { DiskFailure, Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
+import { systemClock } from "../../os/clock.ts";
 import { explainDiskError } from "../../os/disk_space.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { TransferMessage, TransferPurpose } from "../../protocol/link/transfer_message.ts";
@@ -70,7 +71,7 @@ export class FileReceiver {
   #awaitingDigest: Block | undefined;
   /** Blocks that await verification, including those that are copied entirely. */
   #unchecked = 0;
-  #beatAt = 0;
+  #beatAt = FAR_PAST;
   #isEnded = false;
 
   constructor(link: PeerLink, options: ReceiveOptions) {
@@ -259,8 +260,8 @@ export class FileReceiver {
   /** Reading local files counts as progress. Tell the sender, or it would assume a stall. */
   #beat(): void {
     this.#watch.progress();
-    const now = performance.now();
-    if (this.#isEnded || now - this.#beatAt < BEAT_EVERY_MS) return;
+    const now = systemClock.now();
+    if (this.#isEnded || msBetween(this.#beatAt, now) < BEAT_EVERY_MS) return;
     this.#beatAt = now;
     this.#credit(true);
   }
@@ -270,7 +271,7 @@ export class FileReceiver {
   }
 
   #sendCredit(isDue: boolean): void {
-    const received_bytes = this.#account.credit(isDue, performance.now());
+    const received_bytes = this.#account.credit(isDue, systemClock.now());
     if (received_bytes === undefined) return;
     sendToPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
   }

@@ -1,7 +1,7 @@
 /** Starts a keeper's operations within their concurrency limits, and retries those that fail. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../../base/time.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { runKey } from "./task_record.ts";
 
@@ -109,7 +109,14 @@ export class OperationQueue {
       const key = keyOf(wanted.operation);
       const known = before.get(key);
       const entry = known ??
-        { wanted, id: undefined, isAborted: false, attempts: 0, postponements: 0, retryAt: 0 };
+        {
+          wanted,
+          id: undefined,
+          isAborted: false,
+          attempts: 0,
+          postponements: 0,
+          retryAt: FAR_PAST,
+        };
       if (known === undefined) this.#enqueue(entry);
       else known.wanted = { ...known.wanted, operation: wanted.operation };
       after.set(key, entry);
@@ -143,7 +150,7 @@ export class OperationQueue {
     const pauseMs = isPostponed
       ? Math.min(RETRY_MS * 2 ** entry.postponements++, POSTPONED_MS_MAX)
       : Math.min(RETRY_MS * 2 ** entry.attempts++, RETRY_MS_MAX);
-    entry.retryAt = now + pauseMs;
+    entry.retryAt = addMs(now, pauseMs);
     const lane = firstLane(entry);
     const inRow = isPostponed ? (this.#postponedInRow.get(lane) ?? 0) + 1 : 0;
     if (inRow === 0) this.#postponedInRow.delete(lane);

@@ -1,7 +1,7 @@
 /** Tracks which workers a keeper sees, for how long others are missing, and who has sent their records. */
 
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, FAR_FUTURE, type Instant, SECOND_MS } from "../../base/time.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
@@ -55,7 +55,7 @@ export class RoomPresence {
 
   /** When the room came into view; `Infinity` while it is not. */
   get watchedSince(): Instant {
-    return this.#watchedSince ?? Infinity;
+    return this.#watchedSince ?? FAR_FUTURE;
   }
 
   /** The workers that are alive. */
@@ -144,8 +144,8 @@ export class RoomPresence {
 
   /** Returns when a worker will have been missing for `graceMs`; `Infinity` if it is alive. */
   goneAt(worker: PeerId, graceMs: number): Instant {
-    if (this.#watchedSince === undefined || this.isAlive(worker)) return Infinity;
-    return (this.#lastSeen.get(worker) ?? this.#watchedSince) + graceMs;
+    if (this.#watchedSince === undefined || this.isAlive(worker)) return FAR_FUTURE;
+    return addMs(this.#lastSeen.get(worker) ?? this.#watchedSince, graceMs);
   }
 
   /** A worker has sent a message, although the view may not show it yet. */
@@ -166,7 +166,7 @@ export class RoomPresence {
   takeQuery(worker: PeerId, now: Instant, needsIntent = false): number | undefined {
     const known = this.#syncs.get(worker);
     const asksIntent = needsIntent && known?.intent === undefined;
-    if (!asksIntent && known && (known.isAnswered || now < known.askedAt + ASK_AGAIN_MS)) {
+    if (!asksIntent && known && (known.isAnswered || now < addMs(known.askedAt, ASK_AGAIN_MS))) {
       return undefined;
     }
     const query = ++this.#queries;
@@ -184,8 +184,8 @@ export class RoomPresence {
 
   /** Returns whether a worker has answered that it stays, and when to stop waiting for that answer. */
   intentOf(worker: PeerId): { stays: boolean | undefined; silentAt: Instant } {
-    const { stays, askedAt = Infinity } = this.#syncs.get(worker)?.intent ?? {};
-    return { stays, silentAt: askedAt + INTENT_PATIENCE_MS };
+    const { stays, askedAt = FAR_FUTURE } = this.#syncs.get(worker)?.intent ?? {};
+    return { stays, silentAt: addMs(askedAt, INTENT_PATIENCE_MS) };
   }
 
   /** A worker has answered a query. Returns whether that is news. */
@@ -210,8 +210,8 @@ export class RoomPresence {
     const sync = this.#syncs.get(worker);
     if (sync === undefined || sync.isAnswered) return undefined;
     return {
-      askAgainAt: sync.askedAt + ASK_AGAIN_MS,
-      giveUpAt: sync.firstAskedAt + SYNC_PATIENCE_MS,
+      askAgainAt: addMs(sync.askedAt, ASK_AGAIN_MS),
+      giveUpAt: addMs(sync.firstAskedAt, SYNC_PATIENCE_MS),
     };
   }
 

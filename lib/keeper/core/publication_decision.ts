@@ -11,7 +11,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { earliest, FAR_FUTURE, FAR_PAST, type Instant } from "../../base/time.ts";
 import { HOLDERS_MAX, type TaskInfo } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { Handover, type HandoverState } from "./handover.ts";
@@ -31,10 +31,10 @@ export function decidePublication(task: KeptTask, details: DecisionInfo): NextSt
   const { self, presence, now, departure } = details;
   const { info, record, hasInputs, passedOver } = task;
   const isReleased = isClosedTask(task);
-  let wakeAt: Instant = Infinity;
+  let wakeAt: Instant = FAR_FUTURE;
   if (self === undefined) return { operations: [], isReleased, peers: [], wakeAt };
   const isPast = (at: Instant) => {
-    if (now < at) wakeAt = Math.min(wakeAt, at);
+    if (now < at) wakeAt = earliest(wakeAt, at);
     return now >= at;
   };
   const handover = departure && new Handover(task, { self, presence, departure, isPast });
@@ -48,7 +48,7 @@ export function decidePublication(task: KeptTask, details: DecisionInfo): NextSt
   if (!presence.isWatching) {
     return { operations: [], isReleased, peers: [], wakeAt, handover: stateOf([]) };
   }
-  const isPassedOver = (worker: PeerId) => !isPast(passedOver.get(worker) ?? -Infinity);
+  const isPassedOver = (worker: PeerId) => !isPast(passedOver.get(worker) ?? FAR_PAST);
   // A worker that has returned with an earlier release neither serves the model nor copies it.
   const isPresent = (worker: PeerId) => worker === self || presence.keepsModels(worker);
   const keepers = keepersOf(task).filter((worker) =>

@@ -1,6 +1,6 @@
 /**
  * The state machine that makes all of a keeper's decisions. Its only entry point is `step(input,
- * now)`. Workers and the owner's computer run the same scheduler.
+ * now, wallMs)`. Workers and the owner's computer run the same scheduler.
  *
  * A *keeper* stores a task's inputs, starts its runs and serves its results. There is no consensus:
  * keepers exchange task records, which merge like a CRDT (`task_record.ts`). The holder of lowest
@@ -21,7 +21,14 @@
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import {
+  addMs,
+  FAR_FUTURE,
+  type Instant,
+  MINUTE_MS,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type Run, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
@@ -260,12 +267,12 @@ export class TaskScheduler {
   }
 
   /** Takes in one input, and returns what to do about it. */
-  step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
-    if (now - (this.#steppedAt ?? now) > STEP_GAP_MS_MAX) {
+  step(input: SchedulerInput, now: Instant, wallMs: number): SchedulerEffect[] {
+    if (msBetween(this.#steppedAt ?? now, now) > STEP_GAP_MS_MAX) {
       this.#resetPresence();
     }
     this.#steppedAt = now;
-    this.#take(input, now);
+    this.#take(input, now, wallMs);
     for (const entry of this.#dirty) {
       this.#dirty.delete(entry);
       this.#reconcile(entry, now);
@@ -280,7 +287,7 @@ export class TaskScheduler {
     ];
   }
 
-  #take(input: SchedulerInput, now: Instant): void {
+  #take(input: SchedulerInput, now: Instant, wallMs: number): void {
     switch (input.type) {
       case "room":
         if (input.workers === undefined) return this.#resetPresence();
@@ -298,7 +305,7 @@ export class TaskScheduler {
         return this.#touch("all");
       case "synced":
         if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
-        for (const id of input.unknown) this.#dropHolder(id, input.worker, now);
+        for (const id of input.unknown) this.#dropHolder(id, input.worker, now, wallMs);
         return this.#touch("all");
       case "leaving":
         this.#departure = input.departure;
@@ -324,7 +331,7 @@ export class TaskScheduler {
       case "forget":
         return this.#forget(input.id);
       case "batch":
-        return input.inputs.forEach((one) => this.#take(one, now));
+        return input.inputs.forEach((one) => this.#take(one, now, wallMs));
       case "tick":
         this.#askAboutNew();
         if (this.#hasUnaskedTasks) this.#askAgain();
@@ -471,7 +478,7 @@ export class TaskScheduler {
   }
 
   /** If this is a mistake, the worker corrects it when it hears of it. */
-  #dropHolder(id: JobId, worker: PeerId, now: Instant): void {
+  #dropHolder(id: JobId, worker: PeerId, now: Instant, wallMs: number): void {
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
     if (entry === undefined || holder === undefined || holder.has === "nothing") return;
@@ -479,7 +486,8 @@ export class TaskScheduler {
     this.#merge(entry, { holders: [dropped] }, now);
     // Workers do not wait for a client before they forget a closed task, so it must not revive one.
     const seen = this.presence.get(worker);
-    const mayBeClosed = seen !== undefined && !isTemporary(seen) && now >= earliestExpiryMs(entry);
+    const mayBeClosed = seen !== undefined && !isTemporary(seen) &&
+      wallMs >= earliestExpiryMs(entry);
     if (this.#self === undefined && mayBeClosed && !isClosedTask(entry)) {
       this.#release(entry);
       if (!entry.record.holders.some(({ has }) => has === "inputs")) {
@@ -510,7 +518,7 @@ export class TaskScheduler {
     if (operation.type === "replicate" && isHopeless) {
       const isBlocked = this.#self === undefined && entry.info.after.length > 0;
       const skipMs = isBlocked ? PASSED_OVER_BLOCKED_MS : PASSED_OVER_MS;
-      entry.passedOver.set(operation.to, now + skipMs);
+      entry.passedOver.set(operation.to, addMs(now, skipMs));
       this.#touch([...this.#dependents.get(entry.info.id) ?? []]);
     }
     this.#dirty.add(entry);
@@ -578,7 +586,7 @@ export class TaskScheduler {
     if (this.#query(decision.peers, now)) decision = decide();
     if (decision.change !== undefined) this.#merge(entry, decision.change, now);
     if (decision.isReleased && (entry.hasInputs || entry.inputLoss)) this.#release(entry);
-    if (decision.wakeAt === Infinity) this.#wakeAt.delete(entry);
+    if (decision.wakeAt === FAR_FUTURE) this.#wakeAt.delete(entry);
     else this.#wakeAt.set(entry, decision.wakeAt);
     if (decision.handover === undefined) this.#handovers.delete(entry);
     else this.#handovers.set(entry, decision.handover);

@@ -4,7 +4,7 @@
  */
 
 import type { JobId } from "../../base/id.ts";
-import { DAY_MS, HOUR_MS, type Instant } from "../../base/time.ts";
+import { addMs, DAY_MS, FAR_PAST, HOUR_MS, type Instant } from "../../base/time.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";
 import { expectedTasks, submittedTasks } from "./job_summary.ts";
 import { lastEventMs } from "./task_expiry.ts";
@@ -36,7 +36,7 @@ export interface StallChange {
 
 /** Finds the stalled jobs of one keeper. */
 export class StalledJobs {
-  #checkAt: Instant = 0;
+  #checkAt: Instant = FAR_PAST;
   /** How many checks in a row have found each job stalled. */
   #counts = new Map<JobId, number>();
 
@@ -51,7 +51,7 @@ export class StalledJobs {
     now: Instant,
   ): StallChange[] {
     if (now < this.#checkAt) return [];
-    this.#checkAt = now + HOUR_MS;
+    this.#checkAt = addMs(now, HOUR_MS);
     const earlier = this.#counts;
     this.#counts = new Map();
     return [...info.isWatching ? jobs() : []].flatMap(([jobId, tasks]) => {

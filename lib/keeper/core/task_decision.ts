@@ -1,7 +1,7 @@
 /** Decides what one keeper should do about one task now, from its record and the room. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant, SECOND_MS } from "../../base/time.ts";
 import { isPresumedEnd, OFFLINE } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
@@ -189,7 +189,7 @@ class TaskDecision {
   readonly #newest: Run | undefined;
   readonly #results: readonly Run[];
   readonly #isClosed: boolean;
-  #wakeAt: Instant = Infinity;
+  #wakeAt: Instant = FAR_FUTURE;
 
   constructor(task: KeptTask, info: DecisionInfo) {
     this.#task = task;
@@ -206,7 +206,7 @@ class TaskDecision {
     const handover = isActive ? this.#handover() : undefined;
     if (!this.#info.presence.isWatching) {
       const state = handover?.state([]);
-      return { operations: [], isReleased, peers: [], wakeAt: Infinity, handover: state };
+      return { operations: [], isReleased, peers: [], wakeAt: FAR_FUTURE, handover: state };
     }
     const peers = isOpenTask(this.#task, this.#info) ? this.#peers() : [];
     const isInformed = this.#isInformed(peers);
@@ -305,7 +305,7 @@ class TaskDecision {
     );
     // The first views may lack a worker that has taken the task over, and that the record does not name.
     const isSettled = self === undefined || !this.#task.wasAway ||
-      this.#isPast(presence.watchedSince + SETTLE_MS);
+      this.#isPast(addMs(presence.watchedSince, SETTLE_MS));
     return [...answers, ...absences, isSettled].every(Boolean);
   }
 
@@ -342,7 +342,7 @@ class TaskDecision {
       if (this.#task.record.failure !== undefined) return [];
       const isLeftToHolders = this.#holders().some((worker) => presence.isAlive(worker)) &&
         (presence.keepsTasks(newest.worker) || !presence.isAlive(newest.worker));
-      return isLeftToHolders || !this.#isPast(runSeenAt + LISTING_MS) ? [] : collect(newest);
+      return isLeftToHolders || !this.#isPast(addMs(runSeenAt, LISTING_MS)) ? [] : collect(newest);
     }
     const wanted = this.#state === "failed" && newest.end?.state === "failed"
       ? [newest]
@@ -413,7 +413,8 @@ class TaskDecision {
     const isElsewhere = record.holders.some(({ worker, has }) =>
       has === "inputs" && worker !== self && (self === undefined || !this.#isGone(worker))
     );
-    const isFinal = !isElsewhere && (self === undefined || this.#isPast(inputLoss.at + RESEND_MS));
+    const isFinal = !isElsewhere &&
+      (self === undefined || this.#isPast(addMs(inputLoss.at, RESEND_MS)));
     return isFinal ? inputLoss.reason : undefined;
   }
 
@@ -430,7 +431,9 @@ class TaskDecision {
     } else {
       if (keepers[0] !== self) return [];
       const isJustStarted = isRunning && run.number === 1 && record.holders.length === 1;
-      if (isJustStarted && info.count === 1 && !this.#isPast(runSeenAt + COPY_AFTER_MS)) return [];
+      if (isJustStarted && info.count === 1 && !this.#isPast(addMs(runSeenAt, COPY_AFTER_MS))) {
+        return [];
+      }
     }
     return this.#info.isKeptByOldWorker ? [] : this.#offers(keepers);
   }
@@ -479,7 +482,7 @@ class TaskDecision {
   }
 
   #isPassedOver({ passedOver }: KeptTask, worker: PeerId): boolean {
-    return !this.#isPast(passedOver.get(worker) ?? -Infinity);
+    return !this.#isPast(passedOver.get(worker) ?? FAR_PAST);
   }
 
   /** The first holder that has the inputs and is not gone starts the runs. */
@@ -540,7 +543,7 @@ class TaskDecision {
   /** Every look at the time goes through here, so that the decision is renewed when it changes. */
   #isPast(at: Instant): boolean {
     if (this.#info.now >= at) return true;
-    this.#wakeAt = Math.min(this.#wakeAt, at);
+    this.#wakeAt = earliest(this.#wakeAt, at);
     return false;
   }
 }

@@ -22,7 +22,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import type { ServerRecord } from "../step/server_record.ts";
 import type { MeshTiming } from "../step/timing.ts";
 import { compareCandidates, electAdmin } from "./candidate.ts";
@@ -43,12 +43,12 @@ export class Election {
     living: new Set(candidates.map(({ peerId }) => peerId)),
     best: electAdmin(candidates),
   }));
-  #claimedAt: Instant = -Infinity;
+  #claimedAt: Instant = FAR_PAST;
   #following: { readonly peerId: PeerId; readonly term: number } | undefined;
   readonly #term = new Term();
   #leaderlessSince: Instant | undefined;
   #quorum: Quorum = "majority";
-  #quorumSince: Instant = -Infinity;
+  #quorumSince: Instant = FAR_PAST;
   #server: ServerRecord | undefined;
   /** Workers that have no majority, and cannot or will not ask the server to be their witness. */
   readonly #ineligible = new Set<PeerId>();
@@ -219,10 +219,10 @@ export class Election {
 
   /** When {@linkcode Election.reconcile} must run next even without an input. */
   nextAt(now: Instant): Instant {
-    const claimAt = this.#claimedAt + this.#timing.checkMs;
+    const claimAt = addMs(this.#claimedAt, this.#timing.checkMs);
     const yieldsUntil = this.#quorum === "none"
-      ? (this.#server?.changedAt ?? -Infinity) + YIELD_MS
-      : -Infinity;
+      ? addMs(this.#server?.changedAt ?? FAR_PAST, YIELD_MS)
+      : FAR_PAST;
     const dueAts = [
       claimAt,
       yieldsUntil,
@@ -230,7 +230,7 @@ export class Election {
       ...this.#verification.dueAts,
     ];
     // Overdue deadlines wait for an input, since a minority verifies nobody.
-    return Math.min(Infinity, ...dueAts.filter((dueAt) => dueAt > now));
+    return earliest(FAR_FUTURE, ...dueAts.filter((dueAt) => dueAt > now));
   }
 
   get #holdsTerm(): boolean {
@@ -247,7 +247,7 @@ export class Election {
     if (server !== undefined) majority.bootstrap(living, now);
     const isWitnessed = hasWitness(server, living, now);
     const isLasting = this.#quorum === "witness" &&
-      now - this.#quorumSince >= this.#timing.forgetMs;
+      msBetween(this.#quorumSince, now) >= this.#timing.forgetMs;
     if (isWitnessed && isLasting) {
       // Invariant 6.
       for (const peerId of majority.counted(living).difference(living).difference(inGrace)) {
@@ -293,7 +293,7 @@ export class Election {
 
   #lead(now: Instant): Decision[] {
     if (this.#holdsTerm) return [];
-    if (now < this.#claimedAt + this.#timing.checkMs) return [];
+    if (now < addMs(this.#claimedAt, this.#timing.checkMs)) return [];
     this.#claimedAt = now;
     const term = this.#term.next();
     this.#following = { peerId: this.#self, term };
@@ -331,7 +331,7 @@ export class Election {
   }
 
   #elapsedMs(now: Instant): number {
-    const sinceMs = this.#leaderlessSince === undefined ? 0 : now - this.#leaderlessSince;
+    const sinceMs = this.#leaderlessSince === undefined ? 0 : msBetween(this.#leaderlessSince, now);
     this.#leaderlessSince = undefined;
     return sinceMs;
   }

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant } from "../../base/time.ts";
 import { isMajority } from "./quorum.ts";
 import { type Noted, VoterSet } from "./voter_set.ts";
 
@@ -17,7 +17,7 @@ export class Majority {
   /** Workers that report having no majority, and the last term in which each had one. */
   readonly #cutOff = new Map<PeerId, number>();
   /** Until when a newcomer without an admin counts as joining rather than partitioned. */
-  #arrivingUntil: Instant = -Infinity;
+  #arrivingUntil: Instant = FAR_PAST;
 
   /** @param arrivalMs How long a newcomer has to connect to the others. */
   constructor(self: PeerId, arrivalMs: number) {
@@ -72,7 +72,7 @@ export class Majority {
 
   /** Resets the room to this worker alone. */
   reset(): void {
-    this.#arrivingUntil = -Infinity;
+    this.#arrivingUntil = FAR_PAST;
     this.#cutOff.clear();
     this.#voters.reset();
   }
@@ -86,7 +86,7 @@ export class Majority {
   /** Starts joining a room that has these workers. */
   arrive(peers: readonly PeerId[], now: Instant): void {
     this.#voters.arrive(peers);
-    this.#arrivingUntil = now + this.#arrivalMs;
+    this.#arrivingUntil = addMs(now, this.#arrivalMs);
   }
 
   /** Adds a member that we may not have met. While it is unreachable, it raises the quorum. */

@@ -1,7 +1,7 @@
 /** Quorum arithmetic (docs/design/mesh.md#partitions). */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, type Instant } from "../../base/time.ts";
 import type { ServerRecord } from "../step/server_record.ts";
 
 /**
@@ -35,5 +35,5 @@ export function hasWitness(
   if (server === undefined) return false;
   if (server.adminPeerId !== undefined) return living.has(server.adminPeerId);
   const isOutnumbered = server.workers.difference(living).size > living.size;
-  return !isOutnumbered || now >= server.changedAt + YIELD_MS;
+  return !isOutnumbered || now >= addMs(server.changedAt, YIELD_MS);
 }

@@ -1,7 +1,7 @@
 /** Tracks the `admin_verify` requests of one election, and which candidates have responded. */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant } from "../../base/time.ts";
 
 interface Check {
   readonly askedAt: Instant;
@@ -36,7 +36,7 @@ export class Verification {
   /** Records a response, even an unsolicited one. */
   answered(peerId: PeerId): void {
     const check = this.#checks.get(peerId);
-    if (check === undefined) this.#checks.set(peerId, { askedAt: -Infinity, answered: true });
+    if (check === undefined) this.#checks.set(peerId, { askedAt: FAR_PAST, answered: true });
     else check.answered = true;
   }
 
@@ -44,7 +44,7 @@ export class Verification {
   takeSilent(now: Instant): PeerId[] {
     const silent: PeerId[] = [];
     for (const [peerId, { askedAt, answered }] of this.#checks) {
-      if (!answered && now >= askedAt + this.#verifyMs) silent.push(peerId);
+      if (!answered && now >= addMs(askedAt, this.#verifyMs)) silent.push(peerId);
     }
     for (const peerId of silent) this.#checks.delete(peerId);
     return silent;
@@ -71,6 +71,6 @@ export class Verification {
   get dueAts(): Instant[] {
     return [...this.#checks.values()]
       .filter(({ answered }) => !answered)
-      .map(({ askedAt }) => askedAt + this.#verifyMs);
+      .map(({ askedAt }) => addMs(askedAt, this.#verifyMs));
   }
 }

@@ -5,7 +5,15 @@
  */
 
 import type { JobId, LinkId, PeerId, RoomId } from "../../base/id.ts";
-import { formatDuration, type Instant, MINUTE_MS } from "../../base/time.ts";
+import {
+  addMs,
+  earliest,
+  FAR_PAST,
+  formatDuration,
+  type Instant,
+  MINUTE_MS,
+  msBetween,
+} from "../../base/time.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import {
   type HoldRecord,
@@ -52,7 +60,7 @@ export class Accounting {
   /** The jobs running here, and the instant up to which each has been counted. */
   readonly #running = new Map<JobId, { readonly run: RunRecord; readonly countedTo: Instant }>();
   #hold: HoldRecord | undefined;
-  #nextAt: Instant = -Infinity;
+  #nextAt: Instant = FAR_PAST;
 
   constructor(options: AccountingOptions) {
     this.#options = options;
@@ -68,7 +76,7 @@ export class Accounting {
   step(input: AccountingInput, time: ClockPair): AccountingEffect[] {
     this.#record(input, time);
     for (const [jobId, { countedTo }] of this.#running) {
-      const isDue = time.now - countedTo >= METER_MS || input.type === "stopping";
+      const isDue = msBetween(countedTo, time.now) >= METER_MS || input.type === "stopping";
       if (isDue) this.#meter(jobId, "running", time);
     }
     this.#pulls.reconcile(time.now);
@@ -142,7 +150,7 @@ export class Accounting {
     if (running === undefined) return;
     const { is_on_cpu, ...before } = running.run;
     const duration_ms = before.duration_ms +
-      (is_on_cpu ? 0 : Math.round(time.now - running.countedTo));
+      (is_on_cpu ? 0 : Math.round(msBetween(running.countedTo, time.now)));
     const onCpu = state === "running" && (is_on_cpu || leavesGpu) && { is_on_cpu: true } as const;
     const { batch } = before;
     const counted = batch && state === "done" &&
@@ -197,13 +205,13 @@ export class Accounting {
     for (const day of new Set(changed.map(({ day }) => day))) {
       this.#effects.push({ type: "save", day });
     }
-    if (changed.length > 0) this.#nextAt = Math.min(this.#nextAt, now + SETTLE_MS);
+    if (changed.length > 0) this.#nextAt = earliest(this.#nextAt, addMs(now, SETTLE_MS));
   }
 
   #publish(records: readonly LedgerRecord[], { now, wallMs }: ClockPair): void {
     const hold = currentHold(records, this.#options.self, wallMs);
     const untilMs = hold === undefined ? Infinity : endOfHold(hold);
-    this.#nextAt = now + Math.min(REST_MS, untilMs - wallMs);
+    this.#nextAt = addMs(now, Math.min(REST_MS, untilMs - wallMs));
     this.#effects.push({ type: "shares", shares: sharesOf(records, wallMs) });
     if (hold === this.#hold) return;
     this.#hold = hold;

@@ -5,7 +5,7 @@
  */
 
 import { isRequestId, type LinkId, type RequestId } from "../../base/id.ts";
-import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { LedgerPage, LedgerQuery } from "../../protocol/record/record_message.ts";
 import { type Ledger, PAGES_MAX } from "./ledger.ts";
 
@@ -31,7 +31,7 @@ export class LedgerPulls {
   readonly #links = new Set<LinkId>();
   readonly #unasked = new Set<LinkId>();
   #pull: Pull | undefined;
-  #restUntil: Instant = -Infinity;
+  #restUntil: Instant = FAR_PAST;
   #count = 0;
 
   constructor(ledger: Ledger, send: (linkId: LinkId, query: LedgerQuery) => void) {
@@ -75,8 +75,8 @@ export class LedgerPulls {
     if (!isRequestId(requestId)) throw new Error(`Invalid request ID: ${requestId}`);
     this.close(linkId);
     this.#links.add(linkId);
-    this.#restUntil = now + PULL_EVERY_MS;
-    this.#pull = { linkId, requestId, until: now + PULL_MS, pages: 0 };
+    this.#restUntil = addMs(now, PULL_EVERY_MS);
+    this.#pull = { linkId, requestId, until: addMs(now, PULL_MS), pages: 0 };
     this.#ask(this.#pull, undefined);
   }
 

@@ -14,7 +14,7 @@
 import { fullJitterMs } from "../../base/backoff.ts";
 import { isLinkId, type LinkId, type PeerId } from "../../base/id.ts";
 import type { Random } from "../../base/random.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, type Instant } from "../../base/time.ts";
 import type { MeshTiming } from "../step/timing.ts";
 
 /** The route of a dial's signaling: through the server, or through another worker. */
@@ -182,7 +182,7 @@ export class DialTable {
     this.#flights.delete(linkId);
     if (!this.offersTo(peerId)) return;
     const attempts = (this.#retries.get(peerId)?.attempts ?? 0) + 1;
-    const nextAt = now + fullJitterMs(attempts - 1, this.#timing.redial, this.#random);
+    const nextAt = addMs(now, fullJitterMs(attempts - 1, this.#timing.redial, this.#random));
     this.#retries.set(peerId, { attempts, nextAt });
   }
 
@@ -206,9 +206,9 @@ export class DialTable {
    * route, and either arrives with an input.
    */
   nextAt(now: Instant): Instant {
-    let nextAt = Infinity;
+    let nextAt = FAR_FUTURE;
     for (const retry of this.#retries.values()) {
-      if (retry.nextAt > now) nextAt = Math.min(nextAt, retry.nextAt);
+      if (retry.nextAt > now) nextAt = earliest(nextAt, retry.nextAt);
     }
     return nextAt;
   }

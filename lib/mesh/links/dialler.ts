@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant } from "../../base/time.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerView } from "../membership/server_view.ts";
 import type { Outbox } from "../step/outbox.ts";
@@ -33,7 +33,7 @@ export class Dialler {
    * Until when a newcomer waits for the admin's introduction before dialing others through the
    * server.
    */
-  #introductionDeadline: Instant = -Infinity;
+  #introductionDeadline: Instant = FAR_PAST;
 
   constructor(parts: DiallerParts) {
     this.#parts = parts;
@@ -41,7 +41,7 @@ export class Dialler {
 
   /** Starts the wait for an introduction, after registering with the server. */
   registered(now: Instant): void {
-    this.#introductionDeadline = now + this.#parts.introductionMs;
+    this.#introductionDeadline = addMs(now, this.#parts.introductionMs);
   }
 
   /** Starts the dials that are due. */
@@ -72,8 +72,8 @@ export class Dialler {
 
   /** When {@linkcode Dialler.reconcile} must run next even without an input. */
   nextAt(now: Instant): Instant {
-    const deadline = this.#introductionDeadline > now ? this.#introductionDeadline : Infinity;
-    return Math.min(this.#parts.dials.nextAt(now), deadline);
+    const deadline = this.#introductionDeadline > now ? this.#introductionDeadline : FAR_FUTURE;
+    return earliest(this.#parts.dials.nextAt(now), deadline);
   }
 
   #mayDial(peerId: PeerId): boolean {

@@ -1,6 +1,6 @@
 /** Logs the progress of mesh formation, and how long it took to link to every worker. */
 
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Outbox } from "../step/outbox.ts";
 import type { LinkTable } from "./link_table.ts";
@@ -50,7 +50,7 @@ export class Formation {
     // as it is known to be alive, so only the link count shows that it is back.
     this.#links = Math.min(this.#links, links);
     if (!isKnown || this.#since === undefined && this.#links === links) return;
-    const took_ms = Math.round(now - (this.#since ?? now));
+    const took_ms = Math.round(msBetween(this.#since ?? now, now));
     this.#since = undefined;
     this.#links = links;
     const details = { workers: links + 1, links, took_ms };

@@ -5,7 +5,7 @@
 
 import type { LinkId, PeerId } from "../../base/id.ts";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
-import { type Instant, MINUTE_MS } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";
 import type { PeerInfo } from "../../protocol/link/mesh_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import type { Election } from "../election/election.ts";
@@ -101,7 +101,7 @@ export class Roster {
     this.onServerListed(peer, now);
     if (before === peer.incarnation || election.leads) return;
     if (election.admin === undefined || election.admin === peer.peer_id) return;
-    dials.defer(peer.peer_id, now + introductionMs);
+    dials.defer(peer.peer_id, addMs(now, introductionMs));
   }
 
   /**
@@ -147,7 +147,7 @@ export class Roster {
     const { suspected, died } = membership.advance(now, this.#canCheck);
     for (const { peerId } of suspected) failureDetector.probe(peerId);
     for (const { peerId, evidenceAt } of died) {
-      const info = { peer_id: peerId, silent_ms: Math.round(now - (evidenceAt ?? now)) };
+      const info = { peer_id: peerId, silent_ms: Math.round(msBetween(evidenceAt ?? now, now)) };
       outbox.log("warning", "peer_dead", `${peerId} is not responding`, info);
       const link = links.to(peerId);
       if (link !== undefined) this.drop(link.linkId, "The worker is not responding");
@@ -215,8 +215,8 @@ export class Roster {
    */
   #expireDeclarations(now: Instant): void {
     for (const [peerId, declaredAt] of this.#declaredGone) {
-      const heardAt = this.#parts.membership.get(peerId)?.evidenceAt ?? -Infinity;
-      if (now - declaredAt >= DECLARATION_TTL_MS || heardAt > declaredAt) {
+      const heardAt = this.#parts.membership.get(peerId)?.evidenceAt ?? FAR_PAST;
+      if (msBetween(declaredAt, now) >= DECLARATION_TTL_MS || heardAt > declaredAt) {
         this.#declaredGone.delete(peerId);
       }
     }

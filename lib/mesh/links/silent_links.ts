@@ -3,7 +3,7 @@
  * on both sides.
  */
 
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { LinkTable } from "./link_table.ts";
 import type { Roster } from "./roster.ts";
@@ -28,7 +28,7 @@ export class SilentLinks {
     const { links, membership, roster, silenceMs } = this.#parts;
     for (const { linkId, peerId } of links.links) {
       const heardAt = membership.get(peerId)?.directAt;
-      if (heardAt === undefined || now - heardAt <= silenceMs) continue;
+      if (heardAt === undefined || msBetween(heardAt, now) <= silenceMs) continue;
       roster.drop(linkId, "The connection stopped responding");
     }
   }

@@ -16,7 +16,15 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
-import type { Instant } from "../../base/time.ts";
+import {
+  addMs,
+  earliest,
+  FAR_FUTURE,
+  FAR_PAST,
+  type Instant,
+  latest,
+  msBetween,
+} from "../../base/time.ts";
 import type { PeerInfo } from "../../protocol/link/mesh_message.ts";
 import { linkSilenceMs, type MeshTiming } from "../step/timing.ts";
 import { type KnownWorker, type Liveness, newMember, type SignOfLife } from "./member.ts";
@@ -36,7 +44,7 @@ export class Membership {
    * Nobody is declared dead before this time. Set after a pause so long that the others have closed
    * their links to us.
    */
-  #noDeathsBefore: Instant = -Infinity;
+  #noDeathsBefore: Instant = FAR_PAST;
   /** Cache for {@linkcode Membership.living}. Cleared whenever liveness or metadata changes. */
   #living: readonly KnownWorker[] | undefined;
 
@@ -111,7 +119,8 @@ export class Membership {
         member === undefined || member.leftAt !== undefined ||
         sign.incarnation !== member.incarnation
       ) continue;
-      this.#recordEvidence(member, now - sign.age_ms - this.#timing.hearsayMs);
+      const heardAt = addMs(now, -sign.age_ms);
+      this.#recordEvidence(member, addMs(heardAt, -this.#timing.hearsayMs));
     }
   }
 
@@ -127,7 +136,7 @@ export class Membership {
     const member = this.#members.get(peerId);
     if (member === undefined || member.suspicion !== undefined) return false;
     if (this.livenessOf(member, now) !== "alive") return false;
-    member.suspicion = { startedAt: now, deadlineAt: now + this.#timing.checkMs };
+    member.suspicion = { startedAt: now, deadlineAt: addMs(now, this.#timing.checkMs) };
     return true;
   }
 
@@ -177,7 +186,7 @@ export class Membership {
     return [...this.#members.values()].filter((member) => {
       const { leftAt, deadAt, evidenceAt, announcedAt } = member;
       const goneAt = leftAt ?? deadAt ?? (evidenceAt === undefined ? announcedAt : undefined);
-      return goneAt !== undefined && now - goneAt >= this.#timing.forgetMs;
+      return goneAt !== undefined && msBetween(goneAt, now) >= this.#timing.forgetMs;
     });
   }
 
@@ -186,7 +195,7 @@ export class Membership {
     if (this.living(now).length === this.#members.size) return [];
     const lateMs = this.#timing.quietMs + this.#timing.checkMs;
     return [...this.#members.values()].filter(({ evidenceAt, leftAt, announcedAt }) =>
-      evidenceAt === undefined && leftAt === undefined && now - announcedAt > lateMs
+      evidenceAt === undefined && leftAt === undefined && msBetween(announcedAt, now) > lateMs
     );
   }
 
@@ -233,13 +242,13 @@ export class Membership {
 
   /** When {@linkcode Membership.advance} next has work to do. */
   nextAt(canCheck: (peerId: PeerId) => boolean): Instant {
-    let nextAt = Infinity;
+    let nextAt = FAR_FUTURE;
     for (const member of this.#members.values()) {
       if (member.leftAt !== undefined || member.deadAt !== undefined) continue;
       const at = member.suspicion === undefined
         ? this.#suspectAt(member)
         : this.#deadlineAt(member, canCheck);
-      nextAt = Math.min(nextAt, at);
+      nextAt = earliest(nextAt, at);
     }
     return nextAt;
   }
@@ -253,15 +262,15 @@ export class Membership {
    */
   compensatePause(lateMs: number, now: Instant): void {
     const { quietMs, checkMs } = this.#timing;
-    if (lateMs > quietMs) this.#noDeathsBefore = now + quietMs + checkMs;
+    if (lateMs > quietMs) this.#noDeathsBefore = addMs(now, quietMs + checkMs);
     for (const member of this.#members.values()) {
-      if (member.evidenceAt !== undefined) member.evidenceAt += lateMs;
-      if (member.directAt !== undefined) member.directAt += lateMs;
+      if (member.evidenceAt !== undefined) member.evidenceAt = addMs(member.evidenceAt, lateMs);
+      if (member.directAt !== undefined) member.directAt = addMs(member.directAt, lateMs);
       if (member.suspicion !== undefined) {
         const { startedAt, deadlineAt } = member.suspicion;
         member.suspicion = {
-          startedAt: startedAt + lateMs,
-          deadlineAt: Math.max(deadlineAt + lateMs, now + this.#timing.checkMs),
+          startedAt: addMs(startedAt, lateMs),
+          deadlineAt: latest(addMs(deadlineAt, lateMs), addMs(now, this.#timing.checkMs)),
         };
       }
     }
@@ -277,28 +286,30 @@ export class Membership {
       const { peerId, incarnation, evidenceAt, directAt, leftAt, deadAt } of this.#members.values()
     ) {
       if (leftAt !== undefined || deadAt !== undefined || evidenceAt === undefined) continue;
-      const ageMs = Math.max(0, now - evidenceAt);
+      const ageMs = Math.max(0, msBetween(evidenceAt, now));
       if (ageMs > silenceMs) continue;
       signs.push({
         peer_id: peerId,
         incarnation,
         age_ms: Math.ceil(ageMs),
-        direct: directAt !== undefined && now - directAt <= linkMs,
+        direct: directAt !== undefined && msBetween(directAt, now) <= linkMs,
       });
     }
     return signs;
   }
 
   #suspectAt(member: KnownWorker): Instant {
-    return member.evidenceAt === undefined ? Infinity : member.evidenceAt + this.#timing.quietMs;
+    return member.evidenceAt === undefined
+      ? FAR_FUTURE
+      : addMs(member.evidenceAt, this.#timing.quietMs);
   }
 
   #deadlineAt(member: KnownWorker, canCheck: (peerId: PeerId) => boolean): Instant {
-    if (member.suspicion === undefined) return Infinity;
-    const deadlineAt = Math.max(member.suspicion.deadlineAt, this.#noDeathsBefore);
+    if (member.suspicion === undefined) return FAR_FUTURE;
+    const deadlineAt = latest(member.suspicion.deadlineAt, this.#noDeathsBefore);
     return canCheck(member.peerId)
       ? deadlineAt
-      : Math.max(deadlineAt, this.#suspectAt(member) + this.#timing.checkMs);
+      : latest(deadlineAt, addMs(this.#suspectAt(member), this.#timing.checkMs));
   }
 
   #recordEvidence(member: KnownWorker, at: Instant): void {

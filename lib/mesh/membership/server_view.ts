@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { FAR_PAST, type Instant, latest, msBetween } from "../../base/time.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import type { ServerRecord } from "../step/server_record.ts";
 
@@ -19,12 +19,12 @@ export interface ServerTiming {
 export class ServerView {
   readonly #timing: ServerTiming;
   #reachable = false;
-  #heardAt: Instant = -Infinity;
-  #pingedAt: Instant = -Infinity;
-  #checkedAt: Instant = -Infinity;
+  #heardAt: Instant = FAR_PAST;
+  #pingedAt: Instant = FAR_PAST;
+  #checkedAt: Instant = FAR_PAST;
   #adminPeerId: PeerId | undefined;
   #term = 0;
-  #changedAt: Instant = -Infinity;
+  #changedAt: Instant = FAR_PAST;
   /** The term of our outstanding claim, until the server answers it. */
   #claimedTerm: number | undefined;
   readonly #peers = new Set<PeerId>();
@@ -65,8 +65,8 @@ export class ServerView {
    * fresh, but not one that asks it to check the admin.
    */
   takePing(checksAdmin: boolean, now: Instant): boolean {
-    const lastAt = checksAdmin ? this.#checkedAt : Math.max(this.#heardAt, this.#pingedAt);
-    if (!this.#reachable || now - lastAt < this.#timing.pingMs) return false;
+    const lastAt = checksAdmin ? this.#checkedAt : latest(this.#heardAt, this.#pingedAt);
+    if (!this.#reachable || msBetween(lastAt, now) < this.#timing.pingMs) return false;
     this.#pingedAt = now;
     if (checksAdmin) this.#checkedAt = now;
     return true;
@@ -77,7 +77,7 @@ export class ServerView {
    * socket.
    */
   freshRecord(now: Instant): ServerRecord | undefined {
-    if (!this.#reachable || now - this.#heardAt > this.#timing.freshMs) return undefined;
+    if (!this.#reachable || msBetween(this.#heardAt, now) > this.#timing.freshMs) return undefined;
     return {
       adminPeerId: this.#adminPeerId,
       term: this.#term,

@@ -10,7 +10,7 @@
  */
 
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
-import { DAY_MS, type Instant } from "../../base/time.ts";
+import { DAY_MS, type Instant, msBetween } from "../../base/time.ts";
 import { jobAccess, type JobParty } from "../../protocol/member/job_access.ts";
 import type { ShownPass } from "../../protocol/member/pass.ts";
 import { isPeerRevoked, type Removal } from "../../protocol/member/removal.ts";
@@ -221,7 +221,7 @@ export class OwnRequests {
     if (own === undefined) return;
     const since = this.#awaySince.get(jobId) ?? now;
     this.#awaySince.set(jobId, since);
-    if (now - since < AWAY_MAX_MS) {
+    if (msBetween(since, now) < AWAY_MAX_MS) {
       return this.#put(request, { ...withoutAuthor(own), standing: "away" }, changes);
     }
     this.#awaySince.delete(jobId);

@@ -15,7 +15,7 @@
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, earliest, type Instant, SECOND_MS } from "../../base/time.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
 import { type GpuNeeds, rankGpus, reservingWorker } from "../../protocol/worker/gpu_fit.ts";
@@ -89,7 +89,7 @@ export class SlotHold {
 
   /** When the next hold or skip expires. */
   get nextAt(): Instant {
-    return Math.min(...[...this.#holds, ...this.#passedOver].map(({ until }) => until));
+    return earliest(...[...this.#holds, ...this.#passedOver].map(({ until }) => until));
   }
 
   /** Updates the holds from `facts`. Idempotent. */
@@ -147,7 +147,11 @@ export class SlotHold {
       return [];
     }
     const job = { job_id, client_id, ...(pass && { pass }) };
-    this.#holds = [...this.#holds, { job, slots: slots.slice(0, gpus), until: now + HOLD_MS }];
+    this.#holds = [...this.#holds, {
+      job,
+      slots: slots.slice(0, gpus),
+      until: addMs(now, HOLD_MS),
+    }];
     return [{ type: "held", job }];
   }
 
@@ -165,7 +169,7 @@ export class SlotHold {
   /** Skips a request that missed its turn, unless it has been withdrawn or started meanwhile. */
   #passOver(job: CurrentJob, { requests }: HoldInfo, now: Instant): readonly HoldChange[] {
     if (!requests.some((request) => isJobOfRequest(job, request) && !request.isOver)) return [];
-    this.#passedOver = [...this.#passedOver, { job, until: now + SKIP_MS }];
+    this.#passedOver = [...this.#passedOver, { job, until: addMs(now, SKIP_MS) }];
     return [{ type: "passed_over", jobId: job.job_id }];
   }
 }

@@ -5,7 +5,7 @@
  */
 
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { addMs, type Instant } from "../../base/time.ts";
 import type { Equivocation, MeshMessage, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { QueueRow } from "../../protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
@@ -165,7 +165,7 @@ export class StateSync {
       this.#offers.delete(peerId);
       const link = this.#links.to(peerId);
       if (link === undefined || !this.#state.lacks(heads)) continue;
-      this.#fetch = { from: link, heads, until: now + this.#fetchMs };
+      this.#fetch = { from: link, heads, until: addMs(now, this.#fetchMs) };
       return this.#request(link, this.#state.lackedOf(heads));
     }
   }

@@ -1,6 +1,7 @@
 /** The inputs of a `MeshNode`. */
 
 import type { JobId, LinkId, PeerId, RequestId } from "../../base/id.ts";
+import type { Instant } from "../../base/time.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import type { MeshMessage } from "../../protocol/link/mesh_message.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
@@ -113,7 +114,7 @@ export type Input =
     readonly slots?: readonly SlotWork[] | undefined;
   }
   /** A `wake` timer has fired. */
-  | { readonly type: "woke"; readonly dueAt: number }
+  | { readonly type: "woke"; readonly dueAt: Instant }
   /** The server has accepted a newer process with this worker's identity. */
   | { readonly type: "replaced" }
   /** The process is shutting down gracefully. */

@@ -2,7 +2,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { Election } from "../election/election.ts";
 import type { KnownWorker } from "../membership/member.ts";
@@ -52,7 +52,7 @@ export class RoomView {
       admin_peer_id: admin ?? null,
       term,
       stale: partitionedSince !== undefined,
-      stale_ms: partitionedSince === undefined ? 0 : Math.max(0, now - partitionedSince),
+      stale_ms: partitionedSince === undefined ? 0 : Math.max(0, msBetween(partitionedSince, now)),
       lives,
     };
   }
@@ -81,7 +81,9 @@ export class RoomView {
     const heardAt = member.evidenceAt;
     return {
       alive: liveness === "alive" || liveness === "suspect",
-      last_heard_ms: heardAt === undefined ? null : Math.max(0, Math.round(now - heardAt)),
+      last_heard_ms: heardAt === undefined
+        ? null
+        : Math.max(0, Math.round(msBetween(heardAt, now))),
     };
   }
 }

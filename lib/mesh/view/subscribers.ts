@@ -6,7 +6,7 @@
  */
 
 import type { LinkId, PeerId } from "../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, FAR_FUTURE, FAR_PAST, type Instant, SECOND_MS } from "../../base/time.ts";
 import type { SubscriberMessage, WatchReport } from "../../protocol/link/watch_message.ts";
 import { WORKERS_LISTED_MAX } from "../../protocol/worker/query.ts";
 import type { Sharing } from "../queue/sharing.ts";
@@ -55,7 +55,7 @@ interface Subscriber {
 export class Subscribers {
   readonly #parts: SubscribersParts;
   readonly #subscribers = new Map<LinkId, Subscriber>();
-  #reportAt: Instant = -Infinity;
+  #reportAt: Instant = FAR_PAST;
 
   constructor(parts: SubscribersParts) {
     this.#parts = parts;
@@ -76,12 +76,12 @@ export class Subscribers {
 
   /** When the next periodic report is due. */
   get nextAt(): Instant {
-    return this.#subscribers.size === 0 ? Infinity : this.#reportAt;
+    return this.#subscribers.size === 0 ? FAR_FUTURE : this.#reportAt;
   }
 
   /** Starts or renews a subscription. */
   watch(linkId: LinkId, peerId: PeerId, heads: readonly string[], now: Instant): void {
-    const until = now + WATCH_MS;
+    const until = addMs(now, WATCH_MS);
     const known = this.#subscribers.get(linkId);
     if (known !== undefined) {
       known.until = until;
@@ -123,7 +123,9 @@ export class Subscribers {
 
   /** Extends all leases after a local pause, since renewals may be waiting unread. */
   compensatePause(lateMs: number): void {
-    for (const subscriber of this.#subscribers.values()) subscriber.until += lateMs;
+    for (const subscriber of this.#subscribers.values()) {
+      subscriber.until = addMs(subscriber.until, lateMs);
+    }
   }
 
   /** Expires leases, and sends each subscriber what it lacks. */
@@ -139,7 +141,7 @@ export class Subscribers {
     const status = roomView.status(now);
     const reportKey = statusKey(status);
     const isDue = now >= this.#reportAt;
-    if (isDue) this.#reportAt = now + heartbeatMs;
+    if (isDue) this.#reportAt = addMs(now, heartbeatMs);
     let report: WatchReport | undefined;
     const lacked = new Map<string, StateBroadcast>();
     for (const [linkId, subscriber] of this.#subscribers) {

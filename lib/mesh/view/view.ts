@@ -1,7 +1,7 @@
 /** A snapshot of a `MeshNode`'s state, for status output, tests and simulations. */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Instant } from "../../base/time.ts";
+import { type Instant, msBetween } from "../../base/time.ts";
 import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { CurrentJob, WorkerEntry } from "../../protocol/worker/worker.ts";
 import type { Election } from "../election/election.ts";
@@ -75,7 +75,7 @@ export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant):
     quorum: election.quorum,
     partitioned: partitionedSince !== undefined,
     hasServer: parts.server.reachable,
-    staleMs: now - (partitionedSince ?? now),
+    staleMs: msBetween(partitionedSince ?? now, now),
     liveness: new Map(liveness),
     links: links.peers,
     retries: new Map(dials.retries),

@@ -13,7 +13,7 @@
  * s.
  */
 
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { type BackendName, isWebRtc } from "./lifecycle/link.ts";
 
 /**
@@ -125,7 +125,7 @@ export class RelayTrial {
       this.#window = { start: progress, isWarm: false };
       return undefined;
     }
-    const elapsedMs = progress.now - window.start.now;
+    const elapsedMs = msBetween(window.start.now, progress.now);
     const bytes = window.start.remainingBytes - progress.remainingBytes;
     const [msMax, bytesMax] = window.isWarm
       ? [WINDOW_MS, WINDOW_BYTES]

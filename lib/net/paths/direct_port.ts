@@ -9,7 +9,7 @@ import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { LinkId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
+import { addMs, type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { readFully } from "../../os/file_bytes.ts";
 import { readJsonFile } from "../../os/json_file.ts";
@@ -146,7 +146,7 @@ export class DirectPort implements Disposable {
     const now = this.#options.clock.now();
     for (const [ticket, { until }] of this.#tickets) if (until < now) this.#tickets.delete(ticket);
     const ticket = randomName(GREETING_LENGTH);
-    this.#tickets.set(ticket, { linkId, until: now + TICKET_MS });
+    this.#tickets.set(ticket, { linkId, until: addMs(now, TICKET_MS) });
     return { type: "direct_port", ...this.address, ticket };
   }
 

@@ -5,7 +5,7 @@
 
 import { Bucket } from "../../base/bucket.ts";
 import type { PeerId } from "../../base/id.ts";
-import { type Clock, type Instant, MINUTE_MS } from "../../base/time.ts";
+import { addMs, type Clock, FAR_PAST, type Instant, MINUTE_MS } from "../../base/time.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { LinkMessage } from "../../protocol/link/link_message.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
@@ -110,18 +110,18 @@ export class LinkBudget {
     // flood.
     const account = this.#account(role === "worker" ? peer_id : machine, now);
     if (account.work.take(cost, now)) return true;
-    this.#account(machine, now).blockedUntil = now + BLOCKED_MS;
+    this.#account(machine, now).blockedUntil = addMs(now, BLOCKED_MS);
     return false;
   }
 
   /** Whether `machine` is blocked. */
   isBlocked(machine: PublicKey): boolean {
-    return (this.#accounts.get(machine)?.blockedUntil ?? -Infinity) > this.#clock.now();
+    return (this.#accounts.get(machine)?.blockedUntil ?? FAR_PAST) > this.#clock.now();
   }
 
   #account(holder: PublicKey | PeerId, now: Instant): Account {
     const account = this.#accounts.get(holder) ??
-      { work: new Bucket(WORK, now), blockedUntil: -Infinity };
+      { work: new Bucket(WORK, now), blockedUntil: FAR_PAST };
     // Reinsert, so that the least recently used account is evicted first.
     this.#accounts.delete(holder);
     this.#accounts.set(holder, account);

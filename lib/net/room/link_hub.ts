@@ -5,7 +5,7 @@
 
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Instant, SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { RelayRoute } from "../../mesh/links/signal_router.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newLinkId } from "../../os/random_ids.ts";
@@ -87,7 +87,7 @@ export class LinkHub {
   #isClosed = false;
   #emptied: () => void = () => {};
   /** When a client last sent a part of a file. */
-  #clientSentAt: Instant = -Infinity;
+  #clientSentAt: Instant = FAR_PAST;
 
   constructor(
     backend: LinkBackend,
@@ -292,7 +292,7 @@ export class LinkHub {
 
   /** Whether files are being transferred to or from clients. */
   #isBusy(): boolean {
-    if (systemClock.now() - this.#clientSentAt < BUSY_MS) return true;
+    if (msBetween(this.#clientSentAt, systemClock.now()) < BUSY_MS) return true;
     return [...this.all].some((link) => link.hello?.role === "client" && link.bufferedBytes > 0);
   }
 

@@ -1,6 +1,6 @@
 /** Measures a worker's links and answers clients' `link_query`. */
 
-import type { Clock, Instant } from "../../base/time.ts";
+import { type Clock, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import {
   LINK_QUERY_MS,
   type LinkRow,
@@ -41,7 +41,7 @@ export class LinkStats {
   /** Sends a link report to `asker`, at most once per `LINK_QUERY_MS`. */
   answer(asker: PeerLink): void {
     const now = this.#clock.now();
-    if (now - (this.#answeredAt.get(asker) ?? -Infinity) < LINK_QUERY_MS) return;
+    if (msBetween(this.#answeredAt.get(asker) ?? FAR_PAST, now) < LINK_QUERY_MS) return;
     this.#answeredAt.set(asker, now);
     const links = [...this.#links()].flatMap((link) =>
       rowOf(link).map((row) => ({ ...row, rtt_ms: this.#ping(link, now) ?? row.rtt_ms }))
@@ -53,14 +53,16 @@ export class LinkStats {
   ponged(link: PeerLink): void {
     const pings = this.#pings.get(link);
     if (pings === undefined || pings.isAnswered) return;
-    const samplesMs = [...pings.samplesMs, this.#clock.now() - pings.sentAt].slice(-SAMPLES);
+    const samplesMs = [...pings.samplesMs, msBetween(pings.sentAt, this.#clock.now())].slice(
+      -SAMPLES,
+    );
     this.#pings.set(link, { ...pings, isAnswered: true, samplesMs });
   }
 
   /** Returns the best recent round trip, and starts to measure the next. */
   #ping(link: PeerLink, now: Instant): number | null {
-    const { sentAt = -Infinity, isAnswered = true, samplesMs = [] } = this.#pings.get(link) ?? {};
-    if (isAnswered && now - sentAt >= LINK_QUERY_MS) {
+    const { sentAt = FAR_PAST, isAnswered = true, samplesMs = [] } = this.#pings.get(link) ?? {};
+    if (isAnswered && msBetween(sentAt, now) >= LINK_QUERY_MS) {
       this.#pings.set(link, { sentAt: now, isAnswered: false, samplesMs });
       sendToPeer(link, { type: "link_ping" });
     }

@@ -5,7 +5,7 @@
 
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, SECOND_MS } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { MeshNode } from "../../mesh/node.ts";
 import type { Effect } from "../../mesh/step/effect.ts";
 import type { Asker, Input } from "../../mesh/step/input.ts";
@@ -167,9 +167,9 @@ export class MeshRunner {
     this.#send(linkId, text);
   }
 
-  #wakeAt(dueAt: number): void {
+  #wakeAt(dueAt: Instant): void {
     // Round up: a timer of 2.5 ms may fire after 2, when the node has nothing to do yet.
-    const delayMs = Math.ceil(Math.max(0, dueAt - this.#runtime.clock.now()));
+    const delayMs = Math.ceil(Math.max(0, msBetween(this.#runtime.clock.now(), dueAt)));
     const timer = setTimeout(() => {
       this.#timers.delete(timer);
       this.push({ type: "woke", dueAt });

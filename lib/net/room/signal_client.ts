@@ -9,7 +9,7 @@
 
 import { fullJitterMs } from "../../base/backoff.ts";
 import type { Log } from "../../base/log.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { addMs, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
@@ -315,7 +315,7 @@ export class SignalClient {
 class ServerMove {
   /** Frames for the next server. */
   readonly held: string[] = [];
-  readonly #endsAt = systemClock.now() + MOVE_MS;
+  readonly #endsAt = addMs(systemClock.now(), MOVE_MS);
   #heldBytes = 0;
   #closes = 0;
 

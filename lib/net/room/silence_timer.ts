@@ -1,13 +1,13 @@
 /** A timeout that is cheap to restart at every message. */
 
-import type { Instant } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 
 /** A restart with the same duration only records the time. The timer checks it when it fires. */
 export class SilenceTimer {
   readonly #onSilence: (silenceMs: number) => void;
   #running: { readonly silenceMs: number; readonly id: ReturnType<typeof setTimeout> } | undefined;
-  #startedAt: Instant = 0;
+  #startedAt: Instant = FAR_PAST;
 
   constructor(onSilence: (silenceMs: number) => void) {
     this.#onSilence = onSilence;
@@ -27,7 +27,7 @@ export class SilenceTimer {
   #checkIn(waitMs: number, silenceMs: number): void {
     this.stop();
     const id = setTimeout(() => {
-      const restMs = this.#startedAt + silenceMs - systemClock.now();
+      const restMs = msBetween(systemClock.now(), addMs(this.#startedAt, silenceMs));
       if (restMs > 0) return this.#checkIn(restMs, silenceMs);
       this.stop();
       this.#onSilence(silenceMs);

@@ -3,7 +3,7 @@
  * listing with the room's members.
  */
 
-import { formatDuration, type Instant, MINUTE_MS } from "../../base/time.ts";
+import { formatDuration, type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { type Allocation, hasEnded } from "./allocation.ts";
@@ -93,7 +93,7 @@ export class AllocationTable {
       const worker = seen?.incarnation === known.incarnation ? undefined : seen;
       if (known.state === "stuck") this.#settle(known, now, known.reason ?? "a job that is held");
       else if (worker === undefined) {
-        if (known.state !== "running" || now - known.since < JOIN_MS) continue;
+        if (known.state !== "running" || msBetween(known.since, now) < JOIN_MS) continue;
         this.#settle(known, now, `a worker that did not join in ${formatDuration(JOIN_MS)}`);
       } else if (!isTryingTrainer(worker)) {
         known.incarnation = worker.incarnation;

@@ -11,7 +11,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { type Instant, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { addMs, FAR_PAST, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { PoolAnnouncement } from "../../protocol/worker/pool.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
@@ -90,12 +90,12 @@ export class Pool {
   /** Whether the table may differ from the scheduler's state. */
   #isTableStale = true;
   #outage: string | undefined;
-  #listedAt: Instant = -Infinity;
+  #listedAt: Instant = FAR_PAST;
   /** When it last submitted, or one of its workers joined or left. */
-  #changedAt: Instant = -Infinity;
-  #limitedUntil: Instant = -Infinity;
+  #changedAt: Instant = FAR_PAST;
+  #limitedUntil: Instant = FAR_PAST;
   /** Whether there is a shortage (1) or a surplus (-1) of workers, and since when. */
-  #balance = { sign: 0, since: -Infinity };
+  #balance = { sign: 0, since: FAR_PAST };
 
   constructor(options: PoolSettings) {
     this.#options = options;
@@ -148,7 +148,7 @@ export class Pool {
       case "listed": {
         const countBefore = this.#table.all.length;
         this.#table.update(input.allocations, now);
-        if (this.#table.all.length < countBefore) this.#limitedUntil = -Infinity;
+        if (this.#table.all.length < countBefore) this.#limitedUntil = FAR_PAST;
         this.#listedAt = now;
         this.#isTableStale = false;
         this.#outage = undefined;
@@ -161,7 +161,7 @@ export class Pool {
       case "cancelled":
         return this.#log("info", "cancelled", `Cancelled pending ${this.#nameOf(input)}`);
       case "limited":
-        this.#limitedUntil = now + LIMITED_MS;
+        this.#limitedUntil = addMs(now, LIMITED_MS);
         return this.#log("info", "limited", input.reason);
       case "failed":
         this.#isTableStale = true;
@@ -212,11 +212,11 @@ export class Pool {
     const lacking = Math.min(needed, this.#freeCapacity) - this.#table.awaited.length;
     const sign = Math.sign(lacking);
     if (sign !== this.#balance.sign) this.#balance = { sign, since: now };
-    if (now - this.#listedAt >= this.#listEveryMs(now)) {
+    if (msBetween(this.#listedAt, now) >= this.#listEveryMs(now)) {
       return void this.#effects.push({ type: "list" });
     }
     if (this.#isTableStale) return;
-    const lastedMs = now - this.#balance.since;
+    const lastedMs = msBetween(this.#balance.since, now);
     const stuck = this.#table.all.filter(({ state }) => state === "stuck");
     if (stuck.length > 0) this.#cancel(stuck);
     else if (lacking > 0 && lastedMs >= SHORTAGE_MS) this.#submit(now);
@@ -230,7 +230,7 @@ export class Pool {
     if (this.#outage !== undefined) return LIST_MS;
     if (this.#isTableStale) return LIST_SOON_MS;
     if (this.#table.all.length === 0 && this.#ownWorkers.length === 0) return Infinity;
-    return now - this.#changedAt < LIST_MS ? LIST_SOON_MS : LIST_MS;
+    return msBetween(this.#changedAt, now) < LIST_MS ? LIST_SOON_MS : LIST_MS;
   }
 
   /** Submits one allocation per tick, so that each decision uses a fresh view of the room. */

@@ -2,7 +2,7 @@
  * Pauses a pool after repeated failed starts, so that a broken setup cannot use up a lab's quota.
  */
 
-import { HOUR_MS, type Instant, MINUTE_MS } from "../../base/time.ts";
+import { addMs, FAR_PAST, HOUR_MS, type Instant, MINUTE_MS } from "../../base/time.ts";
 
 /** Consecutive failures that pause a pool. Higher: more waste. Lower: one bad node pauses it. */
 export const FAILED_STARTS_MAX = 3;
@@ -15,13 +15,13 @@ export class StartBreaker {
   #failures = 0;
   #lastReason = "";
   #pauseMs = 0;
-  #pausedUntil: Instant = -Infinity;
+  #pausedUntil: Instant = FAR_PAST;
 
   /** Records a successful start. */
   succeed(): void {
     this.#failures = 0;
     this.#pauseMs = 0;
-    this.#pausedUntil = -Infinity;
+    this.#pausedUntil = FAR_PAST;
   }
 
   /** Records a failed start. `reason` follows "failed with" in messages. */
@@ -30,7 +30,7 @@ export class StartBreaker {
     // Starts that were already in progress do not lengthen the pause.
     if (++this.#failures < FAILED_STARTS_MAX || now < this.#pausedUntil) return;
     this.#pauseMs = Math.min(PAUSE_MAX_MS, Math.max(FIRST_PAUSE_MS, 2 * this.#pauseMs));
-    this.#pausedUntil = now + this.#pauseMs;
+    this.#pausedUntil = addMs(now, this.#pauseMs);
   }
 
   /** Returns how many starts may be in progress at once. */

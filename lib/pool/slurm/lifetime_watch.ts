@@ -1,7 +1,8 @@
 /** Publishes a worker's remaining time, and drains the worker when it is idle or out of time. */
 
 import type { Log } from "../../base/log.ts";
-import { type Clock, formatDuration, SECOND_MS } from "../../base/time.ts";
+import { type Clock, formatDuration, msBetween, SECOND_MS } from "../../base/time.ts";
+import { PROCESS_START } from "../../os/clock.ts";
 import { pause } from "../../os/pause.ts";
 import { timeLeftProperties } from "../../protocol/worker/time_left.ts";
 import { checkRetirement, type Lifetime } from "../core/lifetime.ts";
@@ -21,18 +22,22 @@ export class LifetimeWatch implements WorkerManager {
     this.#options = options;
   }
 
+  get #ageMs(): number {
+    return msBetween(PROCESS_START, this.#options.clock.now());
+  }
+
   get properties(): WorkerManager["properties"] {
-    const { clock, startedBy, timeLimitMs } = this.#options;
+    const { startedBy, timeLimitMs } = this.#options;
     return {
-      ...(timeLimitMs < Infinity && timeLeftProperties(timeLimitMs, clock.now())),
+      ...(timeLimitMs < Infinity && timeLeftProperties(timeLimitMs, this.#ageMs)),
       ...(startedBy !== undefined && { started_by: startedBy }),
     };
   }
 
   async run(worker: ManagedWorker, ended: AbortSignal): Promise<void> {
-    const { clock, idleTimeoutMs, log, timeLimitMs } = this.#options;
+    const { idleTimeoutMs, log, timeLimitMs } = this.#options;
     if (timeLimitMs < Infinity) {
-      const left = formatDuration(Math.max(0, timeLimitMs - clock.now()));
+      const left = formatDuration(Math.max(0, timeLimitMs - this.#ageMs));
       log.write("info", `The worker has ${left} left`, { event: "time_left" });
     } else if (idleTimeoutMs === Infinity) return;
     for (let published = ""; !ended.aborted; await pause(SECOND_MS, ended)) {
@@ -40,7 +45,7 @@ export class LifetimeWatch implements WorkerManager {
       if (current !== published) worker.describe();
       published = current;
       const retirement = checkRetirement(this.#options, {
-        ageMs: clock.now(),
+        ageMs: this.#ageMs,
         idleMs: worker.idleMs(),
       });
       if (retirement === undefined) continue;

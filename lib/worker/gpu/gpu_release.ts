@@ -3,7 +3,7 @@
  * free again. It kills no process.
  */
 
-import { type Clock, SECOND_MS } from "../../base/time.ts";
+import { addMs, type Clock, SECOND_MS } from "../../base/time.ts";
 import type { GpuSlot } from "./gpu_watch.ts";
 import { linuxProcessLookup, type ProcessLookup } from "./ownership.ts";
 
@@ -40,7 +40,7 @@ export async function awaitRelease(
   options: GpuReleaseOptions,
 ): Promise<GpuRelease> {
   const { clock, waitMs = RELEASE_MS } = options;
-  const deadline = clock.now() + waitMs;
+  const deadline = addMs(clock.now(), waitMs);
   for (;;) {
     const isLast = clock.now() >= deadline;
     const release = await checkRelease(slot, options, isLast);

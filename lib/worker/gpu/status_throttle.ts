@@ -3,7 +3,7 @@
  * (docs/design/mesh.md#room-state).
  */
 
-import { type Instant, MINUTE_MS } from "../../base/time.ts";
+import { type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";
 import type { Property } from "../../protocol/worker/worker.ts";
 import type { Gpu, GpuReading } from "./gpu.ts";
 
@@ -47,7 +47,10 @@ export class GpuStatusThrottle {
 
   /** Returns whether to publish `status`, and if so records it as published. */
   consider(status: GpuStatus, now: Instant): boolean {
-    this.#tokens = Math.min(UPDATES_MAX, this.#tokens + (now - this.#countedAt) / REFILL_MS);
+    this.#tokens = Math.min(
+      UPDATES_MAX,
+      this.#tokens + msBetween(this.#countedAt, now) / REFILL_MS,
+    );
     this.#countedAt = now;
     // A new lock is never throttled, because jobs would fail. Unlocking is, which bounds the rate.
     const isNewlyLocked = status.isLockedByOthers === true &&

@@ -1,7 +1,7 @@
 /** Reads the state of the jobs that a worker finds on disk after a restart. */
 
 import type { Log } from "../../base/log.ts";
-import type { Clock } from "../../base/time.ts";
+import { addMs, type Clock } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
 import type { JobArchive } from "../../files/jobs/job_archive.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -66,7 +66,7 @@ async function leftJobIn(
   const isSupervised = await folder.run.isSupervised();
   return {
     ...known,
-    startedAt: clock.now() - ageMs,
+    startedAt: addMs(clock.now(), -ageMs),
     isSupervised,
     ...(folder.run.hasMark("on_cpu") ? { isOnCpu: true } : { slots: slotsIn(plan, gpus) }),
     ...(plan.warm_pid !== undefined && { warmPid: plan.warm_pid }),

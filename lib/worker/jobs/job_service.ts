@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import type { Clock, Instant } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween } from "../../base/time.ts";
 import type { JobOwner } from "../../files/core/job_record.ts";
 import { KEEP_DAYS_DEFAULT } from "../../files/core/retention.ts";
 import { JobArchive, type JobFinder } from "../../files/jobs/job_archive.ts";
@@ -350,7 +350,7 @@ export class JobService {
   async #wake({ at, slot }: Extract<JobEffect, { type: "wake" }>): Promise<void> {
     const { signal } = this.#ended;
     // Round up: a timer of 2.5 ms may fire after 2 ms, when nothing is due yet.
-    await pause(Math.ceil(at - this.#options.clock.now()), signal);
+    await pause(Math.ceil(msBetween(this.#options.clock.now(), at)), signal);
     if (!signal.aborted) this.#push({ type: "woke", slot });
   }
 

@@ -2,7 +2,14 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, HOUR_MS, type Instant, SECOND_MS } from "../../base/time.ts";
+import {
+  type Clock,
+  FAR_PAST,
+  HOUR_MS,
+  type Instant,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import { advanced } from "../../files/core/clock_gaps.ts";
 import { COUNT_MAX, evictionOrder } from "../../files/core/retention.ts";
 import { recordClock } from "../../files/jobs/clock_file.ts";
@@ -44,7 +51,7 @@ export class StorageCleaner {
   #jobsUntilSweep = 0;
   #queue = Promise.resolve();
   /** The sweep that has last said why nothing expires. */
-  #doubtedAt: Instant = -Infinity;
+  #doubtedAt: Instant = FAR_PAST;
 
   constructor(options: StorageCleanerOptions, free = freeBytes) {
     this.#options = options;
@@ -60,9 +67,9 @@ export class StorageCleaner {
   async watch(signal: AbortSignal): Promise<void> {
     const { storage, keepDays, clock, busyJobs } = this.#options;
     await this.#enqueue(() => storage.saveKeepDays(keepDays));
-    for (let sweptAt = -Infinity; !signal.aborted; await pause(DISK_CHECK_MS, signal)) {
+    for (let sweptAt = FAR_PAST; !signal.aborted; await pause(DISK_CHECK_MS, signal)) {
       if (busyJobs().length > 0) await this.makeRoom(HEADROOM_BYTES);
-      if (clock.now() - sweptAt < SWEEP_MS) continue;
+      if (msBetween(sweptAt, clock.now()) < SWEEP_MS) continue;
       sweptAt = clock.now();
       await this.sweep();
       await this.measureIfBelow(Infinity);
@@ -85,7 +92,7 @@ export class StorageCleaner {
       const { length } = items;
       this.#jobsUntilSweep = Math.floor(Math.max((COUNT_MAX - length) / 2, length / 10));
       const { due, doubt } = await confirmDue(items, nowMs, checkClock);
-      if (doubt !== undefined && clock.now() - this.#doubtedAt >= SWEEP_MS) {
+      if (doubt !== undefined && msBetween(this.#doubtedAt, clock.now()) >= SWEEP_MS) {
         this.#doubtedAt = clock.now();
         log.write("warning", doubt, { event: "expiry_postponed" });
       }

@@ -6,7 +6,14 @@
 import type { LinkId, PeerId, RequestId } from "../../base/id.ts";
 import { SHARED_ENTRIES_MAX } from "../../base/limits.ts";
 import type { Log, LogFields, LogLevel } from "../../base/log.ts";
-import { type Clock, type Instant, MINUTE_MS } from "../../base/time.ts";
+import {
+  addMs,
+  type Clock,
+  FAR_PAST,
+  type Instant,
+  MINUTE_MS,
+  msBetween,
+} from "../../base/time.ts";
 import { newRequestId } from "../../os/random_ids.ts";
 import { redactedFields, withoutInvites } from "../../os/redaction.ts";
 import { PAGE_LENGTH_MAX, type RecordMessage } from "../../protocol/record/record_message.ts";
@@ -54,8 +61,9 @@ export class TimelineRecorder implements Log {
   readonly #links = new Map<LinkId, Comparing | undefined>();
   #sequence: number;
   #clockId = "";
-  #wallLeadMs = Infinity;
-  #compareAt: Instant = -Infinity;
+  /** The readings of both clocks when the current clock ID was made. */
+  #origin = { at: FAR_PAST, wallMs: 0 };
+  #compareAt: Instant = FAR_PAST;
 
   constructor(options: TimelineRecorderOptions) {
     const { earlier, clock } = options;
@@ -116,7 +124,7 @@ export class TimelineRecorder implements Log {
     const comparing = this.#links.get(linkId);
     if (comparing?.requestId !== request_id) return;
     this.#links.set(linkId, undefined);
-    const round_trip_ms = Math.ceil(clock.now() - comparing.askedAt);
+    const round_trip_ms = Math.ceil(msBetween(comparing.askedAt, clock.now()));
     if (round_trip_ms > MINUTE_MS) return;
     // Cristian's algorithm: the other clock was read about halfway through the round trip.
     const ahead_ms = message.at_ms - (own.at_ms - round_trip_ms / 2);
@@ -128,7 +136,7 @@ export class TimelineRecorder implements Log {
 
   #ask(linkId: LinkId, samples: readonly Sample[]): void {
     const [requestId, askedAt] = [newRequestId(), this.#options.clock.now()];
-    this.#compareAt = askedAt + COMPARE_EVERY_MS;
+    this.#compareAt = addMs(askedAt, COMPARE_EVERY_MS);
     this.#links.delete(linkId);
     this.#links.set(linkId, { requestId, askedAt, samples });
     this.#options.send(linkId, { type: "clock_query", request_id: requestId });
@@ -138,9 +146,10 @@ export class TimelineRecorder implements Log {
   #read(): Pick<TimelineEntry, "clock" | "at_ms"> {
     const { clock } = this.#options;
     const at_ms = Math.round(clock.wallMs());
-    const leadMs = at_ms - clock.now();
-    if (Math.abs(leadMs - this.#wallLeadMs) > JUMP_MS) {
-      this.#wallLeadMs = leadMs;
+    const now = clock.now();
+    const jumpMs = at_ms - this.#origin.wallMs - msBetween(this.#origin.at, now);
+    if (Math.abs(jumpMs) > JUMP_MS) {
+      this.#origin = { at: now, wallMs: at_ms };
       this.#clockId = newRequestId();
       for (const linkId of [...this.#links.keys()]) this.#ask(linkId, []);
     }

@@ -5,7 +5,7 @@
 
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { formatDuration } from "../../base/time.ts";
+import { formatDuration, msBetween } from "../../base/time.ts";
 import type { ClockRecord } from "../../files/core/clock_gaps.ts";
 import { isVerdict, mandatedOwner } from "../../files/core/job_record.ts";
 import { LedgerFiles } from "../../files/record/ledger_files.ts";
@@ -203,7 +203,7 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
     for (let next; (next = this.#effects.shift()) !== undefined;) this.#perform(next);
     this.#recorder.tick();
     clearTimeout(this.#timer);
-    const delayMs = Math.ceil(this.#accounting.nextAt - now);
+    const delayMs = Math.ceil(msBetween(now, this.#accounting.nextAt));
     this.#timer = setTimeout(() => this.#step({ type: "woke" }), delayMs);
   }
 

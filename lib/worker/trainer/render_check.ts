@@ -2,7 +2,8 @@
 
 import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import { MINUTE_MS } from "../../base/time.ts";
+import { addMs, FAR_FUTURE, type Instant, MINUTE_MS } from "../../base/time.ts";
+import { systemClock } from "../../os/clock.ts";
 import { renderCheckCommand } from "../../sleap/runner/result_stages.ts";
 import { runPlanOf } from "./job_process.ts";
 import { PlannedProcess } from "./planned_process.ts";
@@ -17,7 +18,7 @@ const DETAIL_LENGTH_MAX = 300;
 /** Tries each Python when a job first needs it, so that workers start no slower. */
 export class RenderCheck {
   readonly #passedVariables: readonly string[];
-  readonly #answers = new Map<string, { fault: Promise<string | undefined>; untilMs: number }>();
+  readonly #answers = new Map<string, { fault: Promise<string | undefined>; until: Instant }>();
 
   /** @param passedVariables Further variables that jobs inherit. */
   constructor(passedVariables: readonly string[] = []) {
@@ -27,12 +28,12 @@ export class RenderCheck {
   /** Returns why `python` cannot render, if it cannot. */
   faultOf(python: string): Promise<string | undefined> {
     const known = this.#answers.get(python);
-    if (known !== undefined && performance.now() < known.untilMs) return known.fault;
+    if (known !== undefined && systemClock.now() < known.until) return known.fault;
     const answer = {
-      untilMs: Infinity,
+      until: FAR_FUTURE,
       fault: this.#tryImports(python).catch(errorMessage).then((detail) => {
         if (detail === undefined) return undefined;
-        answer.untilMs = performance.now() + FAULT_MS;
+        answer.until = addMs(systemClock.now(), FAULT_MS);
         const remedy = /libE?GL\./.test(detail)
           ? "install libegl1 and libgl1 there"
           : "install a newer sleap-nn there";

@@ -7,7 +7,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { type Clock, formatDuration, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
@@ -253,7 +253,7 @@ export class TrainerWatch {
     const result = await attempt(slot.position, ended, version)
       .catch((error: unknown): TrialResult => ({ state: "fails", reason: errorMessage(error) }));
     if (ended.aborted) return undefined;
-    const event = { event: "trainer_tried", took_ms: Math.round(clock.now() - since) };
+    const event = { event: "trainer_tried", took_ms: Math.round(msBetween(since, clock.now())) };
     const error = result.state === "fails" ? result.reason : result.complaint;
     if (error === undefined && result.state === "works") {
       slot.passed.set(version, result.device);

@@ -12,7 +12,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import {
+  type Clock,
+  FAR_PAST,
+  formatDuration,
+  MINUTE_MS,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
 import { within } from "../../os/deadline.ts";
@@ -88,7 +95,7 @@ export class WarmSlot {
   #job: WarmJob | undefined;
   /** Why this job's tasks cannot share a process. */
   #fault: string | undefined;
-  #standbyFailedAt = -Infinity;
+  #standbyFailedAt = FAR_PAST;
   /** The runs that have the slot. */
   readonly #runs = new Set<string>();
   #isStopped = false;
@@ -113,7 +120,7 @@ export class WarmSlot {
 
   get standby(): StandbyState {
     if (this.#running?.isStandby) return this.#running.process.hasImported ? "ready" : "importing";
-    const isPaused = this.#options.clock.now() - this.#standbyFailedAt < STANDBY_RETRY_MS;
+    const isPaused = msBetween(this.#standbyFailedAt, this.#options.clock.now()) < STANDBY_RETRY_MS;
     return this.#running !== undefined || isPaused ? "blocked" : "absent";
   }
 

@@ -2,12 +2,16 @@
 
 import { deepEqual } from "node:assert/strict";
 import { VideoArrivals } from "../../../lib/api/watch/core/video_arrivals.ts";
+import { instant } from "../../../lib/base/time.ts";
 
 /** Sees one version of `a.mp4` at each time, or none, and returns the times at which it is due. */
 function dueAt(arrivals: VideoArrivals, ...seen: [seconds: number, version?: string][]): number[] {
   return seen.flatMap(([seconds, version]) => {
-    arrivals.see(new Map(version === undefined ? [] : [["a.mp4", version]]), seconds * 1_000);
-    return arrivals.due(seconds * 1_000).map(() => seconds);
+    arrivals.see(
+      new Map(version === undefined ? [] : [["a.mp4", version]]),
+      instant(seconds * 1_000),
+    );
+    return arrivals.due(instant(seconds * 1_000)).map(() => seconds);
   });
 }
 
@@ -22,13 +26,13 @@ Deno.test("the time that a share is away does not count as settling", () => {
 Deno.test("retries slow down, and a finished video is left alone until it changes", () => {
   const arrivals = new VideoArrivals(10_000);
   dueAt(arrivals, [0, "1"]);
-  arrivals.postpone("a.mp4", 10_000);
+  arrivals.postpone("a.mp4", instant(10_000));
   deepEqual(dueAt(arrivals, [11, "1"], [12, "1"]), [12]);
-  arrivals.postpone("a.mp4", 12_000);
+  arrivals.postpone("a.mp4", instant(12_000));
   deepEqual(dueAt(arrivals, [15, "1"], [16, "1"]), [16]);
   arrivals.finish("a.mp4");
   deepEqual(dueAt(arrivals, [100, "1"], [101, "2"]), []);
   // The batch of the earlier version ends only now.
-  arrivals.postpone("a.mp4", 102_000);
+  arrivals.postpone("a.mp4", instant(102_000));
   deepEqual(dueAt(arrivals, [110, "2"], [111, "2"]), [111]);
 });

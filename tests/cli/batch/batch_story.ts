@@ -2,6 +2,7 @@
 
 import { advanceVideo, type VideoEvent } from "../../../lib/api/view/job_event.ts";
 import { Failure } from "../../../lib/base/failure.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { VideoProgress } from "../../../lib/cli/batch/batch_progress.ts";
 import { BatchScreen } from "../../../lib/cli/batch/batch_screen.ts";
 import { EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
@@ -67,7 +68,7 @@ export function showBatch(
   const screen = new BatchScreen(io, {
     json,
     verbose,
-    clock: { now: () => now },
+    clock: { now: () => instant(now) },
   });
   screen.watch({ event: { type: "videos", from: 0, videos: names.map((name) => video(name)) } });
   for (const [index, event] of BATCH_STORY.slice(0, events)) {

@@ -1,6 +1,7 @@
 /** Tests a submission's progress state, and its live and plain rendering. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { liveLines } from "../../../lib/cli/view/job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen } from "../../../lib/cli/view/job_screen.ts";
@@ -19,7 +20,7 @@ Deno.test("a view tracks epochs, losses and the best validation loss", () => {
 });
 
 Deno.test("live, the upload has a bar with rate and remaining time", () => {
-  deepEqual(liveLines(viewAfter(6), { columns: 100, rows: 24, isColored: false }, 0), [
+  deepEqual(liveLines(viewAfter(6), { columns: 100, rows: 24, isColored: false }, instant(0)), [
     "job      job-12345678",
     "worker   gpu-a (24 GB, A5000�, 1 of 3 available)",
     "link     direct, same network, connected in 45ms",
@@ -39,15 +40,18 @@ Deno.test("a queued job prints its ID and its position", () => {
     { type: "waiting", jobId: JOB, queueStatus: { ...queueStatus, position: 1 } },
   ];
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of waits) screen.watch(event);
   deepEqual(io.outLines, [
     "job-12345678 is queued. Press Ctrl-C to leave the queue.",
     "Waiting for a free worker: 2nd of 3 in line",
     "Waiting for a free worker: next in line",
   ]);
-  const view = waits.reduce((before, event) => advance(before, event, 0), EMPTY_JOB_PROGRESS);
-  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0), [
+  const view = waits.reduce(
+    (before, event) => advance(before, event, instant(0)),
+    EMPTY_JOB_PROGRESS,
+  );
+  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)), [
     "job      job-12345678",
     "waiting  next in line",
   ]);
@@ -55,7 +59,7 @@ Deno.test("a queued job prints its ID and its position", () => {
 
 Deno.test("a link is printed when it is new, changes path, or reconnects", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   const [first] = STORY;
   if (first?.type !== "worker_chosen") {
     throw new Error("Expected a story that begins with its worker");
@@ -77,8 +81,8 @@ Deno.test("a link is printed when it is new, changes path, or reconnects", () =>
 
 Deno.test("slow reading of inputs is shown until a worker is chosen", () => {
   const [io, jsonIo] = [fakeIo(), fakeIo()];
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
-  const json = new JobScreen(jsonIo, { json: true, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
+  const json = new JobScreen(jsonIo, { json: true, clock: { now: () => instant(0) } });
   const events = [2e9, 3e9, 6e9].map((bytes) =>
     ({ type: "reading", bytes, bytesMax: 8e9 }) as const
   );
@@ -93,14 +97,14 @@ Deno.test("slow reading of inputs is shown until a worker is chosen", () => {
     throw new Error("Expected a story that begins with its worker");
   }
   let view = events.reduce(
-    (before, event, at) => advance(before, event, at * 1_000),
+    (before, event, at) => advance(before, event, instant(at * 1_000)),
     EMPTY_JOB_PROGRESS,
   );
-  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0), [
+  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)), [
     "reading  ██████████████████░░░░░░ 75 %  6.0 GB of 8.0 GB  2.0 GB/s  1.0s left",
   ]);
-  view = advance(view, first, 3_000);
-  equal(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0).length, 1);
+  view = advance(view, first, instant(3_000));
+  equal(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)).length, 1);
 });
 
 Deno.test("an empty transfer is reported once", () => {
@@ -111,11 +115,11 @@ Deno.test("an empty transfer is reported once", () => {
   for (const [type, label, plain, text] of cases) {
     const empty: SubmissionEvent = { type, bytes: 0, bytesMax: 0 };
     const io = fakeIo();
-    const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+    const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
     for (const event of [empty, empty]) screen.watch(event);
     deepEqual(io.outLines, [`${plain}: ${text}`]);
-    const view = advance(EMPTY_JOB_PROGRESS, empty, 0);
-    deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0), [
+    const view = advance(EMPTY_JOB_PROGRESS, empty, instant(0));
+    deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)), [
       `${label}${text}`,
     ]);
   }
@@ -123,7 +127,7 @@ Deno.test("an empty transfer is reported once", () => {
 
 Deno.test("a deduplicated upload reports the reused bytes once", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   const events = [0, 600_000, 1_200_000].map((bytes): SubmissionEvent => {
     return { type: "uploaded", bytes, bytesMax: 1_200_000, bytesHad: 28_800_000 };
   });
@@ -132,9 +136,12 @@ Deno.test("a deduplicated upload reports the reused bytes once", () => {
     "Uploaded 600 kB of 1.2 MB (50 %)",
     "Uploaded 1.2 MB of 1.2 MB (100 %)  the worker already had the other 28.8 MB",
   ]);
-  const view = events.reduce((before, event) => advance(before, event, 0), EMPTY_JOB_PROGRESS);
+  const view = events.reduce(
+    (before, event) => advance(before, event, instant(0)),
+    EMPTY_JOB_PROGRESS,
+  );
   match(
-    liveLines(view, { columns: 100, rows: 24, isColored: false }, 0)[0] ?? "",
+    liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0))[0] ?? "",
     /^upload .* 100 % {2}1\.2 MB of 1\.2 MB {2}the worker already had the other 28\.8 MB$/,
   );
 });
@@ -145,16 +152,16 @@ Deno.test("live, resumed bytes affect neither the rate nor the remaining time", 
     { type: "uploaded", bytes: 1_200_000, bytesMax: 2_000_000 },
   ];
   const view = resumed.reduce(
-    (before, event, index) => advance(before, event, index * 1_000),
+    (before, event, index) => advance(before, event, instant(index * 1_000)),
     EMPTY_JOB_PROGRESS,
   );
-  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0), [
+  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)), [
     "upload   ██████████████░░░░░░░░░░ 60 %  1.2 MB of 2.0 MB  200 kB/s  4.0s left",
   ]);
 });
 
 Deno.test("live, the training has a bar, losses, a plot and the last line of output", () => {
-  const lines = liveLines(viewAfter(12), { columns: 100, rows: 24, isColored: false }, 0);
+  const lines = liveLines(viewAfter(12), { columns: 100, rows: 24, isColored: false }, instant(0));
   match(
     lines[4] ?? "",
     /^training █{16}░{8} 66 % {2}2 of 3 epochs {2}200ms per epoch {2}200ms left$/,
@@ -167,7 +174,7 @@ Deno.test("live, the training has a bar, losses, a plot and the last line of out
 Deno.test("live lines never exceed the screen", () => {
   for (const [columns, rows] of [[100, 24], [40, 24], [20, 10], [100, 8]] as const) {
     for (let events = 0; events <= STORY.length; events++) {
-      const lines = liveLines(viewAfter(events), { columns, rows, isColored: false }, 0);
+      const lines = liveLines(viewAfter(events), { columns, rows, isColored: false }, instant(0));
       ok(lines.every((line) => widthOf(line) < columns), `${columns}: ${lines.join("\n")}`);
     }
     const io = show({ isTerminal: true, columns, rows });
@@ -183,7 +190,7 @@ Deno.test("a diverged training is reported once, with advice", () => {
     { type: "epoch", epoch: { epoch: 2, train_loss: null, val_loss: null, is_diverged: true } },
   ];
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of astray) screen.watch(event);
   screen.close();
   deepEqual(io.outLines.slice(-3), [
@@ -192,8 +199,11 @@ Deno.test("a diverged training is reported once, with advice", () => {
     "`sleap-rtc stop job-12345678`, then train again with a lower --learning-rate.",
     "Epoch 3/3: the loss is not a number",
   ]);
-  const view = astray.reduce((before, event) => advance(before, event, 0), EMPTY_JOB_PROGRESS);
-  const lines = liveLines(view, { columns: 100, rows: 8, isColored: false }, 0);
+  const view = astray.reduce(
+    (before, event) => advance(before, event, instant(0)),
+    EMPTY_JOB_PROGRESS,
+  );
+  const lines = liveLines(view, { columns: 100, rows: 8, isColored: false }, instant(0));
   match(lines[1] ?? "", /3 of 3 epochs/);
   equal(lines[2], "loss     train NaN  validation NaN  best 0.6000 after epoch 1");
   deepEqual([view.trainLosses, view.valLosses], [[0.5], [0.6]], "a plot has no place for them");
@@ -208,16 +218,16 @@ Deno.test("predictions show the progress that the tracker reports", () => {
     { type: "output", stream: "stdout", text: "Saving" },
   ];
   const view = tracking.reduce(
-    (before, event, at) => advance(before, event, at * 1_000),
+    (before, event, at) => advance(before, event, instant(at * 1_000)),
     EMPTY_JOB_PROGRESS,
   );
-  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, 0), [
+  deepEqual(liveLines(view, { columns: 100, rows: 24, isColored: false }, instant(0)), [
     "job      job-12345678",
     "frames   █████████████████░░░░░░░ 70 %  700 of 1000 frames  300 frames/s  1.0s left",
     "output   Saving",
   ]);
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of tracking) screen.watch(event);
   deepEqual(io.outLines, ["Started", "Predicted on 600 of 1000 frames (60 %)"]);
 });
@@ -226,7 +236,7 @@ Deno.test("a silent worker is named, and a lost one is reported once, however of
   const worker = viewAfter(1).worker?.peer_id;
   ok(worker !== undefined);
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   screen.watch({ type: "stalled", worker });
   for (const leftMs of [9_000, 8_000]) {
     screen.watch({ type: "worker_lost", worker, reason: "", leftMs });

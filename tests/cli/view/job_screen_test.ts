@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { Failure } from "../../../lib/base/failure.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen, type JobScreenOptions } from "../../../lib/cli/view/job_screen.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
@@ -80,7 +81,7 @@ Deno.test("with several models, each is announced and has its own losses", () =>
     says("Predicting on the labels"),
   ];
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of events) screen.watch(event);
   deepEqual(io.outLines, [
     "Training started, at most 2 epochs",
@@ -91,7 +92,10 @@ Deno.test("with several models, each is announced and has its own losses", () =>
     "Epoch 1/2: train_loss 0.5000  val_loss 0.5000",
     "Predicting on the labels",
   ]);
-  const view = events.reduce((before, event, at) => advance(before, event, at), EMPTY_JOB_PROGRESS);
+  const view = events.reduce(
+    (before, event, at) => advance(before, event, instant(at)),
+    EMPTY_JOB_PROGRESS,
+  );
   deepEqual([view.trainLosses, view.valLosses, view.best], [[0.5], [0.5], { loss: 0.5, epoch: 1 }]);
   equal(view.training?.done, 1);
 });
@@ -101,7 +105,7 @@ Deno.test("the worker's own notices are always shown", () => {
   const event = { type: "output", stream: "stderr", text, isOfWorker: true } as const;
   for (const isTerminal of [false, true]) {
     const io = fakeIo({ isTerminal });
-    const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+    const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
     screen.watch(event);
     screen.watch({ type: "output", stream: "stdout", text: "Epoch 1" });
     screen.close();
@@ -110,7 +114,7 @@ Deno.test("the worker's own notices are always shown", () => {
     if (isTerminal) ok(io.drawn.some((drawn) => drawn.includes(`${text}\u001b[K\n`)));
   }
   const io = fakeIo();
-  new JobScreen(io, { json: true, clock: { now: () => 0 } }).watch(event);
+  new JobScreen(io, { json: true, clock: { now: () => instant(0) } }).watch(event);
   deepEqual(JSON.parse(io.outLines[0] ?? ""), {
     event: "output",
     stream: "stderr",
@@ -122,7 +126,7 @@ Deno.test("the worker's own notices are always shown", () => {
 Deno.test("a failed job prints the trainer's last lines", () => {
   const fail = (options: FakeIoOptions & Partial<JobScreenOptions>) => {
     const io = fakeIo(options);
-    const screen = new JobScreen(io, { json: false, ...options, clock: { now: () => 0 } });
+    const screen = new JobScreen(io, { json: false, ...options, clock: { now: () => instant(0) } });
     for (let line = 1; line <= 30; line++) {
       screen.watch({ type: "output", stream: "stderr", text: `line \u001b[2J${line}` });
     }
@@ -138,7 +142,7 @@ Deno.test("a failed job prints the trainer's last lines", () => {
   deepEqual(fail({ isVerbose: true }), []);
   deepEqual(fail({ json: true }), []);
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   screen.printLastLines(new Failure("job_failed", "no"));
   screen.watch({ type: "output", stream: "stderr", text: "up" });
   screen.printLastLines(new Failure("worker_lost", "gone"));
@@ -170,7 +174,7 @@ Deno.test("a finished epoch without a training loss is printed and counted", () 
     { type: "epoch", epoch: { epoch: 1, train_loss: 0.5, val_loss: 0.6 } },
   ];
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of recent) screen.watch(event);
   screen.close();
   deepEqual(io.outLines.slice(-2), [
@@ -178,7 +182,7 @@ Deno.test("a finished epoch without a training loss is printed and counted", () 
     "Epoch 2/2: train_loss 0.5000  val_loss 0.6000",
   ]);
   const view = recent.slice(0, 2).reduce(
-    (before, event) => advance(before, event, 0),
+    (before, event) => advance(before, event, instant(0)),
     EMPTY_JOB_PROGRESS,
   );
   equal(view.training?.done, 1);
@@ -187,7 +191,7 @@ Deno.test("a finished epoch without a training loss is printed and counted", () 
 
 Deno.test("a single epoch is printed in the singular", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 } });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   screen.watch({ type: "started", jobId: JOB, epochsMax: 1 });
   deepEqual(io.outLines, ["Training started, at most 1 epoch"]);
 });

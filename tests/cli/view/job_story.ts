@@ -1,6 +1,7 @@
 /** Provides the events of a complete submission, for display tests. */
 
 import type { JobId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import {
   advance,
   EMPTY_JOB_PROGRESS,
@@ -51,7 +52,7 @@ export const STORY: readonly SubmissionEvent[] = [
 /** Returns the progress after the first `events` events. */
 export function viewAfter(events: number): JobProgress {
   return STORY.slice(0, events).reduce(
-    (view, event, index) => advance(view, event, index * 100),
+    (view, event, index) => advance(view, event, instant(index * 100)),
     EMPTY_JOB_PROGRESS,
   );
 }
@@ -63,7 +64,7 @@ export function show(options: FakeIoOptions & Partial<JobScreenOptions>): FakeIo
   const screen = new JobScreen(io, {
     json: false,
     ...options,
-    clock: { now: () => now },
+    clock: { now: () => instant(now) },
   });
   for (const event of STORY) {
     screen.watch(event);

@@ -1,6 +1,7 @@
 /** Tests the progress text while a trainer is still working after its last epoch or frame. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { liveLines } from "../../../lib/cli/view/job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen } from "../../../lib/cli/view/job_screen.ts";
@@ -25,7 +26,7 @@ const started = (epochsMax?: number): SubmissionEvent => ({
   epochsMax,
 });
 const viewOf = (events: readonly SubmissionEvent[]) =>
-  events.reduce((view, event) => advance(view, event, 0), EMPTY_JOB_PROGRESS);
+  events.reduce((view, event) => advance(view, event, instant(0)), EMPTY_JOB_PROGRESS);
 
 /** A timer that fires only when the test calls `ring`. */
 function handTimers() {
@@ -41,7 +42,11 @@ function handTimers() {
 }
 
 Deno.test("live, the tracker's final phase and its duration follow the last frame", () => {
-  const lines = liveLines(viewOf([started(), predicted(4), predicted(12)]), SCREEN, 3 * MINUTE);
+  const lines = liveLines(
+    viewOf([started(), predicted(4), predicted(12)]),
+    SCREEN,
+    instant(3 * MINUTE),
+  );
   match(
     lines.at(-1) ?? "",
     /100 % {2}12 of 12 frames {2}finishing the tracks and writing the file, for 3m$/,
@@ -49,14 +54,14 @@ Deno.test("live, the tracker's final phase and its duration follow the last fram
 });
 
 Deno.test("live, evaluation is shown after the last epoch", () => {
-  const lines = liveLines(viewOf([started(1), epoch(0)]), SCREEN, MINUTE);
+  const lines = liveLines(viewOf([started(1), epoch(0)]), SCREEN, instant(MINUTE));
   match(lines[1] ?? "", /1 of 1 epochs {2}evaluating the model, for 1m$/);
 });
 
 Deno.test("plain output reports a silent tracker periodically until it ends", () => {
   const [io, timers] = [fakeIo(), handTimers()];
   let now = 0;
-  const screen = new JobScreen(io, { json: false, clock: { now: () => now }, timers });
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(now) }, timers });
   for (const event of [started(), predicted(12)]) screen.watch(event);
   for (now of [10 * MINUTE, 20 * MINUTE]) timers.ring();
   screen.watch({ type: "output", stream: "stdout", text: "Writing csv" });
@@ -79,7 +84,11 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
 
 Deno.test("a custom command is not described as training or predicting", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => 0 }, timers: handTimers() });
+  const screen = new JobScreen(io, {
+    json: false,
+    clock: { now: () => instant(0) },
+    timers: handTimers(),
+  });
   const said: SubmissionEvent = { type: "output", stream: "stdout", text: "42 tables written" };
   for (const event of [started(), said]) screen.watch(event);
   screen.watch({ type: "trained", durationMs: 2 * MINUTE });

@@ -1,6 +1,7 @@
 /** Tests the output of `discover --watch`: plain lines, JSON objects, or a live table. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { WatchScreen } from "../../../lib/cli/watch/watch_screen.ts";
 import { BLANK_LIST } from "../../../lib/client/room/room_change.ts";
 import { isJobId } from "../../../lib/base/id.ts";
@@ -62,7 +63,7 @@ function show(
     json: options.json ?? false,
     showsAdmin: options.showsAdmin ?? true,
     filters: options.filters ?? {},
-    clock: { now: () => at * 1_000, wallMs: () => NOON_MS + at * 1_000 },
+    clock: { now: () => instant(at * 1_000), wallMs: () => NOON_MS + at * 1_000 },
     list: () => STORY[at] ?? BLANK_LIST,
   });
   screen.handle({ type: "watching", worker: peer("gpu-a"), rtc: "native", tookMs: 32.4 });

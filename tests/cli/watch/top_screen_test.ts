@@ -1,6 +1,7 @@
 /** Tests how `top` takes over the terminal and restores it. */
 
 import { deepEqual, equal, match, throws } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { holdTerminal, type Keyboard } from "../../../lib/cli/terminal/terminal_hold.ts";
 import { TopScreen } from "../../../lib/cli/watch/top_screen.ts";
 import type { TopView } from "../../../lib/cli/watch/top_view.ts";
@@ -96,7 +97,7 @@ function show(view: () => TopView) {
   let now = 0;
   const ends: unknown[] = [];
   const screen = new TopScreen(io, {
-    clock: { now: () => now },
+    clock: { now: () => instant(now) },
     view,
     onQuit: () => ends.push("left"),
     failed: (error) => ends.push(error),

@@ -1,6 +1,7 @@
 /** Tests the state machine that a client runs for one job on one worker. */
 
 import { equal, match } from "node:assert/strict";
+import { addMs, msBetween } from "../../../lib/base/time.ts";
 import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import { unsupportedRequestFailure } from "../../../lib/client/core/message_translation.ts";
 import { peer } from "../../mesh/peers.ts";
@@ -190,9 +191,9 @@ function lookedForMs(scene: ClientScene): number {
   const lostAt = scene.now;
   while (scene.after("lost") === "close, tell worker_lost") {
     equal(scene.after("time"), "link");
-    scene.now += 2_000;
+    scene.now = addMs(scene.now, 2_000);
   }
-  return scene.now - lostAt;
+  return msBetween(lostAt, scene.now);
 }
 
 for (
@@ -205,7 +206,7 @@ for (
 
 Deno.test("client job: a successful reattach resets the reconnect deadline", () => {
   const scene = sceneAfter(RUN, LOST_JOB, REATTACH_MS);
-  scene.now += REATTACH_MS - 2_000;
+  scene.now = addMs(scene.now, REATTACH_MS - 2_000);
   scene.after("linked");
   scene.after("following");
   equal(lookedForMs(scene), REATTACH_MS);
@@ -221,7 +222,7 @@ Deno.test("client job: reconnecting without an answer does not reset the deadlin
 
 Deno.test("client job: late messages and those for other jobs are ignored", () => {
   const scene = sceneAfter(RUN, ASKED);
-  const late = { type: "woke", at: scene.now + 10_000 } as const;
+  const late = { type: "woke", at: addMs(scene.now, 10_000) } as const;
   equal(scene.take({ type: "heard", message: scene.word("runs", 0, "other") }), "");
   scene.after("lease");
   scene.after("inputs sent");

@@ -2,6 +2,7 @@
 
 import { Failure } from "../../../lib/base/failure.ts";
 import { isRequestId, type RequestId } from "../../../lib/base/id.ts";
+import { type Instant, instant } from "../../../lib/base/time.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import { ClientJob } from "../../../lib/client/core/client_job.ts";
@@ -66,11 +67,11 @@ export type Happening =
 
 export class ClientScene {
   /** The time that is passed to the job. */
-  now = 0;
+  now: Instant = instant(0);
   readonly #job: ClientJob;
   readonly #state = new JobState();
   #questions = 0;
-  #wakeAt = 0;
+  #wakeAt = instant(0);
 
   constructor(aim: JobOperation, reattachMs = 0) {
     const newRequestId = () => questionId(++this.#questions);

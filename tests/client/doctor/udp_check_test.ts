@@ -7,6 +7,7 @@ import { checkUdp } from "../../../lib/client/doctor/udp_check.ts";
 import { stunAnswer, type StunSender } from "../../../signaling/stun/stun_answer.ts";
 import { StunPort } from "../../../signaling/stun/stun_port.ts";
 import { lacks } from "../../requirements.ts";
+import { fakeClock } from "../../support/clocks.ts";
 
 /**
  * Runs `body` with one STUN server for each of `seen`, which reports that as the client's address.
@@ -71,7 +72,7 @@ Deno.test("doctor: one STUN server cannot determine the NAT type", () =>
   }));
 
 Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
-  const clock = { now: () => 0, wallMs: () => 0 };
+  const clock = fakeClock();
   const port = await StunPort.open({ hostname: "127.0.0.1", port: 0 }, { clock, log: SILENT_LOG });
   if (port === undefined) throw new Error("Expected a port");
   const servers = [{ url: `stun:127.0.0.1:${port.port}` }];
@@ -87,7 +88,7 @@ Deno.test("doctor: working UDP, blocked UDP, and no STUN server", async () => {
 });
 
 Deno.test("doctor: our own IPv6 address is not a router", { ignore: lacks("ipv6") }, async () => {
-  const clock = { now: () => 0, wallMs: () => 0 };
+  const clock = fakeClock();
   const port = await StunPort.open({ hostname: "::1", port: 0 }, { clock, log: SILENT_LOG });
   const { message } = await checkUdp([{ url: `stun:[::1]:${port?.port}` }]);
   await port?.close();

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { Failure } from "../../../lib/base/failure.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { JobRefusedAnswer } from "../../../lib/client/core/job_requests.ts";
 import {
   ASK_AGAIN_MS,
@@ -33,9 +34,9 @@ Deno.test("a worker that never answers at the job's turn is given up, and a busy
   const busy = { failure: new RefusedByWorkers("Busy", [], []), mayPass: true };
   const turns = new RejectedTurns();
   const verdicts = [silent, silent, busy, busy, busy, silent, silent, silent]
-    .map((rejection, minute) => turns.isLasting(worker, rejection, minute * 60_000));
+    .map((rejection, minute) => turns.isLasting(worker, rejection, instant(minute * 60_000)));
   deepEqual(verdicts, [false, false, false, false, false, false, false, true]);
-  equal(turns.isLasting(worker, { ...busy, mayPass: false }, 0), true);
+  equal(turns.isLasting(worker, { ...busy, mayPass: false }, instant(0)), true);
 });
 
 function refusalOf({ peer_id }: WorkerView, answer: Partial<JobRefusedAnswer>): Failure {
@@ -67,7 +68,9 @@ Deno.test("a refusal by all workers is lasting only if each one's is", async () 
 Deno.test("a worker is asked again after a temporary refusal, and an absent one is named", async () => {
   const [a, b, off] = [member("a"), member("b"), member("off", false)];
   let now = 0;
-  const check = new EligibilityCheck(() => Promise.resolve(undefined), NEEDS, { now: () => now });
+  const check = new EligibilityCheck(() => Promise.resolve(undefined), NEEDS, {
+    now: () => instant(now),
+  });
   check.refused(a, refusalOf(a, { is_temporary: true }));
   deepEqual((await check.needs([a, b, off])).workers, [b.peer_id]);
   equal(check.isWorthAsking([a, b, off]), false);
@@ -82,7 +85,9 @@ Deno.test("a pool is ruled out only for as long as its worker's refusal counts",
   const started = { ...member("started"), ...worker("started", { started_by: pool.peer_id }) };
   for (const isTemporary of [true, false]) {
     let now = 0;
-    const check = new EligibilityCheck(() => Promise.resolve(undefined), NEEDS, { now: () => now });
+    const check = new EligibilityCheck(() => Promise.resolve(undefined), NEEDS, {
+      now: () => instant(now),
+    });
     check.refused(started, refusalOf(started, isTemporary ? { is_temporary: true } : {}));
     deepEqual((await check.needs([pool, busy, started])).workers, [busy.peer_id]);
     // The worker that refused has left, so nobody is asked again.

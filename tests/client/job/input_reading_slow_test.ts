@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
 import { InputReading } from "../../../lib/client/job/input_reading.ts";
 import { noise } from "../../files/transfer/transfer_scene.ts";
+import { fakeClock } from "../../support/clocks.ts";
 import { withFolder } from "../../support/condition.ts";
 import { SCRIPTED } from "./submission_scene.ts";
 
@@ -22,7 +23,7 @@ async function read(
     const request = { packagePath, spec: SCRIPTED, outputFolder: folder, reattachMs: 0 };
     const events: SubmissionEvent[] = [];
     let now = 0;
-    const clock = { now: () => now += mibMs, wallMs: () => 0 };
+    const clock = fakeClock(() => now += mibMs);
     const watch = (event: SubmissionEvent) => void events.push(event);
     await using reading = new InputReading(request, { clock, signal, watch });
     await use(reading, events);

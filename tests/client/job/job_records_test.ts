@@ -7,7 +7,7 @@ import { type FollowedLocalTask, LocalTasks } from "../../../lib/api/local/local
 import { stateLabel } from "../../../lib/api/view/task_view.ts";
 import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
 import type { LogLevel } from "../../../lib/base/log.ts";
-import { DAY_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, instant } from "../../../lib/base/time.ts";
 import { JobState, NO_PROGRESS } from "../../../lib/client/core/job_state.ts";
 import { EarlierResults } from "../../../lib/client/job/earlier_results.ts";
 import { type JobRecord, JobRecords } from "../../../lib/client/job/job_records.ts";
@@ -150,13 +150,13 @@ Deno.test("record writer: it is written at most once a second, and at the end", 
     const records = new JobRecords(folder);
     const state = new JobState();
     const recordWriter = new RecordWriter(records, state, { record: record(), log: log([]) });
-    recordWriter.onEvent(0);
+    recordWriter.onEvent(instant(0));
     recordWriter.close();
     equal(await records.find(ONE), undefined, "A job that has not said a word is none");
     const stamp = { job_id: ONE, attempt: 1 };
     const heardAt = async (sequence: number, now: number) => {
       state.apply({ type: "job_log", ...stamp, sequence, stream: "stdout", text: "on" });
-      recordWriter.onEvent(now);
+      recordWriter.onEvent(instant(now));
       return (await records.find(ONE))?.heard.sequence;
     };
     deepEqual(await heardAt(1, 1_000), 1);
@@ -175,7 +175,7 @@ Deno.test("record writer: a write error is logged once, and a download after it 
     const state = new JobState({ ...NO_PROGRESS, sequence: 1 });
     const records = new JobRecords(join(folder, "jobs"));
     const recordWriter = new RecordWriter(records, state, { record: record(), log: log(lines) });
-    for (const now of [0, 5_000, 10_000]) recordWriter.onEvent(now);
+    for (const now of [0, 5_000, 10_000]) recordWriter.onEvent(instant(now));
     equal(lines.length, 1);
     await Deno.remove(join(folder, "jobs"));
     recordWriter.onDownloaded({ files: [] });

@@ -1,6 +1,7 @@
 /** Tests how link rates are computed from two measurements. */
 
 import { deepEqual } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { linkRates, type LinkSample } from "../../../lib/client/room/link_rates.ts";
 import type { LinkRow } from "../../../lib/protocol/link/watch_message.ts";
 import { peer } from "../../mesh/peers.ts";
@@ -19,7 +20,14 @@ function row(name: string, bytes_sent: number, rest: Partial<LinkRow> = {}): Lin
 }
 
 function measure(at: number, rest: Partial<LinkSample> = {}): LinkSample {
-  return { at, self: peer("laptop"), worker: peer("w1"), own: [], reported: [], ...rest };
+  return {
+    at: instant(at),
+    self: peer("laptop"),
+    worker: peer("w1"),
+    own: [],
+    reported: [],
+    ...rest,
+  };
 }
 
 function rates(before: LinkSample | undefined, after: LinkSample): unknown {
@@ -32,7 +40,7 @@ Deno.test("a rate needs two measurements of one link", () => {
   const table: [name: string, before: LinkSample | undefined, rate: number | undefined][] = [
     ["two", before, 300],
     ["one", undefined, undefined],
-    ["at the same instant", { ...before, at: 3_000 }, undefined],
+    ["at the same instant", { ...before, at: instant(3_000) }, undefined],
     ["of another worker's links", { ...before, worker: peer("w9") }, undefined],
     ["of an older link to that peer", measure(1_000, { reported: [row("w2", 900)] }), undefined],
     ["of other links", measure(1_000, { reported: [row("w3", 100)] }), undefined],

@@ -1,6 +1,7 @@
 /** Tests how a client's replica applies changes and reports, rejects forgeries, and goes stale. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { Replica, REPLICA_SILENCE_MS } from "../../../lib/client/room/replica.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
@@ -38,7 +39,7 @@ function writer(name: string, gpuMemoryMb: number) {
 }
 
 function replica() {
-  const shown = new Replica(authorOf("laptop"), BEGUN);
+  const shown = new Replica(authorOf("laptop"), instant(BEGUN));
   return { shown, [Symbol.dispose]: () => shown.dispose() };
 }
 
@@ -67,12 +68,12 @@ Deno.test("a replica shows what the stream of changes and reports says", () => {
   one.state.merge(stream);
   assert.ok(!shown.isCaughtUp, "before anything was said");
   for (const change of stream.slice(0, 2)) shown.merge([change]);
-  shown.onReport(report(one.state.heads), BEGUN);
+  shown.onReport(report(one.state.heads), instant(BEGUN));
   assert.ok(!shown.isCaughtUp, "a change that the report speaks of is missing");
   shown.merge(stream);
   assert.ok(shown.isCaughtUp);
   assert.deepEqual(shown.heads, one.state.heads);
-  const list = shown.list({}, BEGUN + 500);
+  const list = shown.list({}, instant(BEGUN + 500));
   assert.deepEqual(
     list.workers.map((view) =>
       `${view.peer_id} ${view.status} ${view.is_admin} ${view.alive} ${view.last_heard_ms}`
@@ -81,20 +82,23 @@ Deno.test("a replica shows what the stream of changes and reports says", () => {
   );
   const { total_count, admin_peer_id, term, stale, stale_ms } = list;
   assert.deepEqual([total_count, admin_peer_id, term, stale, stale_ms], [2, "w2", 3, false, 0]);
-  assert.deepEqual(shown.list({ status: "busy" }, BEGUN).workers.map((view) => view.peer_id), [
-    "w1",
-  ]);
+  assert.deepEqual(
+    shown.list({ status: "busy" }, instant(BEGUN)).workers.map((view) => view.peer_id),
+    [
+      "w1",
+    ],
+  );
 
   shown.merge([two.write("left")]);
-  assert.deepEqual(shown.list({}, BEGUN).workers.map((view) => view.peer_id), ["w1"]);
+  assert.deepEqual(shown.list({}, instant(BEGUN)).workers.map((view) => view.peer_id), ["w1"]);
 });
 
 Deno.test("a worker that no report mentions is not listed", () => {
   using three = writer("w3", 8_000);
   using laptop = replica();
   laptop.shown.merge([three.write("available")]);
-  laptop.shown.onReport(report(three.state.heads), BEGUN);
-  const { workers, total_count } = laptop.shown.list({}, BEGUN);
+  laptop.shown.onReport(report(three.state.heads), instant(BEGUN));
+  const { workers, total_count } = laptop.shown.list({}, instant(BEGUN));
   assert.deepEqual([workers, total_count], [[], 0]);
 });
 
@@ -104,8 +108,8 @@ Deno.test("forged changes are refused and leave the replica unchanged", () => {
   using laptop = replica();
   const { shown } = laptop;
   shown.merge([one.write("available")]);
-  shown.onReport(report(one.state.heads), BEGUN);
-  const before = shown.list({}, BEGUN);
+  shown.onReport(report(one.state.heads), instant(BEGUN));
+  const before = shown.list({}, instant(BEGUN));
   const later = one.write("busy");
   const own = evil.write("available");
   const table: [what: string, change: SignedChange, reason: RegExp][] = [
@@ -119,10 +123,10 @@ Deno.test("forged changes are refused and leave the replica unchanged", () => {
     const { applied, refused } = shown.merge([change]);
     assert.deepEqual(applied, [], what);
     assert.match(refused.join(), reason, what);
-    assert.deepEqual(shown.list({}, BEGUN), before, what);
+    assert.deepEqual(shown.list({}, instant(BEGUN)), before, what);
   }
   assert.deepEqual(shown.merge([later]).refused, []);
-  assert.equal(shown.list({}, BEGUN).workers[0]?.status, "busy");
+  assert.equal(shown.list({}, instant(BEGUN)).workers[0]?.status, "busy");
 });
 
 Deno.test("every answer says whether it is stale, and for how long", () => {
@@ -147,9 +151,9 @@ Deno.test("every answer says whether it is stale, and for how long", () => {
   ];
   for (const [what, told, isOver, ageMs, expected] of table) {
     using laptop = replica();
-    if (told !== undefined) laptop.shown.onReport(report([], told), BEGUN);
+    if (told !== undefined) laptop.shown.onReport(report([], told), instant(BEGUN));
     if (isOver) laptop.shown.end();
-    const { stale, stale_ms } = laptop.shown.list({}, BEGUN + ageMs);
+    const { stale, stale_ms } = laptop.shown.list({}, instant(BEGUN + ageMs));
     assert.deepEqual([stale, stale_ms], expected, what);
   }
 });

@@ -1,13 +1,14 @@
 /** Tests which peer's worker list the dashboard uses. */
 
 import { equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { BLANK_LIST } from "../../../lib/client/room/room_change.ts";
 import { betterList, isListWanted } from "../../../lib/client/monitor/list_source.ts";
 import { peerCalled } from "../../web/made_up_room.ts";
 
 function listOf(name: string | undefined, { at = 0, stale = false } = {}) {
   const list = { ...BLANK_LIST, admin_peer_id: peerCalled("admin"), stale };
-  return { list, from: name === undefined ? undefined : peerCalled(name), at };
+  return { list, from: name === undefined ? undefined : peerCalled(name), at: instant(at) };
 }
 
 const stale = { stale: true };

@@ -1,6 +1,7 @@
 /** Tests when the receiver of a transfer grants flow-control credit. */
 
 import { deepEqual, equal, throws } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { CreditAccount } from "../../../lib/files/core/credit_account.ts";
 import { WINDOW_BYTES } from "../../../lib/files/core/credit_window.ts";
 
@@ -8,17 +9,23 @@ Deno.test("credit account: unwritten bytes earn no credit, and small credits wai
   const account = new CreditAccount();
   account.arrive(1_000_000);
   account.hold(900_000);
-  deepEqual([account.credit(false, 0), account.credit(true, 100)], [undefined, 100_000]);
+  deepEqual([account.credit(false, instant(0)), account.credit(true, instant(100))], [
+    undefined,
+    100_000,
+  ]);
   account.release(900_000);
-  deepEqual([account.credit(false, 200), account.credit(false, 300)], [1_000_000, undefined]);
+  deepEqual([account.credit(false, instant(200)), account.credit(false, instant(300))], [
+    1_000_000,
+    undefined,
+  ]);
 });
 
 Deno.test("credit account: granted credit never decreases", () => {
   const account = new CreditAccount();
   account.arrive(1_000_000);
-  equal(account.credit(false, 400), 1_000_000);
+  equal(account.credit(false, instant(400)), 1_000_000);
   account.hold(1_000_000);
-  equal(account.credit(true, 500), 1_000_000);
+  equal(account.credit(true, instant(500)), 1_000_000);
 });
 
 Deno.test("credit account: a sender cannot exceed its window", () => {
@@ -31,7 +38,7 @@ Deno.test("credit account: a fast path gets fewer credits, well before its windo
   const account = new CreditAccount();
   const credits = [0, 1, 2, 3, 20].map((now) => {
     account.arrive(1e6);
-    return account.credit(false, now);
+    return account.credit(false, instant(now));
   });
   deepEqual(credits, [1e6, undefined, undefined, 4e6, 5e6]);
 });

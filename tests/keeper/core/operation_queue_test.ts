@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { JobId } from "../../../lib/base/id.ts";
+import { FAR_FUTURE, instant } from "../../../lib/base/time.ts";
 import { OperationQueue, type Wanted } from "../../../lib/keeper/core/operation_queue.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { INFO } from "./tasks.ts";
@@ -22,7 +23,7 @@ Deno.test("operations begin in order, and jobs take turns within the limits", ()
   for (const [at, job] of [..."xxxyyy"].entries()) queue.set(id(at + 1), start(id(at + 1), job));
   assert.deepEqual(begun(queue), [id(1), id(4), id(2)]);
   assert.deepEqual(["x", "y", "all"].map((lane) => queue.backlog(lane)), [1, 2, 1]);
-  queue.finish(1, 0);
+  queue.finish(1, instant(0));
   assert.deepEqual(begun(queue), [id(5)]);
 });
 
@@ -33,8 +34,8 @@ Deno.test("an operation that is still needed is retried with backoff", () => {
   const pauses = [1, 2, 3, 4, 5, 6, 7, 8].map((attempt) => {
     if (attempt === 1) begun(queue);
     const finishedAt = now;
-    assert.equal(queue.finish(attempt, now)?.attempts, attempt);
-    while (begun(queue).length === 0) queue.wake(now += 1_000);
+    assert.equal(queue.finish(attempt, instant(now))?.attempts, attempt);
+    while (begun(queue).length === 0) queue.wake(instant(now += 1_000));
     return (now - finishedAt) / 1_000;
   });
   assert.deepEqual(pauses, [1, 2, 4, 8, 16, 32, 60, 60]);
@@ -49,7 +50,7 @@ Deno.test("only a running operation that is no longer wanted is aborted", () => 
   assert.equal(queue.get(1), undefined);
   assert.deepEqual(queue.set(id(1), []), []);
   assert.equal(queue.isIdle, false);
-  queue.finish(1, 0);
+  queue.finish(1, instant(0));
   assert.equal(queue.isIdle, true);
 });
 
@@ -65,8 +66,8 @@ Deno.test("any sequence of calls keeps the limits, wastes no room, and ends idle
       if (type === "want") queue.set(task, start(task, jobOf(task))), wanted.add(task);
       if (type === "drop") queue.set(task, []), wanted.delete(task);
       const finished = type === "finish" ? [...running.keys()][number % running.size] : undefined;
-      if (finished !== undefined && running.delete(finished)) queue.finish(finished, 0);
-      queue.wake(Infinity);
+      if (finished !== undefined && running.delete(finished)) queue.finish(finished, instant(0));
+      queue.wake(FAR_FUTURE);
       for (const effect of queue.dispatch()) {
         if (effect.type === "begin") running.set(effect.id, effect.operation.task);
       }
@@ -79,7 +80,7 @@ Deno.test("any sequence of calls keeps the limits, wastes no room, and ends idle
       }
     }
     for (const task of wanted) queue.set(task, []);
-    for (const one of running.keys()) queue.finish(one, 0);
+    for (const one of running.keys()) queue.finish(one, instant(0));
     assert.equal(queue.isIdle, true);
   }));
 });

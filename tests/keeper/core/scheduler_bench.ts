@@ -2,12 +2,14 @@
 
 import { ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import {
   type SchedulerEffect,
   type SchedulerInput,
   TaskScheduler,
 } from "../../../lib/keeper/core/scheduler.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
+import { START_DATE_MS } from "../../support/clocks.ts";
 import { INFO, keeper } from "./tasks.ts";
 
 const A = keeper("a");
@@ -35,7 +37,8 @@ export class SchedulerBench {
   }
 
   step(input: SchedulerInput): void {
-    for (const effect of this.scheduler.step(input, this.#now)) {
+    const effects = this.scheduler.step(input, instant(this.#now), START_DATE_MS + this.#now);
+    for (const effect of effects) {
       this.effects.push(effect);
       if (effect.type === "query" && effect.worker !== this.silent) {
         this.step({ ...effect, type: "synced", unknown: [] });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import {
   type SchedulerEffect,
@@ -11,6 +12,7 @@ import {
 import type { KeptTask } from "../../../lib/keeper/core/task_decision.ts";
 import { runChange, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { START_DATE_MS } from "../../support/clocks.ts";
 import { INFO, keeper, task } from "./tasks.ts";
 
 /** Each decision looks up its task's dependencies once. */
@@ -38,7 +40,8 @@ class CalmRoom {
   #now = 0;
 
   step(at: PeerId, input: SchedulerInput): void {
-    for (const effect of this.schedulers.get(at)?.step(input, this.#now) ?? []) {
+    const [now, wallMs] = [instant(this.#now), START_DATE_MS + this.#now];
+    for (const effect of this.schedulers.get(at)?.step(input, now, wallMs) ?? []) {
       this.effects += effect.type === "query" ? effect.ids.length : 1;
       this.#messages.push(() => this.#perform(at, effect));
     }
@@ -84,7 +87,12 @@ class CalmRoom {
       this.step(operation.to, { type: "task", task: own, hasInputs: own.hasInputs });
     }
     if (operation.type === "start") {
-      const run = { number: operation.number, worker: at, at_ms: this.#now, copies: [] };
+      const run = {
+        number: operation.number,
+        worker: at,
+        at_ms: START_DATE_MS + this.#now,
+        copies: [],
+      };
       this.step(at, { type: "starting", id, run });
     }
     if (operation.type === "collect") {

@@ -1,7 +1,7 @@
 /** A job that cannot go on ends after 60 days, and no other does. */
 
 import assert from "node:assert/strict";
-import { DAY_MS, HOUR_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, instant } from "../../../lib/base/time.ts";
 import { summarizeJob } from "../../../lib/keeper/core/job_summary.ts";
 import { StalledJobs } from "../../../lib/keeper/core/stalled_job.ts";
 import { mergeRecords, type Task } from "../../../lib/keeper/core/task_record.ts";
@@ -28,7 +28,7 @@ function changesOf(
   return Array.from({ length: 3 * hours + 1 }, (_, at) => at * HOUR_MS / 3).flatMap((now) => {
     const isWatching = now / HOUR_MS !== blindHour;
     const info = { wallMs: day * DAY_MS + now, isWatching, taskOf };
-    return stalled.check(() => new Map([[INFO.id, tasks]]), info, now);
+    return stalled.check(() => new Map([[INFO.id, tasks]]), info, instant(now));
   });
 }
 

@@ -1,6 +1,7 @@
 /** Tests the election step by step: claims, verification, stale terms, gossip and partitions. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import type { Decision } from "../../../lib/mesh/election/decision.ts";
 import { Election } from "../../../lib/mesh/election/election.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
@@ -24,7 +25,7 @@ class Scene {
       linked: new Set(candidates.map((candidate) => candidate.peerId)),
       inGrace: new Set(inGrace.split(" ").filter((name) => name !== "").map(peer)),
       server: this.server,
-    }, now);
+    }, instant(now));
     return decisions.map(brief).join("; ");
   }
 
@@ -99,7 +100,7 @@ Deno.test("a better candidate is verified, and followed once it answers", () => 
 Deno.test("all better candidates are verified at once, and silent ones are suspected after two seconds", () => {
   const scene = new Scene();
   assert.equal(scene.at(0, "w0 w1 w2"), "verify w0 w1");
-  assert.equal(scene.election.nextAt(0), 2_000);
+  assert.equal(scene.election.nextAt(instant(0)), 2_000);
   scene.election.onVerified(peer("w1"));
   assert.equal(scene.at(1_999, "w0 w1 w2"), "");
   assert.equal(scene.at(2_000, "w0 w1 w2"), "doubt w0; verify w0");
@@ -159,7 +160,7 @@ Deno.test("a higher term ends the lead, and the next claim waits a second", () =
   scene.election.onPeerTerm(5, undefined);
   assert.ok(!scene.election.leads);
   assert.equal(scene.at(500, "w2 w3"), "");
-  assert.equal(scene.election.nextAt(500), 1_000);
+  assert.equal(scene.election.nextAt(instant(500)), 1_000);
   assert.equal(scene.at(1_000, "w2 w3"), "claim 6");
   scene.election.onClaimRefused(6, undefined);
   assert.ok(!scene.election.leads, "the term is another's");
@@ -226,10 +227,10 @@ Deno.test("a worker that said goodbye is no longer a voter or the admin", () => 
 
 Deno.test("a newcomer neither leads nor reports a partition until it has had time to connect", () => {
   const scene = new Scene();
-  scene.election.arrive(["w1", "w3", "w4"].map(peer), 0);
+  scene.election.arrive(["w1", "w3", "w4"].map(peer), instant(0));
   assert.equal(scene.at(0, "w2"), "");
   assert.equal(scene.election.admin, undefined);
-  assert.equal(scene.election.nextAt(0), MESH_TIMING.deadVoterGraceMs);
+  assert.equal(scene.election.nextAt(instant(0)), MESH_TIMING.deadVoterGraceMs);
   assert.equal(scene.at(MESH_TIMING.deadVoterGraceMs, "w2"), "partitioned");
 });
 

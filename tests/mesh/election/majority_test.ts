@@ -1,6 +1,7 @@
 /** Tests the majority check for members, for newcomers, and for workers that missed a later term. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { Majority } from "../../../lib/mesh/election/majority.ts";
 import { peer } from "../peers.ts";
 
@@ -23,8 +24,8 @@ Deno.test("newcomers become voters by themselves after the grace period, if they
   const table = [["w1 w3", 9_999, false], ["w1 w3", 10_000, true], ["w1", 10_000, false]] as const;
   for (const [living, now, holds] of table) {
     const majority = new Majority(peer("w1"), 10_000);
-    majority.arrive([peer("w2")], 0);
-    majority.bootstrap(peers(living), now);
+    majority.arrive([peer("w2")], instant(0));
+    majority.bootstrap(peers(living), instant(now));
     assert.equal(majority.holds(peers(living)), holds, `${living} at ${now}`);
   }
 });

@@ -1,7 +1,7 @@
 /** Tests how one worker meters its jobs, grants holds and pulls records. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { DAY_MS, HOUR_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, instant } from "../../../lib/base/time.ts";
 import { Accounting } from "../../../lib/mesh/ledger/accounting.ts";
 import type { AccountingInput } from "../../../lib/mesh/ledger/accounting_step.ts";
 import { limitsIn, sharesOf } from "../../../lib/mesh/ledger/allowance.ts";
@@ -33,7 +33,7 @@ function life(ledger = emptyLedger()) {
     ledger,
   });
   const step = (input: AccountingInput, hour: number, wallHour = hour) =>
-    accounting.step(input, { now: hour * HOUR_MS, wallMs: MONDAY + wallHour * HOUR_MS });
+    accounting.step(input, { now: instant(hour * HOUR_MS), wallMs: MONDAY + wallHour * HOUR_MS });
   const sent = (input: AccountingInput, hour = 0) =>
     step(input, hour).filter((effect) => effect.type === "send");
   const hold = (asked: AskedHold, hour: number) => {

@@ -1,6 +1,7 @@
 /** Tests which workers are asked to probe a suspect. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { FailureDetector } from "../../../lib/mesh/links/failure_detector.ts";
 import { LinkTable } from "../../../lib/mesh/links/link_table.ts";
 import { Outbox } from "../../../lib/mesh/step/outbox.ts";
@@ -8,7 +9,9 @@ import { link, peer } from "../peers.ts";
 
 function asked(names: readonly string[], times: number): string[] {
   const [links, outbox] = [new LinkTable(), new Outbox()];
-  for (const name of names) links.open({ linkId: link(name), peerId: peer(name), openedAt: 0 });
+  for (const name of names) {
+    links.open({ linkId: link(name), peerId: peer(name), openedAt: instant(0) });
+  }
   const failureDetector = new FailureDetector(links, outbox);
   return Array.from({ length: times }, () => {
     failureDetector.probe(peer("w1"));

@@ -1,6 +1,7 @@
 /** Tests the events logged as a mesh forms, breaks and recovers. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { Formation } from "../../../lib/mesh/links/formation.ts";
 import { LinkTable } from "../../../lib/mesh/links/link_table.ts";
 import { Membership } from "../../../lib/mesh/membership/membership.ts";
@@ -19,20 +20,20 @@ class Subject {
   constructor() {
     const [links, membership, outbox] = [this.#links, this.#membership, this.#outbox];
     this.#formation = new Formation({ links, membership, outbox });
-    this.#formation.begin(0);
+    this.#formation.begin(instant(0));
   }
 
   announced(...names: string[]): void {
     for (const name of names) {
       const who = { peer_id: peer(name), incarnation: 1, metadata: metadataOf(0) };
-      this.#membership.announce(who, this.#now);
+      this.#membership.announce(who, instant(this.#now));
     }
   }
 
   linked(...names: string[]): void {
     for (const name of names) {
-      this.#links.open({ linkId: link(name), peerId: peer(name), openedAt: this.#now });
-      this.#membership.recordDirect(peer(name), this.#now);
+      this.#links.open({ linkId: link(name), peerId: peer(name), openedAt: instant(this.#now) });
+      this.#membership.recordDirect(peer(name), instant(this.#now));
     }
   }
 
@@ -43,7 +44,7 @@ class Subject {
   /** Advances time by `forMs` with no message from any worker. */
   silence(forMs: number): void {
     for (const end = this.#now + forMs; this.#now < end; this.#now += 500) {
-      this.#membership.advance(this.#now, () => !this.#links.isEmpty);
+      this.#membership.advance(instant(this.#now), () => !this.#links.isEmpty);
     }
   }
 
@@ -52,7 +53,7 @@ class Subject {
    * wanted link counts.
    */
   said(isKnown = true): unknown[] {
-    this.#formation.report(isKnown, this.#now);
+    this.#formation.report(isKnown, instant(this.#now));
     return this.#outbox.take().map((effect) => {
       if (effect.type !== "log") return effect;
       const { event, ...info } = effect.fields;

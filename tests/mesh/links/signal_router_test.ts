@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../../lib/base/random.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { Election } from "../../../lib/mesh/election/election.ts";
 import { DialTable, type SignalRoute } from "../../../lib/mesh/links/dial_table.ts";
 import { LinkTable } from "../../../lib/mesh/links/link_table.ts";
@@ -34,9 +35,9 @@ class Post {
       linked: new Set(),
       inGrace: new Set(),
       server: undefined,
-    }, 0);
+    }, instant(0));
     for (const name of ["w8", "w9"]) {
-      this.links.open({ linkId: link(`to${name}`), peerId: peer(name), openedAt: 0 });
+      this.links.open({ linkId: link(`to${name}`), peerId: peer(name), openedAt: instant(0) });
     }
     this.router = new SignalRouter({ ...this, self: peer("w1"), election, answerMs: 6_000 });
   }
@@ -98,11 +99,14 @@ Deno.test("offers from invented peers get at most 32 answers, leaving room for k
   assert.equal(answers(), 1, "a new attempt of one takes the place of its old one");
   for (let index = 0; index < 100; index++) {
     const known = peer(`a${index}`);
-    post.membership.announce({ peer_id: known, incarnation: 1, metadata: metadataOf(1) }, 0);
+    post.membership.announce(
+      { peer_id: known, incarnation: 1, metadata: metadataOf(1) },
+      instant(0),
+    );
     post.router.receive(known, link(`w${index}`), OFFER, BY_SERVER);
   }
   assert.equal(answers(), 32, "64 in all");
-  post.dials.closed(link("n1"), peer("nobody1"), 0);
+  post.dials.closed(link("n1"), peer("nobody1"), instant(0));
   post.router.receive(peer("nobody99"), link("late"), OFFER, byPeer);
   assert.equal(answers(), 1);
 });
@@ -147,7 +151,7 @@ Deno.test("a relaying worker sets the true sender, and reports a recipient that 
 Deno.test("only a dial's own route can report it undeliverable, and only while it is in flight", () => {
   const post = new Post();
   const byAdmin: SignalRoute = { by: "peer", peerId: peer("w9") };
-  const [dial] = post.dials.begin([peer("w2")], () => [byAdmin], 0);
+  const [dial] = post.dials.begin([peer("w2")], () => [byAdmin], instant(0));
   assert.ok(dial);
   for (const route of [BY_SERVER, { by: "peer", peerId: peer("w8") } as const]) {
     post.router.undelivered(dial.linkId, route, "no such peer");
@@ -162,7 +166,7 @@ Deno.test("only a dial's own route can report it undeliverable, and only while i
 
 Deno.test("a dial with no remaining route is dropped", () => {
   const post = new Post();
-  const [dial] = post.dials.begin([peer("w2")], () => post.router.routesTo(peer("w2")), 0);
+  const [dial] = post.dials.begin([peer("w2")], () => post.router.routesTo(peer("w2")), instant(0));
   assert.ok(dial);
   post.router.send(dial.linkId, OFFER);
   assert.deepEqual(post.said().map((effect) => effect.type), ["send"]);
@@ -185,7 +189,7 @@ Deno.test("a link without a direct path is relayed by the server, or else by wor
   const asked = [];
   for (let failures = 0; failures < 4; failures++) {
     asked.push(carriers());
-    post.dials.closed(link("l1"), w2, 0);
+    post.dials.closed(link("l1"), w2, instant(0));
   }
   assert.deepEqual(asked, ["server tow8", "server tow8", "tow8 server", "server tow8"]);
   post.server.left(w2);

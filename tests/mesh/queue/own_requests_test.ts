@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { JobId, LinkId, PeerId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import {
   AWAY_MAX_MS,
   OwnRequests,
@@ -13,6 +14,7 @@ import type { Removal } from "../../../lib/protocol/member/removal.ts";
 import type { Needs, QueueRow } from "../../../lib/protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
+import { START_DATE_MS } from "../../support/clocks.ts";
 import { link, peer } from "../peers.ts";
 import { ANY, entry, jobOf, serving } from "../queued.ts";
 
@@ -38,7 +40,8 @@ class Room {
   ): string | undefined {
     const linkId = link(`${client}.${job}.${worker}`);
     this.#links.add(linkId);
-    const visitor = { client: peer(client), pass, jobId: jobOf(job), needs, wallMs: this.now };
+    const wallMs = START_DATE_MS + this.now;
+    const visitor = { client: peer(client), pass, jobId: jobOf(job), needs, wallMs };
     const refusal = this.#book(worker).join(linkId, visitor, this.#requests());
     this.settle();
     return refusal;
@@ -80,7 +83,7 @@ class Room {
             .filter((jobId) => jobId !== undefined),
           watches: (linkId) => this.#links.has(linkId),
           removals: this.removals,
-        }, this.now);
+        }, instant(this.now));
         for (const { linkId } of this.#book(name).takeDismissed()) this.told.push(linkId);
         const rows = this.#rows.get(peer(name)) ?? new Map<JobId, QueueRow>();
         for (const [jobId, row] of changes) {

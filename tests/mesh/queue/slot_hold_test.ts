@@ -1,6 +1,7 @@
 /** Tests which request a worker holds a slot for: queue order, fit and expiry. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { HOLD_MS, type HoldInfo, SKIP_MS, SlotHold } from "../../../lib/mesh/queue/slot_hold.ts";
 import { requestsIn } from "../../../lib/mesh/queue/waiting_list.ts";
 import type { SlotEntry, WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
@@ -70,36 +71,36 @@ const cases: [string, Written, Scene, string | undefined][] = [
 for (const [what, rows, scene, expected] of cases) {
   Deno.test(`slot hold: ${what}`, () => {
     const hold = new SlotHold();
-    hold.reconcile(info(rows, scene), 0);
+    hold.reconcile(info(rows, scene), instant(0));
     assert.equal(heldFor(hold), expected === undefined ? undefined : jobOf(expected));
-    assert.deepEqual(hold.reconcile(info(rows, scene), 1), []);
+    assert.deepEqual(hold.reconcile(info(rows, scene), instant(1)), []);
   });
 }
 
 Deno.test("a hold expires, and the client that did not come is skipped for a while", () => {
   const hold = new SlotHold();
-  hold.reconcile(info([A, B]), 0);
+  hold.reconcile(info([A, B]), instant(0));
   assert.equal(hold.nextAt, HOLD_MS);
-  hold.reconcile(info([A, B]), HOLD_MS - 1);
+  hold.reconcile(info([A, B]), instant(HOLD_MS - 1));
   assert.equal(heldFor(hold), jobOf("a"));
-  const changes = hold.reconcile(info([A, B]), HOLD_MS);
+  const changes = hold.reconcile(info([A, B]), instant(HOLD_MS));
   assert.deepEqual(changes.map(({ type }) => type), ["passed_over", "held"]);
   assert.equal(heldFor(hold), jobOf("b"));
   // The request keeps its position, so it is next again once the other has left and `SKIP_MS` has
   // elapsed.
-  hold.reconcile(info([A]), HOLD_MS + 1);
+  hold.reconcile(info([A]), instant(HOLD_MS + 1));
   assert.equal(heldFor(hold), undefined);
-  hold.reconcile(info([A]), HOLD_MS + SKIP_MS);
+  hold.reconcile(info([A]), instant(HOLD_MS + SKIP_MS));
   assert.equal(heldFor(hold), jobOf("a"));
 });
 
 Deno.test("a client that came but did not start its job is skipped too", () => {
   const hold = new SlotHold();
-  hold.reconcile(info([A, B]), 0);
+  hold.reconcile(info([A, B]), instant(0));
   const came = entry("w1", serving("reserved", "a", "anna"));
-  hold.reconcile(info([A, B], { slot: came }), 1_000);
+  hold.reconcile(info([A, B], { slot: came }), instant(1_000));
   assert.equal(heldFor(hold), undefined);
-  hold.reconcile(info([A, B]), 2_000);
+  hold.reconcile(info([A, B]), instant(2_000));
   assert.equal(heldFor(hold), jobOf("b"));
 });
 
@@ -108,12 +109,12 @@ Deno.test("a request that has left the queue is not marked as skipped", () => {
   const over = ["w1", "a", row({ client_id: peer("anna"), standing: "over" })] as const;
   for (const left of [[B], [over, B]]) {
     const late = new SlotHold();
-    late.reconcile(info([A, B]), 0);
-    const atTheEnd = late.reconcile(info(left), HOLD_MS);
+    late.reconcile(info([A, B]), instant(0));
+    const atTheEnd = late.reconcile(info(left), instant(HOLD_MS));
     assert.deepEqual(atTheEnd.map(({ type }) => type), ["held"], "its hold ended as it left");
     const visited = new SlotHold();
-    visited.reconcile(info([A, B], { slot: came }), 0);
-    const atOnce = visited.reconcile(info(left), 1);
+    visited.reconcile(info([A, B], { slot: came }), instant(0));
+    const atOnce = visited.reconcile(info(left), instant(1));
     assert.deepEqual(atOnce.map(({ type }) => type), ["held"], "it came, and left");
   }
 });
@@ -135,8 +136,8 @@ Deno.test("a hold ends at once when its request no longer needs it", () => {
   ];
   for (const [what, after] of ends) {
     const hold = new SlotHold();
-    hold.reconcile(info([A, B]), 0);
-    hold.reconcile(after, 1);
+    hold.reconcile(info([A, B]), instant(0));
+    hold.reconcile(after, instant(1));
     assert.equal(heldFor(hold), jobOf("b"), what);
   }
 });
@@ -144,8 +145,8 @@ Deno.test("a hold ends at once when its request no longer needs it", () => {
 Deno.test("if two workers hold a slot for one request, the better one keeps it", () => {
   const worse = entry("w2", serving("reserved", "a", "anna"));
   const hold = new SlotHold();
-  hold.reconcile(info([A, B]), 0);
-  hold.reconcile(info([A, B], { others: [worse] }), 1);
+  hold.reconcile(info([A, B]), instant(0));
+  hold.reconcile(info([A, B], { others: [worse] }), instant(1));
   assert.equal(heldFor(hold), jobOf("a"));
 });
 
@@ -153,7 +154,7 @@ Deno.test("nobody jumps the queue", () => {
   const asks = (hold: SlotHold, client: string, job: string) =>
     hold.refusalOf(peer(client), jobOf(job), 0);
   const held = new SlotHold();
-  held.reconcile(info([A, B]), 0);
+  held.reconcile(info([A, B]), instant(0));
   assert.equal(asks(held, "anna", "a"), undefined);
   assert.match(asks(held, "ben", "b") ?? "", /reserved for job-0000000a/);
   assert.match(
@@ -162,16 +163,19 @@ Deno.test("nobody jumps the queue", () => {
   );
   assert.match(asks(held, "newcomer", "a") ?? "", /reserved for/);
   const unfit = new SlotHold();
-  unfit.reconcile(info([["w1", "a", row({ needs: large })]]), 0);
+  unfit.reconcile(info([["w1", "a", row({ needs: large })]]), instant(0));
   assert.equal(asks(unfit, "newcomer", "n"), undefined);
   const empty = new SlotHold();
-  empty.reconcile(info([]), 0);
+  empty.reconcile(info([]), instant(0));
   assert.equal(asks(empty, "newcomer", "n"), undefined);
 });
 
 Deno.test("a refusal counts only the jobs that are ahead", () => {
   const hold = new SlotHold();
-  hold.reconcile(info([A, B, ["w1", "c", row({ client_id: peer("cleo"), ticket: 3 })]]), 0);
+  hold.reconcile(
+    info([A, B, ["w1", "c", row({ client_id: peer("cleo"), ticket: 3 })]]),
+    instant(0),
+  );
   assert.match(hold.refusalOf(peer("ben"), jobOf("b"), 0) ?? "", /; 1 job is ahead of yours/);
   assert.match(hold.refusalOf(peer("cleo"), jobOf("c"), 0) ?? "", /; 2 jobs are ahead of yours/);
 });
@@ -215,8 +219,8 @@ for (const [what, rows, gpus, expected, other = [BUSY]] of machines) {
   Deno.test(`slot hold with several GPUs: ${what}`, () => {
     const hold = new SlotHold();
     const scene = info(rows, { slot: machine("w1", gpus), others: [machine("w0", other)] });
-    hold.reconcile(scene, 0);
-    assert.deepEqual(hold.reconcile(scene, 1), []);
+    hold.reconcile(scene, instant(0));
+    assert.deepEqual(hold.reconcile(scene, instant(1)), []);
     const found = gpus.map((_, slot) =>
       hold.held.get(slot)?.job_id.at(-1) ??
         (hold.refusalOf(peer("new"), jobOf("n"), slot) ? "!" : ".")
@@ -229,6 +233,9 @@ Deno.test("no second GPU is held for a restarted job while its keeper uploads it
   const needs = { ...ANY, owner: { client_id: peer("anna") } };
   const rows = [["w1", "a", row({ client_id: peer("keeper"), needs })], B] as const;
   const hold = new SlotHold();
-  hold.reconcile(info(rows, { others: [entry("w2", serving("reserved", "a", "anna"))] }), 0);
+  hold.reconcile(
+    info(rows, { others: [entry("w2", serving("reserved", "a", "anna"))] }),
+    instant(0),
+  );
   assert.equal(heldFor(hold), jobOf("b"));
 });

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, notDeepEqual, ok } from "node:assert/strict";
 import { below, pick, SeededRandom, shuffle } from "../../../lib/base/random.ts";
-import { HOUR_MS, MINUTE_MS } from "../../../lib/base/time.ts";
+import { HOUR_MS, instant, MINUTE_MS } from "../../../lib/base/time.ts";
 import { mergeTimelines } from "../../../lib/mesh/timeline/merge.ts";
 import type { RecordMessage } from "../../../lib/protocol/record/record_message.ts";
 import type { TimelineEntry } from "../../../lib/protocol/record/timeline_entry.ts";
@@ -21,7 +21,7 @@ function chain(skewsMs: number[], seed: number, drift = 0) {
     const now = () => time.now * rate;
     return new TimelineRecorder({
       self: peer(`w${index}`),
-      clock: { now, wallMs: () => MONDAY + now() + (skewsMs[index] ?? 0) },
+      clock: { now: () => instant(now()), wallMs: () => MONDAY + now() + (skewsMs[index] ?? 0) },
       earlier: [],
       append: (entry) => entries.push(entry),
       send: (to, message) => {

@@ -1,6 +1,7 @@
 /** Tests the choice between WebRTC and the relay on simulated transfers. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import type { BackendName } from "../../../lib/net/link/lifecycle/link.ts";
 import { RelayTrial } from "../../../lib/net/link/relay_trial.ts";
 
@@ -23,7 +24,7 @@ function transfer(network: Network, trial = new RelayTrial()): string[] {
   let backend = first;
   for (let now = 0, remainingBytes = mb * 1e6;; now += STEP_MS) {
     const action = trial.progress({
-      now,
+      now: instant(now),
       remainingBytes,
       backend,
       relayBytesPerSecond: limit * 1e6,

@@ -10,6 +10,7 @@ import { PeerLink } from "../../../lib/net/link/peer_link.ts";
 import { systemTimers } from "../../../lib/net/link/system_timers.ts";
 import { WorkerRelay } from "../../../lib/net/paths/worker_relay.ts";
 import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
+import { systemClock } from "../../../lib/os/clock.ts";
 import {
   isPathMessage,
   type LinkMessage,
@@ -39,7 +40,7 @@ export class RelayingWorker {
   constructor(name: string, ground: Partial<Ground>) {
     this.self = selfOf(name, name);
     this.relay = new WorkerRelay({
-      clock: performance,
+      clock: systemClock,
       timers: systemTimers,
       isBusy: () => false,
       log: SILENT_LOG,

@@ -4,6 +4,7 @@
 
 import type { PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { LinkBackend } from "../../../lib/net/link/lifecycle/link.ts";
 import { dialPort } from "../../../lib/net/paths/direct_dial.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
@@ -105,7 +106,9 @@ linkContract(
   "relay by a worker",
   async () => {
     // A fast clock lifts the relay's rate limit, which is not under test.
-    const scene = await MiddleWorker.open({ clock: { now: () => 1_000 * performance.now() } });
+    const scene = await MiddleWorker.open({
+      clock: { now: () => instant(1_000 * performance.now()) },
+    });
     const [offerer, answerer] = await scene.carried();
     return { offerer, answerer: standing(answerer, () => scene.close()) };
   },

@@ -1,6 +1,7 @@
 /** Tests when a transfer asks for the relay and gives it up. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { RelaySwitch } from "../../../lib/net/paths/relay_switch.ts";
 import { ManualTimers } from "../link/manual_timers.ts";
 
@@ -9,7 +10,7 @@ Deno.test("relay switch: asks for the relay during a transfer, and gives it up w
   const calls: unknown[] = [];
   let now = 0;
   const relaySwitch = new RelaySwitch({ backend: "native", preferRelay: (is) => calls.push(is) }, {
-    clock: { now: () => now },
+    clock: { now: () => instant(now) },
     timers,
     relayBytesPerSecond: () => 1e9,
     askRelay: () => calls.push("asked"),

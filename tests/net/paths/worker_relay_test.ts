@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { LinkId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { Link, LinkBackend, LinkOptions } from "../../../lib/net/link/lifecycle/link.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { OfferingBackend } from "../../client/room/memory_room.ts";
@@ -88,7 +89,10 @@ Deno.test("worker relay: there is a limit for each worker, and a relayed link is
 
 Deno.test("worker relay: a sender that exceeds its credit is cut off, and the relay's own links stay open", async () => {
   // The clock is frozen, so the rate limit never refills.
-  const scene = await MiddleWorker.open({ clock: { now: () => 0 }, timers: new ManualTimers() });
+  const scene = await MiddleWorker.open({
+    clock: { now: () => instant(0) },
+    timers: new ManualTimers(),
+  });
   const { ann, bob, middle } = scene;
   const [atAnn, atBob] = await scene.carried();
   let arrived = 0;
@@ -113,7 +117,7 @@ Deno.test("worker relay: relayed traffic is sixteen times slower while the worke
     let now = 0;
     const timers = new ManualTimers();
     const scene = await MiddleWorker.open({
-      clock: { now: () => now },
+      clock: { now: () => instant(now) },
       timers,
       isBusy: () => isBusy,
     });

@@ -5,7 +5,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Bucket } from "../../../lib/base/bucket.ts";
-import { HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { HOUR_MS, instant, SECOND_MS } from "../../../lib/base/time.ts";
 import { PacedQueue } from "../../../lib/net/link/paced_queue.ts";
 import { messageCost } from "../../../lib/net/room/link_budget.ts";
 import { WorkerAllowance } from "../../../lib/net/room/link_pacing.ts";
@@ -39,7 +39,7 @@ const RELEASED_COSTS = [
 
 function scene() {
   const timeline = new Timeline();
-  const clock = { now: () => timeline.now };
+  const clock = { now: () => instant(timeline.now) };
   const timers = {
     set(delayMs: number, callback: () => void) {
       let isCancelled = false;
@@ -55,10 +55,12 @@ function scene() {
 for (const [type, cost] of RELEASED_COSTS) {
   Deno.test(`two processes that each send 10,000 of ${type} stay within a released worker's budget`, () => {
     const { timeline, clock, queue } = scene();
-    const budget = new Bucket(RELEASED_BUDGET, 0);
+    const budget = new Bucket(RELEASED_BUDGET, instant(0));
     const outcomes = { taken: 0, refused: 0 };
     const receive = (text: string) =>
-      outcomes[budget.take(cost + text.length / 16_384, timeline.now) ? "taken" : "refused"]++;
+      outcomes[
+        budget.take(cost + text.length / 16_384, instant(timeline.now)) ? "taken" : "refused"
+      ]++;
     for (const allowance of [new WorkerAllowance(clock), new WorkerAllowance(clock)]) {
       for (let link = 0; link < 10; link++) {
         const paced = queue(allowance, receive);

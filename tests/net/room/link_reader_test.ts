@@ -3,7 +3,7 @@
  */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { LinkReader } from "../../../lib/net/room/link_reader.ts";
 import { readFromClient } from "../../../lib/protocol/link/link_message.ts";
 import { peer } from "../../mesh/peers.ts";
@@ -13,7 +13,7 @@ const QUERY = '{"type":"query_workers","request_id":"a","filters":{}}';
 const ALIVE = '{"type":"job_alive"}';
 
 function scene() {
-  const clock = { at: 0, now: () => clock.at };
+  const clock = { at: 0, now: () => instant(clock.at) };
   const reasons: string[] = [];
   const said: string[] = [];
   const scene = { clock, reasons, said, unknown: 0 };

@@ -1,13 +1,14 @@
 /** Tests how a worker measures the round-trip time of its links. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { LinkStats } from "../../../lib/net/room/link_stats.ts";
 import { linkedPeers } from "../../support/linked_peers.ts";
 
 Deno.test("a round trip is timed by a ping, and a silent peer is not pinged again", async () => {
   const { client, worker } = await linkedPeers();
   let now = 0;
-  const stats = new LinkStats(() => [worker.link], { now: () => now });
+  const stats = new LinkStats(() => [worker.link], { now: () => instant(now) });
   const ask = (at: number) =>
     new Promise((resolve) => {
       client.onMessage = (told) => told.type === "link_report" && resolve(told.links[0]?.rtt_ms);

@@ -1,6 +1,7 @@
 /** Workers, pools and waiting jobs for tests of pools. */
 
 import type { PeerId } from "../../../lib/base/id.ts";
+import { instant } from "../../../lib/base/time.ts";
 import type { RoomWorker } from "../../../lib/pool/core/demand.ts";
 import { Pool, type PoolSettings } from "../../../lib/pool/core/pool.ts";
 import { jobIdSchema, peerIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -41,7 +42,7 @@ export function worker(
 
 /** Returns the room entry of `POOL`. */
 export function poolEntry(properties: Metadata["properties"] = {}): RoomWorker {
-  const announced = { gpu_memory_mb: 0, ...new Pool(POOL).announcement(0), ...properties };
+  const announced = { gpu_memory_mb: 0, ...new Pool(POOL).announcement(instant(0)), ...properties };
   return worker("slurm", announced, { status: "maintenance" });
 }
 

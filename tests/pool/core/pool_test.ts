@@ -1,6 +1,7 @@
 /** Tests a pool's submissions, cancellations and backoff with a fake scheduler. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { type Allocation, hasEnded } from "../../../lib/pool/core/allocation.ts";
 import type { RoomWorker } from "../../../lib/pool/core/demand.ts";
 import { Pool } from "../../../lib/pool/core/pool.ts";
@@ -27,29 +28,29 @@ class Scene {
   /** Advances time, and returns the pool's status text. */
   after(seconds: number): string {
     for (let second = 0; second < seconds; second++) this.#tick(this.#now += 1_000);
-    return poolText(this.pool.announcement(this.#now), NOON_MS);
+    return poolText(this.pool.announcement(instant(this.#now)), NOON_MS);
   }
 
   #tick(now: number): void {
     const { pool, workersMax } = this;
     const waiting = Array.from({ length: this.jobs }, (_, at) => request(at + 1));
     const room = { workers: [poolEntry(), ...this.workers], waiting, workersMax };
-    for (const effect of pool.step({ type: "tick", room }, now)) {
+    for (const effect of pool.step({ type: "tick", room }, instant(now))) {
       if (effect.type === "cancel") this.cancelled.push(effect.id);
       if (effect.type === "submit") {
         if (this.allocations.filter((one) => !hasEnded(one)).length >= this.jobsMax) {
           this.refusals++;
-          pool.step({ type: "limited", reason: "QOSMaxSubmitJobPerUserLimit" }, now);
+          pool.step({ type: "limited", reason: "QOSMaxSubmitJobPerUserLimit" }, instant(now));
           continue;
         }
         const job = { id: String(this.allocations.length + 1), seat: effect.seat };
         this.allocations.push({ ...job, state: "pending", ...this.outcome });
-        pool.step({ type: "submitted", ...job }, now);
+        pool.step({ type: "submitted", ...job }, instant(now));
       }
       if (effect.type !== "list") continue;
       this.listings++;
       const allocations = this.allocations.filter(({ id }) => !this.cancelled.includes(id));
-      pool.step({ type: "listed", allocations }, now);
+      pool.step({ type: "listed", allocations }, instant(now));
     }
   }
 }
@@ -88,7 +89,7 @@ Deno.test("three failed starts pause a pool, for longer each time, until one wor
   equal(scene.after(100), "is starting 1 worker");
   scene.workers = [worker("slurm-1")];
   equal(scene.after(20), "is starting 3 workers");
-  equal(scene.pool.announcement(0).pool_gpu_memory_mb, 16_000);
+  equal(scene.pool.announcement(instant(0)).pool_gpu_memory_mb, 16_000);
 });
 
 Deno.test("the user's job limit does not pause a pool, which submits when any job ends", () => {
@@ -139,12 +140,12 @@ Deno.test("a pool keeps its place in Slurm's queue while a batch's only request 
       current_job: request(isUploading ? 1 : 2),
     });
     const room = { workers: [poolEntry(), box], waiting, workersMax: 10 };
-    for (const effect of pool.step({ type: "tick", room }, now)) {
-      if (effect.type === "list") pool.step({ type: "listed", allocations }, now);
+    for (const effect of pool.step({ type: "tick", room }, instant(now))) {
+      if (effect.type === "list") pool.step({ type: "listed", allocations }, instant(now));
       if (effect.type === "submit" || effect.type === "cancel") requests.push(effect.type);
       if (effect.type !== "submit") continue;
       allocations.push({ id: "1", seat: effect.seat, state: "pending" });
-      pool.step({ type: "submitted", id: "1", seat: effect.seat }, now);
+      pool.step({ type: "submitted", id: "1", seat: effect.seat }, instant(now));
     }
   }
   deepEqual(requests, ["submit"]);

@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { registrationSchema } from "../../../lib/protocol/signal/registration.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import type { BusEvent } from "../../../signaling/ownership/bus.ts";
@@ -68,7 +69,7 @@ class TwoServers {
   }
 
   step(at: Name, input: ClusterInput): void {
-    for (const effect of this.#nodes[at].step(input, this.now)) {
+    for (const effect of this.#nodes[at].step(input, instant(this.now))) {
       if (effect.kind === "command") this.#bus.apply(at, effect.command, this.now);
       if (effect.kind !== "output") continue;
       const { socket, output } = effect;

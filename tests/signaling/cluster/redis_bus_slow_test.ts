@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { pick, SeededRandom } from "../../../lib/base/random.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { RedisBus } from "../../../signaling/cluster/redis_bus.ts";
 import type { BusCommand, BusEvent } from "../../../signaling/ownership/bus.ts";
@@ -39,7 +40,7 @@ Deno.test("bus: Redis and the simulator agree on 1,500 random commands", {
     await buses.get(id)?.flushed();
   };
 
-  await apply("a", { kind: "join", at: 0 }, 0);
+  await apply("a", { kind: "join", at: instant(0) }, 0);
   // The test advances time itself, here and when it expires a lease below.
   await redis.skipFirstWait();
   const random = new SeededRandom(1);
@@ -60,7 +61,7 @@ Deno.test("bus: Redis and the simulator agree on 1,500 random commands", {
     });
     const command = oneOf<BusCommand>(
       rare,
-      { kind: sim.leases.has(from) ? "renew" : "join", at: turn + 0.5 },
+      { kind: sim.leases.has(from) ? "renew" : "join", at: instant(turn + 0.5) },
       { kind: "input", room, body },
       { kind: "output", ...grant, server, body },
       { kind: "freeze", ...grant },
@@ -98,11 +99,11 @@ Deno.test("bus: it outlives SCRIPT FLUSH, and names the ACL rule that it needs",
   };
   const rules = ["~sleap-rtc:*", "&sleap-rtc:*", "+@all", "-@dangerous", "+info"];
   const bus = await busOf(...rules);
-  bus.send({ kind: "join", at: 0 });
+  bus.send({ kind: "join", at: instant(0) });
   await bus.flushed();
   await redis.skipFirstWait();
   await redis.ask("SCRIPT", "FLUSH");
-  bus.send({ kind: "join", at: 1 });
+  bus.send({ kind: "join", at: instant(1) });
   await bus.flushed();
   assert.deepEqual(failures, []);
   assert.deepEqual(await redis.ask("ZRANGE", "sleap-rtc:bus:leases", "0", "-1"), ["a"]);

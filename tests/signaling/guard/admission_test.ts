@@ -2,6 +2,7 @@
 
 import { equal, match } from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { signPass } from "../../../lib/protocol/member/pass.ts";
 import { signRemoval } from "../../../lib/protocol/member/removal.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
@@ -51,7 +52,7 @@ Deno.test("a member who is removed while their sign-in is verified is refused", 
     store,
     identity: { verify },
     log: SILENT_LOG,
-    clock: { now: () => 0, wallMs: () => 3_000 },
+    clock: { now: () => instant(0), wallMs: () => 3_000 },
     authThrottle: new AuthThrottle(SIGNALING_LIMITS),
   });
   match(admission.ok ? "let in" : admission.reason, /was revoked/);

@@ -1,6 +1,7 @@
 /** Tests when a server counts as overloaded. */
 
 import { equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { type Occupancy, Overload } from "../../../signaling/guard/overload.ts";
 
 const LIMITS = { tickMs: 1_000, socketsMax: 10_000, overloadWorkersMin: 1_000 };
@@ -32,8 +33,10 @@ Deno.test("overload: only a large server that its own work saturates, or that is
     const overload = new Overload(LIMITS);
     // The CPU time of the start does not count.
     let [now, totalMs] = [500, 3_000];
-    overload.sample(totalMs, now);
-    for (const [elapsedMs, cpuMs] of intervals) overload.sample(totalMs += cpuMs, now += elapsedMs);
+    overload.sample(totalMs, instant(now));
+    for (const [elapsedMs, cpuMs] of intervals) {
+      overload.sample(totalMs += cpuMs, instant(now += elapsedMs));
+    }
     equal(overload.isOverloaded(occupancy), isOverloaded, name);
   }
 });

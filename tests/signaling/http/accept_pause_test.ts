@@ -1,13 +1,14 @@
 /** Tests when frames are held so that the listener gets a turn, with an injected clock. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { AcceptPause } from "../../../signaling/http/accept_pause.ts";
 
 /** An event loop whose frames are numbered in the order of their arrival. */
 class Loop {
   readonly handled: (number | "closed")[] = [];
   readonly pause = new AcceptPause({
-    clock: { now: () => this.#now },
+    clock: { now: () => instant(this.#now) },
     afterTurn: (callback) => void this.#callbacks.push(callback),
   });
   readonly #callbacks: (() => void)[] = [];

@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { causeChain } from "../../../lib/base/failure.ts";
 import { type Log, SILENT_LOG } from "../../../lib/base/log.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { orServerBusy } from "../../../signaling/guard/authority.ts";
 import { CognitoIdentity } from "../../../signaling/identity/cognito.ts";
 import { IdentityUnavailable } from "../../../signaling/identity/identity.ts";
@@ -14,14 +15,14 @@ import { startCognito } from "./cognito_stand_in.ts";
 testIdentity("cognito", async () => {
   const { stop, ...pool } = await startCognito();
   const time = { wallMs: Date.now() };
-  const clock = { now: () => 0, wallMs: () => time.wallMs };
+  const clock = { now: () => instant(0), wallMs: () => time.wallMs };
   const identity = new CognitoIdentity(pool, { clock, randomBytes, log: SILENT_LOG });
   return { identity, time, dispose: stop };
 });
 
 Deno.test("identity cognito: users are made in the pool, and deleted when they are forgotten", async () => {
   const pool = await startCognito();
-  const clock = { now: () => 0, wallMs: () => Date.now() };
+  const clock = { now: () => instant(0), wallMs: () => Date.now() };
   const identity = new CognitoIdentity(pool, { clock, randomBytes, log: SILENT_LOG });
   try {
     const ann = await identity.anonymousSignIn();
@@ -93,7 +94,7 @@ async function startProvider() {
 }
 
 function identityAt(endpoint: string, log: Log = SILENT_LOG): CognitoIdentity {
-  const clock = { now: () => 0, wallMs: () => Date.now() };
+  const clock = { now: () => instant(0), wallMs: () => Date.now() };
   const options = { region: "eu-west-1", userPoolId: "pool", clientId: "app", endpoint };
   return new CognitoIdentity(options, { clock, randomBytes, log });
 }

@@ -6,6 +6,7 @@ import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import { SILENT_METER } from "../../../signaling/metrics/metric_event.ts";
 import { LinkRelay, type RelayWire } from "../../../signaling/relay/link_relay.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
+import { fakeClock } from "../../support/clocks.ts";
 
 const ROOM = roomOf("room12345");
 const HERE = "192.0.2.1";
@@ -49,7 +50,7 @@ class World {
 
   constructor(limits: Partial<typeof LIMITS> = {}) {
     this.relay = new LinkRelay({
-      clock: { now: () => this.nowMs, wallMs: () => this.nowMs },
+      clock: fakeClock(() => this.nowMs),
       randomBytes: (length) => new Uint8Array(length).fill(++this.#random),
       meter: SILENT_METER,
       limits: { ...LIMITS, ...limits },

@@ -1,6 +1,7 @@
 /** Tests how the relay's bandwidth is divided among rooms. */
 
 import { equal, ok } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { RelayShare } from "../../../signaling/relay/relay_share.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
 
@@ -14,7 +15,7 @@ function throughput(rooms: readonly { room: typeof ADA; from: number }[]): numbe
     for (const each of state) {
       while (each.nextAt <= now) {
         each.bytes += 10_000;
-        each.nextAt = now + share.take(each.room, 10_000, now);
+        each.nextAt = now + share.take(each.room, 10_000, instant(now));
         if (each.nextAt === now) continue;
       }
     }
@@ -33,5 +34,5 @@ Deno.test("a room alone has the whole rate, and two have half each", () => {
 Deno.test("a late room gets its share immediately, and a small message is not delayed", () => {
   const [, late = 0] = throughput([{ room: ADA, from: 0 }, { room: BOB, from: 8_000 }]);
   ok(late > 900_000, String(late));
-  equal(new RelayShare(1_000_000).take(ADA, 10_000, 0), 0);
+  equal(new RelayShare(1_000_000).take(ADA, 10_000, instant(0)), 0);
 });

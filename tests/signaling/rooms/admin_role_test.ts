@@ -1,6 +1,7 @@
 /** Tests how the server grants, revokes and announces a room's admin role. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
 import { type Arrival, only, ROOM, RoomsWorld, sentTo } from "./rooms_world.ts";
 
@@ -155,7 +156,7 @@ function checkedRoom(asker: Arrival = {}) {
 Deno.test("rooms: an admin that ignores a check is deposed, and may reclaim its term", () => {
   const { world, admin, checkAt } = checkedRoom();
   assert.deepEqual([10_000, 11_499, 11_500].map(checkAt), ["ping", "", "admin_changed"]);
-  assert.equal(world.rooms.workerList(ROOM, {}, world.now).admin_peer_id, null);
+  assert.equal(world.rooms.workerList(ROOM, {}, instant(world.now)).admin_peer_id, null);
   const effects = world.say(admin, { type: "claim_admin", term: 1 });
   assert.equal(only("admin_changed", admin, effects).admin_peer_id, "w1");
 });

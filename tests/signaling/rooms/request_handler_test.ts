@@ -1,6 +1,7 @@
 /** Tests which peer messages the server relays, answers or refuses. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import { only, ROOM, RoomsWorld, sentTo } from "./rooms_world.ts";
 
@@ -28,7 +29,7 @@ Deno.test("rooms, defect c: a relayed message's sender comes from the socket, no
     assert.deepEqual(more, []);
   }
   world.say(w1.socket, { type: "update_metadata", ...claimed, metadata: { tags: ["mine"] } });
-  const mine = world.rooms.workerList(ROOM, { tags: ["mine"] }, 0).workers;
+  const mine = world.rooms.workerList(ROOM, { tags: ["mine"] }, instant(0)).workers;
   assert.deepEqual(mine.map(({ peer_id }) => peer_id), ["w1"]);
 });
 
@@ -70,7 +71,7 @@ Deno.test("rooms, defect d: an update keeps the metadata that it does not name",
     tags: ["other"],
     properties: { gpu_memory_mb: 8_000, status: "busy" },
   });
-  const [view] = world.rooms.workerList(ROOM, { status: "busy" }, 0).workers;
+  const [view] = world.rooms.workerList(ROOM, { status: "busy" }, instant(0)).workers;
   assert.equal(view?.status, "busy");
 });
 
@@ -85,7 +86,7 @@ Deno.test("rooms: metadata that grow beyond the limit are refused and change not
   only("metadata_updated", socket, grow(1, socket));
   assert.equal(only("error", socket, grow(2, socket)).code, "INVALID_MESSAGE");
   assert.equal(only("error", client.socket, grow(1, client.socket)).code, "INVALID_MESSAGE");
-  const [view] = world.rooms.workerList(ROOM, {}, 0).workers;
+  const [view] = world.rooms.workerList(ROOM, {}, instant(0)).workers;
   assert.deepEqual(Object.keys(view?.metadata.properties ?? {}), ["note_1"]);
 });
 

@@ -1,6 +1,7 @@
 /** Drives `Rooms` with a manual clock and scripted peers. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { type FromServer, toServerSchema } from "../../../lib/protocol/signal/signal_message.ts";
@@ -83,11 +84,11 @@ export class RoomsWorld {
 
   /** Returns the peer IDs in the server's own worker list. */
   workerNames(): string[] {
-    return this.rooms.workerList(ROOM, {}, this.now).workers.map(({ peer_id }) => peer_id);
+    return this.rooms.workerList(ROOM, {}, instant(this.now)).workers.map(({ peer_id }) => peer_id);
   }
 
   step(input: RoomsInput): RoomsEffect[] {
-    return this.rooms.step(input, this.now);
+    return this.rooms.step(input, instant(this.now));
   }
 }
 

@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import type { Filters, WorkerList } from "../../../lib/protocol/worker/query.ts";
 import { Rooms } from "../../../signaling/rooms/rooms.ts";
 import { liveRoomSnapshotSchema } from "../../../signaling/rooms/snapshot.ts";
@@ -28,7 +29,11 @@ Deno.test("rooms: a standalone worker and the mesh do not hear of each other", (
   const claimed = world.say(solo.socket, { type: "claim_admin", term: 9 });
   assert.equal(only("error", solo.socket, claimed).code, "REGISTRY_OFF");
   world.close(next.socket);
-  assert.equal(world.rooms.workerList(ROOM, {}, 5_000).stale, false, "no election is pending");
+  assert.equal(
+    world.rooms.workerList(ROOM, {}, instant(5_000)).stale,
+    false,
+    "no election is pending",
+  );
 });
 
 Deno.test("rooms: the server adds matching standalone workers to the admin's list", () => {
@@ -37,7 +42,7 @@ Deno.test("rooms: the server adds matching standalone workers to the admin's lis
   world.say(admin.socket, { type: "claim_admin", term: 1 });
   world.join("big", { gpuMb: 24_000 });
   // The admin still remembers "big", which has restarted outside the mesh.
-  const known = world.rooms.workerList(ROOM, {}, 0);
+  const known = world.rooms.workerList(ROOM, {}, instant(0));
   const list = {
     ...known,
     workers: known.workers.map((worker) => ({ ...worker, alive: worker.is_admin })),
@@ -59,8 +64,8 @@ Deno.test("rooms: the server adds matching standalone workers to the admin's lis
 Deno.test("rooms: a worker stays standalone when another server takes its room over", () => {
   const world = new RoomsWorld();
   world.join("solo", { registry: false });
-  const sent = JSON.parse(JSON.stringify(world.rooms.snapshot(ROOM, 0)));
+  const sent = JSON.parse(JSON.stringify(world.rooms.snapshot(ROOM, instant(0))));
   const next = new Rooms({ pingIntervalMs: 15_000, silenceMs: 45_000 });
-  next.restore(ROOM, liveRoomSnapshotSchema.parse(sent), 0);
-  assert.equal(next.snapshot(ROOM, 0)?.members[0]?.usesRegistry, false);
+  next.restore(ROOM, liveRoomSnapshotSchema.parse(sent), instant(0));
+  assert.equal(next.snapshot(ROOM, instant(0))?.members[0]?.usesRegistry, false);
 });

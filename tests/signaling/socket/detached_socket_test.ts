@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { Admission } from "../../../signaling/guard/admission.ts";
 import { SILENT_METER } from "../../../signaling/metrics/metric_event.ts";
 import { limitsWith } from "../../../signaling/guard/limits.ts";
 import { Socket, type SocketHost } from "../../../signaling/socket/socket.ts";
+import { fakeClock } from "../../support/clocks.ts";
 import { eventually, PeerKey, registration } from "../lab_peer.ts";
 
 /** Builds a socket whose buffered bytes and admission the test controls. */
@@ -15,7 +17,7 @@ function detached(admission: Promise<Admission>) {
   const closed: number[] = [];
   const world = { buffered: 0, sent, closed, events: 0 };
   const host: SocketHost = {
-    clock: { now: () => 0, wallMs: () => 0 },
+    clock: fakeClock(),
     log: SILENT_LOG,
     meter: SILENT_METER,
     limits: limitsWith({}),
@@ -62,9 +64,9 @@ Deno.test("socket: a failing store gives SERVER_BUSY, and a slow one hits the de
   const answer = Promise.withResolvers<Admission>();
   const slow = detached(answer.promise);
   slow.socket.received(frame);
-  slow.socket.tick(9_999);
+  slow.socket.tick(instant(9_999));
   assert.deepEqual(slow.world.closed, []);
-  slow.socket.tick(10_000);
+  slow.socket.tick(instant(10_000));
   assert.deepEqual(slow.world.closed, [1008]);
   answer.resolve({ ok: false, code: "ROOM_REFUSED", reason: "too late to matter" });
   await answer.promise;

@@ -11,6 +11,7 @@ import { limitsWith } from "../../../signaling/guard/limits.ts";
 import { SILENT_METER } from "../../../signaling/metrics/metric_event.ts";
 import { SocketHub } from "../../../signaling/socket/socket_hub.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
+import { fakeClock } from "../../support/clocks.ts";
 import { eventually } from "../../support/condition.ts";
 import { type OpenRoom, PeerKey, registration } from "../lab_peer.ts";
 
@@ -39,7 +40,7 @@ async function overloadedHub() {
   }
   const limits = limitsWith({ overloadWorkersMin: 1, pingIntervalMs: 1e6, silenceMs: 2e6 });
   let [now, cpuMs] = [0, 0];
-  const clock = { now: () => now, wallMs: () => 0 };
+  const clock = fakeClock(() => now);
   const identity = { verify: () => Promise.reject(new Error("Nobody signs in")) };
   const logged: string[] = [];
   const hub = new SocketHub({

@@ -13,6 +13,7 @@ import { IdentityUnavailable, type TokenCheck } from "../../../signaling/identit
 import { SILENT_METER } from "../../../signaling/metrics/metric_event.ts";
 import { SocketHub } from "../../../signaling/socket/socket_hub.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
+import { fakeClock } from "../../support/clocks.ts";
 import { PeerKey, registration } from "../lab_peer.ts";
 
 const ROOM = { room_id: roomIdSchema.parse("lab2room0001"), token: "t" };
@@ -33,7 +34,7 @@ async function world(verify: (idToken: string) => Promise<TokenCheck>) {
     0,
   );
   const limits = limitsWith({});
-  const clock = { now: () => 0, wallMs: () => 0 };
+  const clock = fakeClock();
   const told: string[] = [];
   const gate = { store, identity: { verify }, clock, authThrottle: new AuthThrottle(limits) };
   const hub = new SocketHub({

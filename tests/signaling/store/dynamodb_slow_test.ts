@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { DynamoDBClient, PutItemCommand } from "@aws-sdk/client-dynamodb";
 import { type Log, SILENT_LOG } from "../../../lib/base/log.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { DynamoStore } from "../../../signaling/store/dynamodb.ts";
 import { GuardedStore } from "../../../signaling/store/guarded.ts";
@@ -117,7 +118,7 @@ for (const bad of ["failing", "silent"] as const) {
     const { endpoint, stop } = await startDynalite();
     const weather = startWeather(endpoint);
     let now = 0;
-    const store = new GuardedStore(await openAt(weather.endpoint), { now: () => now });
+    const store = new GuardedStore(await openAt(weather.endpoint), { now: () => instant(now) });
     try {
       await store.createRoom(ROOM, 100);
       weather.become(bad);

@@ -1,6 +1,7 @@
 /** Tests the circuit breaker, deadline and concurrency limit around a store. */
 
 import assert from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { GUARD_LIMITS, GuardedStore } from "../../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
@@ -9,7 +10,7 @@ import { testStore } from "../../contract/store_contract.ts";
 
 testStore("guarded memory", () =>
   Promise.resolve({
-    store: new GuardedStore(new MemoryStore(), { now: () => 0 }),
+    store: new GuardedStore(new MemoryStore(), { now: () => instant(0) }),
     dispose: async () => {},
   }));
 
@@ -20,7 +21,10 @@ const down = () => Promise.reject(new StoreUnavailable("Down", { retryAfterMs: 1
 function guarded(limits: Partial<typeof GUARD_LIMITS> = {}) {
   const inner = new MemoryStore();
   const time = { now: 0 };
-  const store = new GuardedStore(inner, { now: () => time.now }, { ...GUARD_LIMITS, ...limits });
+  const store = new GuardedStore(inner, { now: () => instant(time.now) }, {
+    ...GUARD_LIMITS,
+    ...limits,
+  });
   let asked = 0;
   const find = (answer: () => Promise<undefined>) => {
     inner.findRoom = () => {

@@ -5,8 +5,9 @@ import { createSocket } from "node:dgram";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { stunAnswer } from "../../../signaling/stun/stun_answer.ts";
 import { StunPort } from "../../../signaling/stun/stun_port.ts";
+import { fakeClock } from "../../support/clocks.ts";
 
-const CLOCK = { now: () => 0, wallMs: () => 0 };
+const CLOCK = fakeClock();
 
 /** The transaction ID and the two sample addresses from RFC 5769, section 2. */
 const TRANSACTION = "b7e7a701bc34d686fa87dfae";

@@ -1,9 +1,13 @@
 /** Schedules events in virtual time, so that every run is reproducible. */
 
-import type { Instant } from "../../../lib/base/time.ts";
+/**
+ * Milliseconds since the simulation began. Only the simulator knows this time: the simulated code
+ * reads a monotonic clock or the date, which have other origins.
+ */
+export type SimTime = number;
 
 interface Event {
-  readonly at: Instant;
+  readonly at: SimTime;
   readonly sequence: number;
   readonly action: () => void;
 }
@@ -11,11 +15,11 @@ interface Event {
 /** A priority queue of events, ordered by time and then by scheduling order. */
 export class Timeline {
   readonly #heap: Event[] = [];
-  #now: Instant = 0;
+  #now: SimTime = 0;
   #sequence = 0;
 
   /** The virtual time in milliseconds. */
-  get now(): Instant {
+  get now(): SimTime {
     return this.#now;
   }
 
@@ -25,7 +29,7 @@ export class Timeline {
   }
 
   /** Schedules `action`. A time in the past means now. */
-  at(at: Instant, action: () => void): void {
+  at(at: SimTime, action: () => void): void {
     this.#push({ at: Math.max(at, this.#now), sequence: this.#sequence++, action });
   }
 
@@ -34,7 +38,7 @@ export class Timeline {
   }
 
   /** Runs events up to `until`, and stops early if `goOn` returns false. */
-  run(until: Instant, goOn: () => boolean = () => true): void {
+  run(until: SimTime, goOn: () => boolean = () => true): void {
     while (goOn()) {
       const next = this.#heap[0];
       if (next === undefined || next.at > until) {

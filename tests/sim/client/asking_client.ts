@@ -4,11 +4,10 @@
  */
 
 import { isRequestId, type RoomId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import { pick, type Random } from "../../../lib/base/random.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { LinkLayer } from "../network/link_layer.ts";
 import type { SignalServer, Socket, SocketUser } from "../network/signal_server.ts";
 import type { WireCheck } from "../network/wire_check.ts";
@@ -21,7 +20,7 @@ export const ANSWER_MS = 3_000;
 
 /** A query sent through the server, and its outcome. */
 export interface Question {
-  readonly askedAt: Instant;
+  readonly askedAt: SimTime;
   answer: WorkerList | undefined;
   /** The error code, if the server refused the query. */
   refusal: string | undefined;

@@ -8,13 +8,12 @@ import {
   type PeerId,
   type RequestId,
 } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { serverSignalMessage } from "../../../lib/mesh/links/signal_router.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
 import { signalOf } from "../../../lib/protocol/signal/link_signal.ts";
 import type { FromServer, ToServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { LinkLayer, LinkUser, LinkWord } from "../network/link_layer.ts";
 import type { WireCheck } from "../network/wire_check.ts";
 
@@ -25,11 +24,11 @@ const DIAL_MS = 6_000;
 
 /** A query sent over the link, and its outcome. */
 export interface LinkQuestion {
-  readonly askedAt: Instant;
+  readonly askedAt: SimTime;
   readonly linkId: LinkId;
   readonly worker: PeerId;
   /** When the link that carried the query opened. */
-  readonly openedAt: Instant;
+  readonly openedAt: SimTime;
   answer: WorkerList | undefined;
   /** Whether the link closed before the answer came. */
   abandoned: boolean;
@@ -38,7 +37,7 @@ export interface LinkQuestion {
 interface Call {
   readonly linkId: LinkId;
   readonly worker: PeerId;
-  openedAt: Instant | undefined;
+  openedAt: SimTime | undefined;
   readonly questions: Map<RequestId, LinkQuestion>;
 }
 

@@ -5,7 +5,7 @@
 
 import { Failure } from "../../../lib/base/failure.ts";
 import { isRequestId, type JobId, type PeerId, type RequestId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../../lib/base/time.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import type { ClientJob, ClientJobOptions } from "../../../lib/client/core/client_job.ts";
@@ -175,7 +175,7 @@ export class JobErrand {
         return;
       case "wake":
         return this.#options.after(
-          effect.at - now(),
+          msBetween(now(), effect.at),
           () => this.#push({ type: "woke", at: effect.at }),
         );
       case "ended":

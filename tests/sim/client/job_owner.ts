@@ -5,7 +5,7 @@
 
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
+import { type Instant, msBetween } from "../../../lib/base/time.ts";
 import type { ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import { JobState } from "../../../lib/client/core/job_state.ts";
@@ -162,7 +162,7 @@ export class JobOwner {
     if (!this.isSettled) return end.type === "rejected" ? this.#options.rejected() : this.#leave();
     // An owner who detached comes back, and retries for a while if the worker is unreachable.
     const isLetGo = end.type === "failed" && !(end.reason instanceof Failure);
-    const lostMs = this.#options.now() - (this.#backSince ?? this.#options.now());
+    const lostMs = msBetween(this.#backSince ?? this.#options.now(), this.#options.now());
     if (!isLetGo && (end.type !== "rejected" || lostMs >= REATTACH_MS)) this.#leave();
   }
 

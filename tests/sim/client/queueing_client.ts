@@ -6,10 +6,10 @@
 
 import { isJobId, isPeerId, type JobId, type PeerId, type RoomId } from "../../../lib/base/id.ts";
 import { below, pick, type Random } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { isClientMessage } from "../../../lib/protocol/link/link_message.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
-import type { Timeline } from "../base/timeline.ts";
+import { SimClock } from "../base/sim_clock.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { JobWatcher } from "../job/job_watcher.ts";
 import type { LinkLayer, LinkWord } from "../network/link_layer.ts";
 import type { SignalServer } from "../network/signal_server.ts";
@@ -66,7 +66,7 @@ export class QueueingClient {
   #request: Request | undefined;
   #count = 0;
   #ticks = 0;
-  #idleUntil: Instant = 0;
+  #idleUntil: SimTime = 0;
   #isDead = false;
 
   constructor(index: number, around: QueueingSurroundings) {
@@ -217,6 +217,7 @@ export class QueueingClient {
 
   #newOwner(jobId: JobId, needs: Needs): JobOwner {
     const { createClientJob, timeline, watcher } = this.#around;
+    const clock = new SimClock(timeline, this.name);
     return new JobOwner({
       jobId,
       needs,
@@ -225,7 +226,7 @@ export class QueueingClient {
       createClientJob,
       referee: this.#referee,
       watcher,
-      now: () => timeline.now,
+      now: () => clock.now(),
       after: (delayMs, action) => timeline.after(delayMs, action),
       settled: () => this.#room.end(jobId),
       rejected: () => {},

@@ -9,6 +9,7 @@ import { Replica } from "../../../lib/client/room/replica.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";
+import { SimClock } from "../base/sim_clock.ts";
 import { createStandInSigner } from "../base/stand_in_signer.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { LinkWord } from "../network/link_layer.ts";
@@ -28,26 +29,28 @@ export interface RoomWatchOptions {
 
 export class RoomWatch {
   readonly #options: RoomWatchOptions;
+  readonly #clock: SimClock;
   #replica: Replica | undefined;
 
   constructor(options: RoomWatchOptions) {
     this.#options = options;
+    this.#clock = new SimClock(options.timeline, options.line.peerId);
   }
 
   /** The workers in the replica. */
   get workers(): WorkerList["workers"] {
-    return this.#replica?.list({}, this.#options.timeline.now).workers ?? [];
+    return this.#replica?.list({}, this.#clock.now()).workers ?? [];
   }
 
   /** Starts to watch through a random worker, unless a link exists. */
   begin(): void {
-    const { isGone, line, random, roomId, timeline, workers } = this.#options;
+    const { isGone, line, random, roomId, workers } = this.#options;
     const worker = pick(workers.filter((one) => !isGone(one)), random);
     if (line.worker !== undefined || worker === undefined) return;
     const { incarnation, peerId } = line;
     const author = { roomId, peerId, incarnation, signer: createStandInSigner(peerId) };
     this.forget();
-    this.#replica = new Replica({ ...author, decode: decodeOnce }, timeline.now);
+    this.#replica = new Replica({ ...author, decode: decodeOnce }, this.#clock.now());
     line.call(worker);
   }
 
@@ -76,7 +79,7 @@ export class RoomWatch {
         replica?.addProof(message.proof);
         return;
       case "watch_report":
-        replica?.onReport(message, this.#options.timeline.now);
+        replica?.onReport(message, this.#clock.now());
         if (replica?.isCaughtUp === false) this.renew();
         return;
       case "watch_refused":

@@ -4,6 +4,7 @@
  */
 
 import type { RoomId } from "../../../lib/base/id.ts";
+import { instant, msBetween } from "../../../lib/base/time.ts";
 import type { BusCommand, BusEvent, ServerId } from "../../../signaling/ownership/bus.ts";
 
 /** The state of the bus from one start of Redis to the next. */
@@ -37,7 +38,7 @@ export class SimBus {
       case "join":
       case "renew":
         this.leases.set(from, now + this.#leaseMs);
-        this.#tell(from, { kind: "renewed", at: command.at });
+        this.#tell(from, { kind: "renewed", at: msBetween(instant(0), command.at) });
         for (const id of this.#ids) if ((this.leases.get(id) ?? 0) <= now) this.#remove(id);
         return;
       case "drain":

@@ -1,5 +1,6 @@
 /** Runs the real `ClusterNode` on a simulated machine that can pause, crash and lose Redis. */
 
+import { type Instant, instant } from "../../../lib/base/time.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import type { SocketOutput } from "../../../signaling/ownership/body.ts";
 import type { BusCommand } from "../../../signaling/ownership/bus.ts";
@@ -109,8 +110,8 @@ export class SimServer {
     });
   }
 
-  get #now(): number {
-    return this.#clock.offsetMs + this.#world.timeline.now * this.#clock.rate;
+  get #now(): Instant {
+    return instant(this.#clock.offsetMs + this.#world.timeline.now * this.#clock.rate);
   }
 
   #start(previous?: string): void {

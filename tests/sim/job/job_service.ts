@@ -5,12 +5,13 @@
 
 import type { JobId, LinkId, PeerId } from "../../../lib/base/id.ts";
 import { below } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
+import { msBetween } from "../../../lib/base/time.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import type { JobConditions } from "../../../lib/worker/core/jobs/pending_request.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { JobExecutor } from "./job_executor.ts";
 import { JobReplays } from "./job_replays.ts";
 import type { JobSurroundings, SimulatedJobs } from "./job_surroundings.ts";
@@ -76,7 +77,7 @@ export class SimulatedJobService implements WatchedJobService {
     return this.#options.known?.();
   }
 
-  get settledAt(): Instant {
+  get settledAt(): SimTime {
     return this.#options.settledAt();
   }
 
@@ -216,7 +217,10 @@ export class SimulatedJobService implements WatchedJobService {
       case "status":
         return status(effect.slots);
       case "wake":
-        return later(effect.at - now(), () => this.#push({ type: "woke", slot: effect.slot }));
+        return later(
+          msBetween(now(), effect.at),
+          () => this.#push({ type: "woke", slot: effect.slot }),
+        );
       case "drained":
         return drained();
       // Simulated trainers need their GPUs to the end.

@@ -7,7 +7,7 @@ import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import type { Properties } from "../../../lib/protocol/worker/worker.ts";
 import type { WorkerJobs, WorkerJobsOptions } from "../../../lib/worker/core/jobs/worker_jobs.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { JobDisk } from "./job_disk.ts";
 import type { JobWatcher, Shown } from "./job_watcher.ts";
 
@@ -36,7 +36,7 @@ export interface JobSurroundings {
   readonly shown: () => Shown;
   /** The worker's slots according to the room state. Absent if the simulation has no room. */
   readonly known?: () => Shown | undefined;
-  readonly settledAt: () => Instant;
+  readonly settledAt: () => SimTime;
   /** Returns why the queue denies a free slot to the client's job, if it does. */
   readonly refusalOf: (client: PeerId, jobId: JobId, slot: number) => string | undefined;
   /** The current properties of each GPU. */

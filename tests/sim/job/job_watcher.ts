@@ -1,13 +1,13 @@
 /** Defines the job events that a simulation reports to its observers. */
 
 import type { JobId, LinkId, PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { JobEvent, JobMessage, JobRefusal } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import type { SlotWork } from "../../../lib/protocol/worker/worker.ts";
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
+import type { SimTime } from "../base/timeline.ts";
 
 /** The published status of each of a worker's slots. */
 export type Shown = readonly SlotWork[];
@@ -34,7 +34,7 @@ export interface WatchedJobService {
   /** Returns why it cannot run the job in those slots now, or `undefined` if it can. */
   lackingFor(jobId: JobId, slots: readonly number[], memoryMb: number): string | undefined;
   /** The virtual time from which deadlines apply to it. Before that, it was paused or slow. */
-  readonly settledAt: Instant;
+  readonly settledAt: SimTime;
 }
 
 export interface JobWatcher {

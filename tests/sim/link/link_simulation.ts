@@ -11,12 +11,11 @@
  */
 
 import { below, pick, type Random, SeededRandom } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { type BackendName, outranks } from "../../../lib/net/link/lifecycle/link.ts";
 import { PeerLink } from "../../../lib/net/link/peer_link.ts";
 import { selfOf } from "../../net/link/hello_self.ts";
 import { Digest } from "../base/digest.ts";
-import { Timeline } from "../base/timeline.ts";
+import { type SimTime, Timeline } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { type EndWatcher, type LinkFactory, SimEnd } from "./sim_end.ts";
 import { SimPath } from "./sim_path.ts";
@@ -81,7 +80,7 @@ class LinkSimulation {
   readonly #trace: ((line: string) => void) | undefined;
   readonly #digest = new Digest();
   readonly #paths: SimPath[] = [];
-  readonly #stalls: { readonly from: Instant; readonly until: Instant }[] = [];
+  readonly #stalls: { readonly from: SimTime; readonly until: SimTime }[] = [];
   readonly #ends: readonly [SimEnd, SimEnd];
   /** Whether paths may fail or stall for long. */
   readonly #isRough: boolean;
@@ -230,7 +229,7 @@ class LinkSimulation {
     if (!isExcused) this.#violation ??= `${what}, though no path that it needs has gone`;
   }
 
-  #judgeDelay(name: string, saidAt: Instant): void {
+  #judgeDelay(name: string, saidAt: SimTime): void {
     const { now } = this.#timeline;
     let stalledMs = 0;
     for (const { from, until } of this.#stalls) {

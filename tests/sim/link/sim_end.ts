@@ -4,13 +4,12 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { HelloSelf } from "../../../lib/net/link/hello.ts";
 import type { LinkBackend, LinkOptions } from "../../../lib/net/link/lifecycle/link.ts";
 import { PeerLink, type PeerLinkOptions } from "../../../lib/net/link/peer_link.ts";
 import type { LinkSignal } from "../../../lib/protocol/signal/link_signal.ts";
 import { linkOf } from "../../net/link/hello_self.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 
 /**
  * How many bytes a file's sender keeps buffered in the link. `FileSender` does the same with a
@@ -21,7 +20,7 @@ const LINK = linkOf("ada.bob.1");
 
 /** One item that was sent: a message, or a piece of a file. */
 type Word =
-  | { readonly is: "message"; readonly text: string; readonly at: Instant }
+  | { readonly is: "message"; readonly text: string; readonly at: SimTime }
   | { readonly is: "piece"; readonly offset: number; readonly bytes: number };
 
 /** Creates one end of a link: the real one, or one with a planted fault. */
@@ -36,7 +35,7 @@ export interface EndWatcher {
   /** Called when the link opens, moves or closes. */
   note(what: string): void;
   /** Called when a message that was sent at `saidAt` arrives. */
-  heard(saidAt: Instant): void;
+  heard(saidAt: SimTime): void;
   /** Called when an invariant is violated. */
   violated(what: string): void;
 }

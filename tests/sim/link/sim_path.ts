@@ -5,7 +5,6 @@
  */
 
 import type { LinkId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { decodeTurn } from "../../../lib/net/link/framing.ts";
 import type {
   BackendName,
@@ -18,7 +17,7 @@ import type {
 import { LinkLifecycle } from "../../../lib/net/link/lifecycle/link_lifecycle.ts";
 import { NO_CERTIFICATE } from "../../../lib/net/paths/port_certificate.ts";
 import type { LinkSignal } from "../../../lib/protocol/signal/link_signal.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 
 /** The fixed properties of a path. */
 export interface PathNature {
@@ -38,7 +37,7 @@ class Wire {
   readonly #left: () => void;
   #waiting: (Uint8Array | undefined)[] = [];
   #isLeaving = false;
-  #lastAt: Instant = 0;
+  #lastAt: SimTime = 0;
 
   constructor(way: SimPath, arrive: (frame: Uint8Array | undefined) => void, left: () => void) {
     this.#way = way;
@@ -196,7 +195,7 @@ export class SimPath implements LinkBackend {
   readonly timeline: Timeline;
   readonly nature: PathNature;
   readonly #connections: Connection[] = [];
-  #stalledUntil: Instant = 0;
+  #stalledUntil: SimTime = 0;
 
   constructor(timeline: Timeline, nature: PathNature) {
     this.timeline = timeline;

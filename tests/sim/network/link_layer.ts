@@ -5,13 +5,12 @@
 
 import type { LinkId, PeerId } from "../../../lib/base/id.ts";
 import type { Random } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
 import type { LinkSignal } from "../../../lib/protocol/signal/link_signal.ts";
 import type { LinkMessage } from "../../../lib/protocol/link/link_message.ts";
 import type { Role } from "../../../lib/protocol/name/name.ts";
 import type { Metadata } from "../../../lib/protocol/worker/worker.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { Network, Path } from "./network.ts";
 
 /** One incarnation of a process, as the link layer sees it. */
@@ -50,8 +49,8 @@ export interface LinkEnd {
   readonly offers: boolean;
   state: "dialling" | "open" | "over";
   readonly delivered: Set<LinkSignal["kind"]>;
-  openedAt: Instant;
-  brokenSince: Instant | undefined;
+  openedAt: SimTime;
+  brokenSince: SimTime | undefined;
   other: LinkEnd | undefined;
   path: Path<() => void> | undefined;
 }

@@ -4,8 +4,7 @@
  */
 
 import type { Random } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 
 /** A network fault. */
 export interface Trouble {
@@ -30,7 +29,7 @@ export class Network {
   readonly #troubles = new Set<Trouble>();
   readonly #blockedPaths = new Set<{ flush(): void }>();
   /** When the latest fault between two machines ended. */
-  readonly #wrongAt = new Map<string, Instant>();
+  readonly #wrongAt = new Map<string, SimTime>();
 
   constructor(timeline: Timeline, random: Random, latencyMs: number) {
     this.#timeline = timeline;
@@ -65,7 +64,7 @@ export class Network {
   }
 
   /** Returns since when both directions have been free of faults, or `Infinity` if they are not. */
-  fineSince(one: string, other: string): Instant {
+  fineSince(one: string, other: string): SimTime {
     for (const trouble of this.#troubles) {
       for (const [from, to] of [[one, other], [other, one]] as const) {
         if (trouble.blocks?.(from, to) === true) return Infinity;
@@ -87,7 +86,7 @@ export class Network {
   path<Word>(from: string, to: string, arrive: (word: Word) => void): Path<Word> {
     const held: Word[] = [];
     let cut = false;
-    let lastAt: Instant = 0;
+    let lastAt: SimTime = 0;
     const post = (word: Word) => {
       lastAt = Math.max(lastAt, this.#timeline.now + this.latencyMs(from, to));
       this.#timeline.at(lastAt, () => {

@@ -5,12 +5,12 @@
 
 import type { RoomId } from "../../../lib/base/id.ts";
 import { WORKERS_MAX } from "../../../lib/base/limits.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { FromServer, ToServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { Metadata } from "../../../lib/protocol/worker/worker.ts";
 import type { Registration, RoomsEffect, RoomsInput } from "../../../signaling/rooms/room_event.ts";
 import { Rooms, type RoomsLimits } from "../../../signaling/rooms/rooms.ts";
-import type { Timeline } from "../base/timeline.ts";
+import { SimClock } from "../base/sim_clock.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { Network, Path } from "./network.ts";
 import { WireCheck } from "./wire_check.ts";
 
@@ -56,8 +56,9 @@ export class SignalServer {
   readonly #lines = new Map<number, Line>();
   readonly #options: ServerOptions;
   #rooms: Rooms;
+  #clock: SimClock;
   #up = true;
-  #startedAt: Instant = 0;
+  #startedAt: SimTime = 0;
   #sockets = 0;
 
   constructor(
@@ -73,6 +74,7 @@ export class SignalServer {
     this.#wire = wire;
     this.#options = options;
     this.#rooms = newRooms(options);
+    this.#clock = new SimClock(timeline, SERVER);
     this.#tick();
   }
 
@@ -85,14 +87,14 @@ export class SignalServer {
     const { admin_peer_id, term } = this.#rooms.workerList(
       this.#roomId,
       {},
-      this.#timeline.now,
+      this.#clock.now(),
     );
     return { peerId: admin_peer_id, term };
   }
 
   /** Its copy of a worker's metadata, including the status; `undefined` if it does not list the worker. */
   presenceOf(peerId: string): Metadata | undefined {
-    const { workers } = this.#rooms.workerList(this.#roomId, {}, this.#timeline.now);
+    const { workers } = this.#rooms.workerList(this.#roomId, {}, this.#clock.now());
     return workers.find(({ peer_id }) => peer_id === peerId)?.metadata;
   }
 
@@ -106,10 +108,11 @@ export class SignalServer {
     }
     this.#lines.clear();
     this.#rooms = newRooms(this.#options);
+    this.#clock = new SimClock(this.#timeline, SERVER);
   }
 
   /** When it was last started. */
-  get startedAt(): Instant {
+  get startedAt(): SimTime {
     return this.#startedAt;
   }
 
@@ -152,7 +155,7 @@ export class SignalServer {
 
   #step(input: RoomsInput): void {
     if (!this.#up) return;
-    this.#perform(this.#rooms.step(input, this.#timeline.now));
+    this.#perform(this.#rooms.step(input, this.#clock.now()));
   }
 
   #perform(effects: readonly RoomsEffect[]): void {

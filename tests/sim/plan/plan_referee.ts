@@ -32,7 +32,7 @@
  */
 
 import type { JobId, Sha256 } from "../../../lib/base/id.ts";
-import { DAY_MS, type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT } from "../../../lib/files/core/retention.ts";
 import { validResults } from "../../../lib/keeper/core/task_decision.ts";
 import { resultExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
@@ -47,6 +47,7 @@ import {
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
 import type { Run, TaskInfo, TaskState } from "../../../lib/protocol/job/task.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
 import type { SimRoom } from "./sim_room.ts";
@@ -64,7 +65,7 @@ export interface History {
   readonly keepers: Set<SimHost>;
   readonly downloads: Set<SimRun>;
   /** The workers that know its outcome, with their last record. */
-  readonly witnesses: Map<SimHost, { since: Instant; task: Task }>;
+  readonly witnesses: Map<SimHost, { since: SimTime; task: Task }>;
   /**
    * The workers that have forgotten the closed task, each with the keepers that must not run it
    * again.
@@ -84,7 +85,7 @@ export interface History {
 export class PlanReferee {
   readonly #room: SimRoom;
   readonly #histories = new Map<JobId, History>();
-  #demandMetAt: Instant | undefined;
+  #demandMetAt: SimTime | undefined;
 
   constructor(room: SimRoom) {
     this.#room = room;
@@ -203,7 +204,7 @@ export class PlanReferee {
     for (const { info, end } of host.copies) {
       if (info.id !== task.info.id || end?.state !== "succeeded") continue;
       const expiryMs = Math.max(shownExpiryMs, end.at_ms + KEEP_DAYS_DEFAULT * DAY_MS);
-      const isDue = Math.floor(this.#room.now / DAY_MS) >= Math.floor(expiryMs / DAY_MS);
+      const isDue = Math.floor(this.#room.wallMs / DAY_MS) >= Math.floor(expiryMs / DAY_MS);
       check(isDue, 5, task, `is deleted by ${host.name} before its result expires`);
     }
   }

@@ -6,12 +6,13 @@
 
 import type { JobId } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
-import { DAY_MS, type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
 import { isClosedTask, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
 import { type History, PlanReferee, report } from "./plan_referee.ts";
@@ -82,8 +83,8 @@ class PlanWorld implements ReplacedWorld {
   virtualMs = 0;
   readonly #slurmWaitMs: number;
   /** When each pending seat starts. */
-  readonly #pending = new Map<SimHost, Instant>();
-  readonly #busyAt = new Map<SimHost, Instant>();
+  readonly #pending = new Map<SimHost, SimTime>();
+  readonly #busyAt = new Map<SimHost, SimTime>();
   /** The tasks whose results the owner leaves to expire. */
   readonly #neglected = new Set<JobId>();
   readonly #hasInputFaults: boolean;
@@ -246,7 +247,7 @@ class PlanWorld implements ReplacedWorld {
     const terms = {
       name: "",
       count: graph.length,
-      submitted_at_ms: room.now,
+      submitted_at_ms: room.wallMs,
       runs_max: shape !== "graph" && room.oneIn(6) ? 1 : 30,
       needs: { runner: "demo", min_gpu_memory_mb: 0, worker: null },
       owner: { client_id: laptop.id, pass },

@@ -10,6 +10,7 @@ import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import { taskState } from "../../../lib/keeper/core/task_record.ts";
 import { type Publication, publicationId } from "../../../lib/protocol/job/publication.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
+import { START_DATE_MS } from "../../support/clocks.ts";
 import { Violation } from "../referee/violation.ts";
 import { type History, report } from "./plan_referee.ts";
 import { hostId, SimHost, type SimRun } from "./sim_host.ts";
@@ -20,14 +21,14 @@ const MODEL: Publication = {
   digest: sha256OfBytes(new Uint8Array()),
   runner: "demo",
   types: ["demo"],
-  trained_at_ms: 0,
-  published_at_ms: 0,
+  trained_at_ms: START_DATE_MS,
+  published_at_ms: START_DATE_MS,
 };
 const PUBLICATION: TaskInfo = {
   id: publicationId("key", MODEL),
   name: MODEL.name,
   count: 1,
-  submitted_at_ms: 0,
+  submitted_at_ms: START_DATE_MS,
   runs_max: 30,
   needs: { runner: "published-model", min_gpu_memory_mb: 0, worker: null },
   owner: { client_id: hostId("publisher") },

@@ -5,7 +5,7 @@
 
 import { Failure, LostRun, TrainerFailure, UnknownRun } from "../../../lib/base/failure.ts";
 import { pick } from "../../../lib/base/random.ts";
-import { type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { SECOND_MS } from "../../../lib/base/time.ts";
 import type {
   FollowedRun,
   FollowerInput,
@@ -15,6 +15,7 @@ import type {
 import type { RunSource } from "../../../lib/keeper/core/run_sources.ts";
 import { fetchedRun, runKey, type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { report } from "./plan_referee.ts";
 import type { SimHost, SimRun } from "./sim_host.ts";
@@ -33,7 +34,7 @@ const EARLY_MS = 250;
 
 export class SimCommand {
   readonly keeper: SimKeeper;
-  readonly startedAt: Instant;
+  readonly startedAt: SimTime;
   readonly #info: TaskInfo;
   readonly #host: SimHost;
   readonly #stage: Stage;
@@ -84,7 +85,8 @@ export class SimCommand {
     const { id } = this.#info;
     const isAlive = keepers.get(this.#host) === this.keeper && this.keeper.scheduler.get(id);
     if (!isAlive || this.outcome !== undefined) return;
-    for (const effect of this.#follower.step(input, { at: room.now, wallMs: room.now })) {
+    const now = { at: this.keeper.clock.now(), wallMs: room.wallMs };
+    for (const effect of this.#follower.step(input, now)) {
       room.note(`${this.#host.name} follows ${id}: ${input.type} > ${JSON.stringify(effect)}`);
       if (effect.type === "attach") this.#run(this.#attempt(effect.source));
       if (effect.type === "leave") this.#left ??= effect.reason;
@@ -139,7 +141,7 @@ export class SimCommand {
       return this.#failed(new UnknownRun(`${worker} does not know ${id}`), true);
     }
     this.#step({ type: "run_started" });
-    let lostAt: Instant | undefined;
+    let lostAt: SimTime | undefined;
     for (let downloadMs = room.between(10, 3_000); downloadMs > 0; yield SECOND_MS) {
       const isLinked = this.#host.reaches(source);
       this.#step({ type: isLinked ? "link_up" : "link_down" });

@@ -1,7 +1,7 @@
 /** Keeps a command running for each open task of each laptop, as a person who tries again would. */
 
 import type { JobId } from "../../../lib/base/id.ts";
-import { type Instant, MINUTE_MS } from "../../../lib/base/time.ts";
+import { MINUTE_MS } from "../../../lib/base/time.ts";
 import {
   fetchedRun,
   isClosedTask,
@@ -9,6 +9,7 @@ import {
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { report } from "./plan_referee.ts";
 import { SimCommand } from "./sim_command.ts";
@@ -22,7 +23,7 @@ export class SimCommands {
   readonly #stage: Stage;
   readonly #commands = new Map<JobId, SimCommand>();
   /** From when on a command must agree with the record. */
-  #calmAt: Instant = Infinity;
+  #calmAt: SimTime = Infinity;
 
   constructor(stage: Stage) {
     this.#stage = stage;

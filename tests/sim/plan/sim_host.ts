@@ -4,7 +4,6 @@
  */
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { runIdOf } from "../../../lib/protocol/job/run.ts";
@@ -13,7 +12,7 @@ import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
 import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
 import type { Properties } from "../../../lib/protocol/worker/worker.ts";
-import type { Timeline } from "../base/timeline.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 
 /** A `seat` is a temporary worker of the pool. A `desktop` is a second computer, without inputs. */
 export type Role = "worker" | "pool" | "seat" | "laptop" | "desktop";
@@ -72,11 +71,11 @@ export class SimHost {
   readonly spoiled = new Set<JobId>();
 
   /** When it last started, resumed or changed sides. */
-  steadySince: Instant = 0;
+  steadySince: SimTime = 0;
   /** When it last started, or resumed from a long pause. */
-  returnedAt: Instant = 0;
+  returnedAt: SimTime = 0;
   /** When one of its links last broke. */
-  unlinkedAt: Instant = 0;
+  unlinkedAt: SimTime = 0;
   readonly #timeline: Timeline;
   readonly #deferred: (() => void)[] = [];
   #incarnation = 0;

@@ -2,7 +2,7 @@
 
 import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
-import { HOUR_MS, type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -25,6 +25,8 @@ import {
 import { jobOfRunId, runNumberOf } from "../../../lib/protocol/job/run.ts";
 import type { Run, RunOutcome, TaskInfo, TaskRecord } from "../../../lib/protocol/job/task.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
+import { SimClock } from "../base/sim_clock.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { PlanCode } from "./plan_code.ts";
 import type { PlanReferee } from "./plan_referee.ts";
 import { type SimHost, type SimRequest, type SimRun, simRunId } from "./sim_host.ts";
@@ -53,21 +55,23 @@ export class SimKeeper implements Member {
   readonly scheduler: TaskScheduler;
   /** The process crashes after this many further effects. */
   fuse = Infinity;
+  readonly clock: SimClock;
   readonly #stage: Stage;
   readonly #room: SimRoom;
   readonly #host: SimHost;
   readonly #view = new Map<SimHost, SeenWorker>();
-  readonly #staleSince = new Map<SimHost, Instant>();
+  readonly #staleSince = new Map<SimHost, SimTime>();
   readonly #works = new Map<number, Work>();
-  readonly #startedAt: Instant;
-  #sweptAt: Instant = -Infinity;
+  readonly #startedAtMs: number;
+  #sweptAt: SimTime = -Infinity;
   #isDownloading = false;
 
   constructor(host: SimHost, stage: Stage) {
     this.#stage = stage;
     this.#room = stage.room;
     this.#host = host;
-    this.#startedAt = stage.room.now;
+    this.clock = new SimClock(stage.room.timeline, host.name);
+    this.#startedAtMs = stage.room.wallMs;
     this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id);
   }
 
@@ -89,7 +93,7 @@ export class SimKeeper implements Member {
   step(input: SchedulerInput): void {
     if (!this.#isAlive) return;
     const room = this.#room;
-    const effects = this.scheduler.step(input, room.now);
+    const effects = this.scheduler.step(input, this.clock.now(), room.wallMs);
     if (room.trace !== undefined && (input.type !== "tick" || effects.length > 0)) {
       room.note(`${this.#host.name} < ${describe(input)}`);
       for (const effect of effects) room.note(`${this.#host.name}     > ${describe(effect)}`);
@@ -136,7 +140,7 @@ export class SimKeeper implements Member {
       const { info, number, end } = real;
       const isFetched = this.#room.hosts.some(({ copies }) => copies.has(real)) ||
         this.#stage.referee.of(info).downloads.has(real);
-      if (end?.state !== "succeeded" || end.at_ms < this.#startedAt || isFetched) continue;
+      if (end?.state !== "succeeded" || end.at_ms < this.#startedAtMs || isFetched) continue;
       if (host.lastResults.has(real)) continue;
       host.lastResults.add(real);
       const runs = [{ number, worker: host.id, at_ms: end.at_ms, copies: [] }];
@@ -210,7 +214,7 @@ export class SimKeeper implements Member {
     const host = this.#host;
     this.#sweptAt = this.#room.now;
     for (const task of [...this.scheduler.tasks]) {
-      if (this.#room.now < this.#stage.code.taskExpiryMs(task) || !this.#isAlive) continue;
+      if (this.#room.wallMs < this.#stage.code.taskExpiryMs(task) || !this.#isAlive) continue;
       const { id } = task.info;
       this.#stage.referee.forgetting(host, task);
       host.journal.delete(id);
@@ -258,7 +262,7 @@ export class SimKeeper implements Member {
       if (runs === undefined || runs.some((run) => runKey(run) === runKey({ number, worker }))) {
         continue;
       }
-      this.#record(id, runChange({ number, worker, at_ms: room.now }));
+      this.#record(id, runChange({ number, worker, at_ms: room.wallMs }));
     }
   }
 
@@ -418,7 +422,7 @@ export class SimKeeper implements Member {
       const worker = request.grantedBy;
       yield room.between(10, room.oneIn(4) ? 20_000 : 500);
       if (worker.work !== request || !room.link(from, worker)) return "failed";
-      const run = { number, worker: worker.id, at_ms: room.now, copies: [] };
+      const run = { number, worker: worker.id, at_ms: room.wallMs, copies: [] };
       const origins = commit(run);
       if (origins === undefined) return "failed";
       yield room.latencyMs;
@@ -481,7 +485,7 @@ export class SimKeeper implements Member {
 
   /** Records the end of a run. `known` is `undefined` if its worker does not know the run. */
   #ended(task: Task, run: Run, known: RunOutcome | undefined): Outcome {
-    const end = known ?? { state: "lost", at_ms: this.#room.now };
+    const end = known ?? { state: "lost", at_ms: this.#room.wallMs };
     const isCancelled = end.state === "cancelled" &&
       runKey(newestRun(task.record) ?? run) === runKey(run);
     this.#record(task.info.id, {

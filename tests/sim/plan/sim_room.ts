@@ -2,13 +2,14 @@
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
 import { below, SeededRandom, shuffle } from "../../../lib/base/random.ts";
-import { type Instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { SECOND_MS } from "../../../lib/base/time.ts";
 import type { SchedulerInput } from "../../../lib/keeper/core/scheduler.ts";
 import { fairOrder } from "../../../lib/mesh/queue/fair_order.ts";
 import type { RunOutcome } from "../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../lib/protocol/name/name.ts";
 import type { Waiting } from "../../../lib/protocol/worker/queue_message.ts";
-import { Timeline } from "../base/timeline.ts";
+import { dateAt } from "../base/sim_clock.ts";
+import { type SimTime, Timeline } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
 
@@ -36,7 +37,7 @@ export class SimRoom {
   /** The tasks whose trainer fails. */
   readonly doomed = new Set<JobId>();
   /** For each open link, when its last message arrives. */
-  readonly #links = new Map<string, { ends: readonly [SimHost, SimHost]; busyUntil: Instant }>();
+  readonly #links = new Map<string, { ends: readonly [SimHost, SimHost]; busyUntil: SimTime }>();
   readonly #latencyMsMax: number;
   #results = 0;
 
@@ -45,8 +46,13 @@ export class SimRoom {
     this.#latencyMsMax = this.oneIn(3) ? 1_500 : 100;
   }
 
-  get now(): Instant {
+  get now(): SimTime {
     return this.timeline.now;
+  }
+
+  /** The date, on which all hosts agree. */
+  get wallMs(): number {
+    return dateAt(this.now);
   }
 
   get pool(): SimHost | undefined {
@@ -129,11 +135,11 @@ export class SimRoom {
       pass: request.from.isClient ? request.info.owner.pass : undefined,
       needs: request.needs,
       ticket: at + 1,
-      queued_at_ms: this.now,
+      queued_at_ms: this.wallMs,
       is_present: true,
     }));
     if (rows.length < 2) return rows;
-    const shares = { at_ms: this.now, people: [], newcomer: NEWCOMER };
+    const shares = { at_ms: this.wallMs, people: [], newcomer: NEWCOMER };
     return fairOrder(rows, this.workersAt(host).map(({ entry }) => entry), shares);
   }
 
@@ -182,7 +188,7 @@ export class SimRoom {
   endRun(run: SimRun, state: RunOutcome["state"]): void {
     if (run.end !== undefined) return;
     const digest = sha256Schema.parse(String(++this.#results).padStart(64, "0"));
-    run.end = { state, at_ms: this.now, ...(state === "succeeded" && { digest }) };
+    run.end = { state, at_ms: this.wallMs, ...(state === "succeeded" && { digest }) };
     run.host.work = undefined;
     this.note(`### run ${run.number} of ${run.info.id} on ${run.host.name}: ${state}`);
   }

@@ -71,7 +71,11 @@ export const PLANTED_IN_CLUSTERS: readonly PlantedFault[] = [
   },
   {
     name: "a peer that dies while it moves stays",
-    replacements: [{ file: "seat_table.ts", sound: "now - since >= MOVE_MS", faulty: "false" }],
+    replacements: [{
+      file: "seat_table.ts",
+      sound: "msBetween(since, now) >= MOVE_MS",
+      faulty: "false",
+    }],
     report: /to be in its room/,
   },
   {

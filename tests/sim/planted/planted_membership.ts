@@ -78,8 +78,8 @@ export const PLANTED_IN_MEMBERSHIP: readonly PlantedFault[] = [
       faulty: "age_ms: Math.ceil(Math.max(0, evidenceAt)),",
     }, {
       file: "membership/membership.ts",
-      sound: "this.#recordEvidence(member, now - sign.age_ms - this.#timing.hearsayMs);",
-      faulty: "this.#recordEvidence(member, sign.age_ms - this.#timing.hearsayMs);",
+      sound: "const heardAt = addMs(now, -sign.age_ms);",
+      faulty: "const heardAt = sign.age_ms;",
     }],
     report: /holds the|declared the living/,
   },

@@ -85,7 +85,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     [
       "a laptop revives expired tasks",
       "keeper/core/scheduler.ts",
-      "now >= earliestExpiryMs(entry)",
+      "wallMs >= earliestExpiryMs(entry)",
       "false",
       281,
     ],

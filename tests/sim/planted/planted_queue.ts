@@ -28,8 +28,8 @@ export const PLANTED_IN_QUEUES: readonly PlantedFault[] = [
     name: "a hold never ends",
     replacements: [{
       file: "queue/slot_hold.ts",
-      sound: "until: now + HOLD_MS",
-      faulty: "until: Infinity",
+      sound: "addMs(now, HOLD_MS)",
+      faulty: "addMs(now, Infinity)",
     }],
     report: /for too long|still waits/,
     firstSeed: 6,

@@ -5,7 +5,7 @@ import type { Replacement } from "./planted_fault.ts";
 export const PLANTED_IN_STORIES = {
   staleWitness: {
     file: "membership/server_view.ts",
-    sound: "!this.#reachable || now - this.#heardAt > this.#timing.freshMs",
+    sound: "!this.#reachable || msBetween(this.#heardAt, now) > this.#timing.freshMs",
     faulty: "!this.#reachable",
   },
   instantVoter: {

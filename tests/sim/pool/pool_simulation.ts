@@ -6,6 +6,7 @@
  */
 
 import { below, SeededRandom } from "../../../lib/base/random.ts";
+import { type Instant, instant } from "../../../lib/base/time.ts";
 import { Pool } from "../../../lib/pool/core/pool.ts";
 import type { PoolEffect, PoolInput } from "../../../lib/pool/core/pool_step.ts";
 import { POOL, poolEntry } from "../../pool/core/members.ts";
@@ -15,7 +16,7 @@ const TROUBLE_S = 1_800;
 const QUIET_MAX_S = 4 * 3_600;
 
 /** Steps the pool. A planted fault wraps this function. */
-export type Stepping = (pool: Pool, input: PoolInput, now: number) => readonly PoolEffect[];
+export type Stepping = (pool: Pool, input: PoolInput, now: Instant) => readonly PoolEffect[];
 
 /** Runs one seed, and returns the violation, if any. */
 export function simulatePool(
@@ -75,7 +76,7 @@ class PoolSimulation {
 
   #step(input: PoolInput): void {
     const cluster = this.#cluster;
-    for (const effect of this.#stepping(this.#pool, input, 1_000 * cluster.nowS)) {
+    for (const effect of this.#stepping(this.#pool, input, instant(1_000 * cluster.nowS))) {
       if (effect.type === "log") continue;
       if (effect.type === "forget") {
         for (const peerId of effect.peerIds) {

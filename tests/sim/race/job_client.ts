@@ -5,6 +5,7 @@
 
 import { isJobId, isPeerId, type JobId, type PeerId } from "../../../lib/base/id.ts";
 import { below, pick } from "../../../lib/base/random.ts";
+import { SimClock } from "../base/sim_clock.ts";
 import { questionId, REATTACH_MS } from "../client/job_errand.ts";
 import { JobOwner } from "../client/job_owner.ts";
 import { ClientReferee } from "../referee/client_referee.ts";
@@ -133,6 +134,7 @@ export class JobClient {
 
   #newOwner(): JobOwner {
     const { createClientJob, random, referee: watcher, timeline } = this.#world;
+    const clock = new SimClock(timeline, `client${this.#number}`);
     return new JobOwner({
       jobId: this.#newJob(),
       needs: { gpus: random.next() < 0.2 ? 2 : 1, min_gpu_memory_mb: below(3, random) * 8_000 },
@@ -141,7 +143,7 @@ export class JobClient {
       createClientJob,
       referee: this.#referee,
       watcher,
-      now: () => timeline.now,
+      now: () => clock.now(),
       after: (delayMs, action) => timeline.after(delayMs, action),
       settled: () => {},
       rejected: () => this.begin(),

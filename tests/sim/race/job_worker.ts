@@ -6,6 +6,7 @@ import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import { FREE_SLOT } from "../../../lib/protocol/worker/slots.ts";
 import type { Properties } from "../../../lib/protocol/worker/worker.ts";
+import { SimClock } from "../base/sim_clock.ts";
 import { JobDisk } from "../job/job_disk.ts";
 import { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
@@ -111,6 +112,7 @@ export class JobWorker {
   begin(): void {
     const { createJobs, random, referee, timeline } = this.#world;
     this.#shown = this.#gpus.map(() => FREE_SLOT);
+    const clock = new SimClock(timeline, this.name);
     const jobService: SimulatedJobService = new SimulatedJobService({
       name: this.name,
       disk: this.#disk,
@@ -118,7 +120,7 @@ export class JobWorker {
       random,
       watcher: referee,
       createJobs,
-      now: () => timeline.now,
+      now: () => clock.now(),
       later: (delayMs, action) =>
         timeline.after(delayMs, () => {
           if (this.#jobService === jobService) action();

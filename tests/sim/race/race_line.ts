@@ -5,10 +5,10 @@
  */
 
 import { isLinkId, type LinkId, type PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { below } from "../../../lib/base/random.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { OwnedLine } from "../client/job_owner.ts";
 import type { ClientLink, JobWorker } from "./job_worker.ts";
 import type { JobWorld } from "./job_world.ts";
@@ -32,7 +32,7 @@ interface Call {
   readonly link: ClientLink;
   readonly worker: JobWorker;
   /** When the latest message arrives at each end. */
-  readonly arrivals: { worker: Instant; client: Instant };
+  readonly arrivals: { worker: SimTime; client: SimTime };
   isBroken: boolean;
 }
 

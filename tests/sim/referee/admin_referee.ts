@@ -10,9 +10,9 @@
  */
 
 import type { PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { SERVER } from "../network/signal_server.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
@@ -36,7 +36,7 @@ export class AdminReferee {
   /** The fenced leaders, each with the admin that replaced it. */
   readonly #fenced = new Map<WorkerLife, PeerId>();
   /** Since when there has been more than one leader. */
-  #rivalsSince: Instant | undefined;
+  #rivalsSince: SimTime | undefined;
 
   constructor(world: () => World) {
     this.#world = world;

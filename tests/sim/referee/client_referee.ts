@@ -14,12 +14,12 @@
 
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
 import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import type { JobState } from "../../../lib/client/core/job_state.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "./violation.ts";
 
 /** The time allowed between a failed attempt and the next. */
@@ -43,24 +43,24 @@ interface Contact {
   /** Whether the slot may be held for the job. */
   isHeld: boolean;
   hasGranted: boolean;
-  lostAt: Instant | undefined;
+  lostAt: SimTime | undefined;
   isHome: boolean;
   /** The sequence number of the last event received. */
   heard: number;
   /** Whether `job_start` is unanswered. */
   isStarting: boolean;
-  givenUpAt: Instant | undefined;
+  givenUpAt: SimTime | undefined;
 }
 
 export class ClientReferee {
-  readonly #now: () => Instant;
+  readonly #now: () => SimTime;
   readonly #reattachMs: number;
   readonly #contacts = new WeakMap<WatchedErrand, Contact>();
   /** The worker on which each job may have started. */
   readonly #startedAt = new Map<JobId, PeerId>();
 
   /** @param reattachMs How long the client must try to reconnect to a lost worker. */
-  constructor(now: () => Instant, reattachMs: number) {
+  constructor(now: () => SimTime, reattachMs: number) {
     this.#now = now;
     this.#reattachMs = reattachMs;
   }

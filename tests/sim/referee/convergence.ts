@@ -1,10 +1,10 @@
 /** Checks whether a room has converged, and describes why it has not. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { Instant } from "../../../lib/base/time.ts";
 import { electAdmin } from "../../../lib/mesh/election/candidate.ts";
 import { slotsOf } from "../../../lib/protocol/worker/slots.ts";
 import { gpuMemoryMb } from "../../../lib/protocol/worker/worker.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
 
@@ -19,7 +19,7 @@ export function bestOf(lives: readonly WorkerLife[]): string | undefined {
  * Describes a worker that believes a dead one to be alive, if any. Workers that died, started or
  * recovered after `before` are ignored.
  */
-export function unnoticedDeathIn(world: World, before: Instant = Infinity): string | undefined {
+export function unnoticedDeathIn(world: World, before: SimTime = Infinity): string | undefined {
   const spared = new Set<string>(
     world.machines.flatMap(({ life }) =>
       life !== undefined && (life.state !== "dead" || life.unsettledAt > before)

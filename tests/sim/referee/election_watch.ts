@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
+import { FAR_PAST, type Instant, msBetween } from "../../../lib/base/time.ts";
 import { compareCandidates } from "../../../lib/mesh/election/candidate.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
@@ -64,9 +64,9 @@ export class ElectionWatch {
       effects.filter((effect) => effect.type === "send" && effect.message.type === "admin_verify")
         .length;
     const fresh = better.filter((peerId) => {
-      const at = this.#considered.get(peerId) ?? -Infinity;
+      const at = this.#considered.get(peerId) ?? FAR_PAST;
       return links.includes(peerId) && !this.#vouched.has(peerId) &&
-        life.now - at > MESH_TIMING.verifyMs;
+        msBetween(at, life.now) > MESH_TIMING.verifyMs;
     });
     // This includes workers whose entry has not arrived yet, because the worker knows them from
     // their links.

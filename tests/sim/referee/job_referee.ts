@@ -19,7 +19,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { JobId, LinkId, PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { isVerdict, type JobOwner } from "../../../lib/files/core/job_record.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { JobEvent, JobMessage, JobRefusal } from "../../../lib/protocol/link/job_message.ts";
@@ -28,6 +27,7 @@ import { haveOneKey } from "../../../lib/protocol/name/identity.ts";
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import { LEASE_MS } from "../../../lib/worker/core/slot/slot.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { JobWatcher, WatchedJobService } from "../job/job_watcher.ts";
 import { JobGrants } from "./job_grants.ts";
 import { checkRoomState, checkShown } from "./shown_slots.ts";
@@ -50,7 +50,7 @@ interface Holder {
   readonly slots: readonly number[];
   isRunning: boolean;
   /** When its client was last heard, in virtual time. */
-  aliveAt: Instant;
+  aliveAt: SimTime;
 }
 
 interface Told {
@@ -76,7 +76,7 @@ export interface JobTally {
 }
 
 export class JobReferee implements JobWatcher {
-  readonly #now: () => Instant;
+  readonly #now: () => SimTime;
   /** The worker that started each attempt of each job. */
   readonly #begunAt = new Map<string, string>();
   readonly #told = new Map<JobId, Told>();
@@ -90,7 +90,7 @@ export class JobReferee implements JobWatcher {
   #isNews = false;
   readonly #tally = { lost: 0, heardOut: 0, ended: 0, takenUp: 0, discarded: 0 };
 
-  constructor(now: () => Instant) {
+  constructor(now: () => SimTime) {
     this.#now = now;
   }
 

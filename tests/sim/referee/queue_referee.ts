@@ -13,7 +13,7 @@
  */
 
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
-import type { Instant } from "../../../lib/base/time.ts";
+import { FAR_PAST, type Instant, msBetween } from "../../../lib/base/time.ts";
 import { HOLD_MS, SKIP_MS } from "../../../lib/mesh/queue/slot_hold.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import { haveOneKey } from "../../../lib/protocol/name/identity.ts";
@@ -22,6 +22,7 @@ import { rankGpus, reservingWorker } from "../../../lib/protocol/worker/gpu_fit.
 import type { Waiting } from "../../../lib/protocol/worker/queue_message.ts";
 import { jobsOf } from "../../../lib/protocol/worker/slots.ts";
 import type { CurrentJob } from "../../../lib/protocol/worker/worker.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
 import { Violation } from "./violation.ts";
@@ -44,9 +45,9 @@ export class QueueReferee {
    */
   readonly #passed = new Map<WorkerLife, Map<JobId, Instant>>();
   /** Keyed by object identity, because each hold has its own `CurrentJob` object. */
-  readonly #heldSince = new WeakMap<CurrentJob, Instant>();
+  readonly #heldSince = new WeakMap<CurrentJob, SimTime>();
   /** Since when each worker has had a free slot that a waiting job could use. */
-  readonly #idleSince = new Map<WorkerLife, Instant>();
+  readonly #idleSince = new Map<WorkerLife, SimTime>();
 
   constructor(world: () => World) {
     this.#world = world;
@@ -91,7 +92,7 @@ export class QueueReferee {
     }
   }
 
-  get #now(): Instant {
+  get #now(): SimTime {
     return this.#world().timeline.now;
   }
 
@@ -158,7 +159,7 @@ export class QueueReferee {
       [...own, ...others.flatMap(jobsOf)].some((job) => isIt(request, job));
     return waiting.filter((request) =>
       request.is_present && unfitReason(self, request.needs) === undefined &&
-      life.now - (passed.get(request.job_id) ?? -Infinity) >= SKIP_MS && !isServed(request)
+      msBetween(passed.get(request.job_id) ?? FAR_PAST, life.now) >= SKIP_MS && !isServed(request)
     ).toSorted((one, other) => one.ticket - other.ticket || (one.job_id < other.job_id ? -1 : 1))
       .map((request) => {
         const { needs } = request;

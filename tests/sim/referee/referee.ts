@@ -21,13 +21,13 @@
 
 import type { LinkId, PeerId } from "../../../lib/base/id.ts";
 import type { LogFields } from "../../../lib/base/log.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
 import { MESH_TIMING } from "../../../lib/mesh/step/timing.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { ANSWER_MS, type Question } from "../client/asking_client.ts";
 import { CLIENT, type LinkQuestion } from "../client/caller.ts";
 import { SERVER } from "../network/signal_server.ts";
@@ -60,7 +60,7 @@ export class Referee {
   readonly #seenChanges = new WeakSet<SignedChange>();
   readonly #everSet = new Map<string, Set<string>>();
   /** When the server's admin or term last changed. */
-  #adminAt: Instant = 0;
+  #adminAt: SimTime = 0;
   #adminKnown = "";
 
   constructor(world: () => World) {

@@ -23,6 +23,7 @@ import type { WorkerEntry } from "../../../lib/protocol/worker/worker.ts";
 import { askedHold, emptyLedger, member, MONDAY } from "../../mesh/ledger/records.ts";
 import { link, peer, room } from "../../mesh/peers.ts";
 import { ANY, entry, jobOf, row } from "../../mesh/queued.ts";
+import { SimClock } from "../base/sim_clock.ts";
 import { createStandInSigner } from "../base/stand_in_signer.ts";
 import { Timeline } from "../base/timeline.ts";
 
@@ -71,6 +72,7 @@ const LATENCY_MS_MAX = 50;
 
 interface Worker {
   readonly name: string;
+  readonly clock: SimClock;
   readonly skewMs: number;
   readonly ledger: Ledger;
   readonly accounting: Accounting;
@@ -124,6 +126,7 @@ export class SharedLab {
     const signer = createStandInSigner(self);
     const worker = {
       name,
+      clock: new SimClock(this.#time, name),
       skewMs: below(5 * MINUTE_MS, this.#random),
       ledger,
       accounting: new this.#code.Accounting({ roomId: room(), self, signer, ledger }),
@@ -185,7 +188,10 @@ export class SharedLab {
     if (worker.entry.status !== "available") return;
     const { now } = this.#time;
     const requests = this.#queueAt(worker);
-    const [turn] = worker.turns.reconcile({ self: worker.entry, others: [], requests }, now);
+    const [turn] = worker.turns.reconcile(
+      { self: worker.entry, others: [], requests },
+      worker.clock.now(),
+    );
     if (turn?.type !== "held") return;
     const [{ job_id }, person] = [turn.job, personOf(turn.job)];
     worker.sharing.noteTurn(job_id, requests);
@@ -210,7 +216,10 @@ export class SharedLab {
   #step(worker: Worker, input: AccountingInput): void {
     const { now } = this.#time;
     for (
-      const effect of worker.accounting.step(input, { now, wallMs: MONDAY + now + worker.skewMs })
+      const effect of worker.accounting.step(input, {
+        now: worker.clock.now(),
+        wallMs: MONDAY + now + worker.skewMs,
+      })
     ) {
       if (effect.type === "send") this.#send(worker, effect.linkId, effect.message);
       if (effect.type === "shares") worker.sharing.shares = effect.shares;

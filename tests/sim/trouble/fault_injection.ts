@@ -5,8 +5,8 @@
 
 import { isJobId } from "../../../lib/base/id.ts";
 import { below, pick, type Random, SeededRandom, shuffle } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import type { CurrentJob } from "../../../lib/protocol/worker/worker.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { World } from "../world/world.ts";
 import { cutInTwo, drawFaults } from "./faults.ts";
 import { TwoTongues } from "./two_tongues.ts";
@@ -100,7 +100,7 @@ export class FaultInjection {
   }
 
   /** Injects the faults that are permanent or last for the whole phase. */
-  #loseForGood(until: Instant): void {
+  #loseForGood(until: SimTime): void {
     const { machines, timeline } = this.#world;
     // A separate generator leaves the seeds of other rooms unchanged.
     const chance = new SeededRandom(this.#seed ^ 0x60e5);
@@ -134,7 +134,7 @@ export class FaultInjection {
     this.#world.timeline.after(2 * TWO_TONGUES.everyMs * chance.next(), again);
   }
 
-  #workAgain(until: Instant): void {
+  #workAgain(until: SimTime): void {
     const { timeline, lives, workshop } = this.#world;
     // In a room with jobs, only the jobs set a status.
     if (timeline.now >= until || workshop !== undefined) return;

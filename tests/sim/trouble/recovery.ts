@@ -3,8 +3,8 @@
  */
 
 import { pick, type Random } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { unfitReason } from "../../../lib/protocol/worker/fitness.ts";
+import type { SimTime } from "../base/timeline.ts";
 import { pending } from "../referee/convergence.ts";
 import { Violation } from "../referee/violation.ts";
 import type { Machine } from "../world/machine.ts";
@@ -47,7 +47,7 @@ export function recover(world: World, random: Random, isMixed: boolean): number 
   let needsHelp = isMixed;
   let reason = pending(world);
   // Convergence can be temporary, because a dial, an expiry or a late close may still follow.
-  let restingSince: Instant | undefined;
+  let restingSince: SimTime | undefined;
   for (;;) {
     const now = world.timeline.now;
     reason = pending(world);

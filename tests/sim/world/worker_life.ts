@@ -20,7 +20,9 @@ import type {
   WorkerStatus,
 } from "../../../lib/protocol/worker/worker.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";
+import { dateAt } from "../base/sim_clock.ts";
 import { createStandInSigner, standInKey } from "../base/stand_in_signer.ts";
+import type { SimTime } from "../base/timeline.ts";
 import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
 import type { LinkUser, LinkWord } from "../network/link_layer.ts";
@@ -92,7 +94,7 @@ export class WorkerLife implements LinkUser, SocketUser {
   }
 
   /** When it last started, resumed or died. Deadlines apply only from then on. */
-  get unsettledAt(): Instant {
+  get unsettledAt(): SimTime {
     return this.process.unsettledAt;
   }
 
@@ -150,7 +152,7 @@ export class WorkerLife implements LinkUser, SocketUser {
         return this.take({ type: "watched", linkId, peerId, heads: message.heads });
       case "queue_join": {
         const { job_id: jobId, needs } = message;
-        const wallMs = this.#around.timeline.now;
+        const wallMs = dateAt(this.#around.timeline.now);
         return this.take({ type: "queue_joined", linkId, peerId, jobId, needs, wallMs });
       }
       case "queue_leave":

@@ -4,8 +4,8 @@
  */
 
 import type { Random } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
-import type { Timeline } from "../base/timeline.ts";
+import { addMs, type Instant, instant, msBetween } from "../../../lib/base/time.ts";
+import type { SimTime, Timeline } from "../base/timeline.ts";
 
 /** The highest processing delay at which a worker must not be declared dead. */
 const SLOW_MS = 1_000;
@@ -18,12 +18,12 @@ export class WorkerProcess {
   readonly #inbox: (() => void)[] = [];
   /** The delay before each input is processed, as on a busy machine. */
   #slowMs = 0;
-  #busyUntil: Instant = 0;
+  #busyUntil: SimTime = 0;
   /** How many inputs fell due during the current pause. */
   #overdue = 0;
   #stops = 0;
   #state: "running" | "paused" | "dead" = "running";
-  #unsettledAt: Instant;
+  #unsettledAt: SimTime;
 
   constructor(timeline: Timeline, random: Random) {
     this.#timeline = timeline;
@@ -37,11 +37,11 @@ export class WorkerProcess {
 
   /** The time on its own clock. */
   get now(): Instant {
-    return this.#timeline.now + this.#clockOffset;
+    return instant(this.#timeline.now + this.#clockOffset);
   }
 
   /** When it last started, resumed or died. Deadlines apply only from then on. */
-  get unsettledAt(): Instant {
+  get unsettledAt(): SimTime {
     return this.#unsettledAt;
   }
 
@@ -59,7 +59,7 @@ export class WorkerProcess {
 
   /** Runs `action` at a time on its own clock, whatever the state of the process. */
   at(dueAt: Instant, action: () => void): void {
-    this.#timeline.at(dueAt - this.#clockOffset, () => {
+    this.#timeline.at(msBetween(instant(this.#clockOffset), dueAt), () => {
       // The clock may have been stopped by a sleep since this was scheduled.
       if (this.now < dueAt) return this.at(dueAt, action);
       action();
@@ -68,7 +68,7 @@ export class WorkerProcess {
 
   /** Enqueues `action` after a delay on its own clock. */
   later(delayMs: number, action: () => void): void {
-    this.at(this.now + delayMs, () => this.enqueue(action));
+    this.at(addMs(this.now, delayMs), () => this.enqueue(action));
   }
 
   /** Delays every further input by `delayMs`. Zero restores normal speed. */

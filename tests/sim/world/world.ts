@@ -5,10 +5,9 @@
 
 import { isRoomId, type PeerId, type RoomId } from "../../../lib/base/id.ts";
 import { type Random, SeededRandom } from "../../../lib/base/random.ts";
-import type { Instant } from "../../../lib/base/time.ts";
 import { ClientJob } from "../../../lib/client/core/client_job.ts";
 import { MeshNode } from "../../../lib/mesh/node.ts";
-import { Timeline } from "../base/timeline.ts";
+import { type SimTime, Timeline } from "../base/timeline.ts";
 import { AskingClient, type ClientWatcher } from "../client/asking_client.ts";
 import { CLIENT } from "../client/caller.ts";
 import type { ClientJobFactory } from "../client/job_errand.ts";
@@ -62,7 +61,7 @@ export class World {
   readonly #surroundings: Surroundings;
   readonly #mends = new Set<() => void>();
   /** When a fault last occurred or ended. */
-  #wrongAt: Instant = 0;
+  #wrongAt: SimTime = 0;
   #mended = false;
   #changes = 0;
 
@@ -142,7 +141,7 @@ export class World {
    * Since when no fault has been active, or `Infinity` if one is. Dead workers do not count as a
    * fault.
    */
-  get wellSince(): Instant {
+  get wellSince(): SimTime {
     return this.#mends.size > 0 ? Infinity : this.#wrongAt;
   }
 

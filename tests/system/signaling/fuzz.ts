@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { type LogFields, type LogLevel, SILENT_LOG } from "../../../lib/base/log.ts";
 import { pick, SeededRandom } from "../../../lib/base/random.ts";
-import type { Clock } from "../../../lib/base/time.ts";
+import { systemClock } from "../../../lib/os/clock.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { decodeJson } from "../../../lib/protocol/name/decode.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -87,7 +87,6 @@ class FuzzServer {
   #slowestMs = 0;
 
   private constructor(store: MemoryStore) {
-    const clock: Clock = { now: () => performance.now(), wallMs: () => Date.now() };
     const endless = { capacity: 1e12, perSecond: 1e12 };
     const limits = limitsWith({
       frames: endless,
@@ -105,10 +104,10 @@ class FuzzServer {
     };
     const authThrottle = new AuthThrottle(limits);
     const metrics = new Metrics(() => this.#hub.counts());
-    const parts = { store, identity: NOBODY, clock, authThrottle };
+    const parts = { store, identity: NOBODY, clock: systemClock, authThrottle };
     this.#hub = new SocketHub({
       gate: { ...parts, log: SILENT_LOG },
-      clock,
+      clock: systemClock,
       randomBytes,
       log,
       meter: metrics,

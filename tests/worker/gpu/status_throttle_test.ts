@@ -3,7 +3,7 @@
  */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { DAY_MS, MINUTE_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, instant, MINUTE_MS } from "../../../lib/base/time.ts";
 import type { Gpu } from "../../../lib/worker/gpu/gpu.ts";
 import {
   gpuProperties,
@@ -45,36 +45,40 @@ Deno.test("only significant changes are reported", () => {
     ],
   ];
   for (const [what, status, wanted] of rows) {
-    equal(new GpuStatusThrottle(20_000, IDLE, 0).consider(status, 10_000), wanted, what);
+    equal(
+      new GpuStatusThrottle(20_000, IDLE, instant(0)).consider(status, instant(10_000)),
+      wanted,
+      what,
+    );
   }
 });
 
 Deno.test("small changes accumulate, and a lasting state is reported once", () => {
-  const throttle = new GpuStatusThrottle(20_000, IDLE, 0);
+  const throttle = new GpuStatusThrottle(20_000, IDLE, instant(0));
   const told = [1_600, 2_200, 2_800, 2_800, 3_300].filter((mb, at) =>
-    throttle.consider(used(mb), at)
+    throttle.consider(used(mb), instant(at))
   );
   deepEqual(told, [2_200, 3_300]);
-  equal(throttle.consider({ ...used(3_300), isUsedByOthers: true }, 6), true);
-  equal(throttle.consider({ ...used(3_300), isUsedByOthers: true }, 7), false);
-  equal(throttle.consider(used(3_300), 8), true);
+  equal(throttle.consider({ ...used(3_300), isUsedByOthers: true }, instant(6)), true);
+  equal(throttle.consider({ ...used(3_300), isUsedByOthers: true }, instant(7)), false);
+  equal(throttle.consider(used(3_300), instant(8)), true);
 });
 
 Deno.test("a constantly changing GPU causes at most 84 updates a day, and its final state is reported", () => {
-  const throttle = new GpuStatusThrottle(20_000, IDLE, 0);
+  const throttle = new GpuStatusThrottle(20_000, IDLE, instant(0));
   let words = 0;
   let told = IDLE;
   let now = 0;
   for (let look = 1; now < DAY_MS; look++) {
     now = look * 10_000;
     const status = used(look % 2 === 0 ? 1_000 : 15_000);
-    if (!throttle.consider(status, now)) continue;
+    if (!throttle.consider(status, instant(now))) continue;
     words++;
     told = status;
   }
   ok(words > 60 && words <= 84, `${words}`);
   const last = { ...used(told.memoryUsedMb > 9_000 ? 0 : 19_000), isUsedByOthers: true };
-  equal(throttle.consider(last, now + 21 * MINUTE_MS), true);
+  equal(throttle.consider(last, instant(now + 21 * MINUTE_MS)), true);
 });
 
 Deno.test("a worker's entry has the GPU properties that filters use", () => {
@@ -100,8 +104,10 @@ Deno.test("a worker's entry has the GPU properties that filters use", () => {
 
 Deno.test("a GPU that another program locks is reported at once, at a limited rate", () => {
   const locked = { ...IDLE, isUsedByOthers: true, isLockedByOthers: true };
-  const throttle = new GpuStatusThrottle(GPU.memoryTotalMb, IDLE, 0);
-  for (let look = 1; look <= 20; look++) throttle.consider(used(look % 2 * 19_000), look);
-  const told = [locked, locked, IDLE, locked].map((status) => throttle.consider(status, 21));
+  const throttle = new GpuStatusThrottle(GPU.memoryTotalMb, IDLE, instant(0));
+  for (let look = 1; look <= 20; look++) throttle.consider(used(look % 2 * 19_000), instant(look));
+  const told = [locked, locked, IDLE, locked].map((status) =>
+    throttle.consider(status, instant(21))
+  );
   deepEqual(told, [true, false, false, false]);
 });

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
-import { DAY_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, instant } from "../../../lib/base/time.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { WorkerStorage } from "../../../lib/files/jobs/worker_storage.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
@@ -101,7 +101,7 @@ Deno.test("storage cleaner: a full disk costs the cache, then fetched jobs, and 
 async function sweepAt(folder: string, days: number, doubt?: string): Promise<string> {
   const lines: string[] = [];
   await cleanerIn(folder, [], {
-    clock: { now: () => 0, wallMs: () => Date.now() + days * DAY_MS },
+    clock: { now: () => instant(0), wallMs: () => Date.now() + days * DAY_MS },
     checkClock: () => Promise.resolve(doubt),
     log: { write: (_level, message) => void lines.push(message) },
   }).sweep();

@@ -20,7 +20,14 @@ import {
   UnknownRun,
 } from "../../../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../../../base/id.ts";
-import { type Instant, SECOND_MS } from "../../../base/time.ts";
+import {
+  addMs,
+  FAR_FUTURE,
+  FAR_PAST,
+  type Instant,
+  msBetween,
+  SECOND_MS,
+} from "../../../base/time.ts";
 import type { JobState } from "../../../client/core/job_state.ts";
 import { type KnownTasks, type RunSource, sourcesOf } from "../../../keeper/core/run_sources.ts";
 import { isOutdated } from "../../../keeper/core/task_decision.ts";
@@ -159,7 +166,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   /** Why the last run or its worker was lost, until another run is reached. */
   #loss: { readonly failure: Failure; readonly worker: PeerId; readonly at: Instant } | undefined;
   /** When a worker last said itself that it has lost the run. */
-  #lossReportedAt: Instant = -Infinity;
+  #lossReportedAt: Instant = FAR_PAST;
   #last: FollowedRun | undefined;
   /** What the user was last told about the run. */
   #reported: "nothing" | "started" | "moving" = "nothing";
@@ -335,8 +342,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     this.#avoided.set(
       sourceKey(source),
       isFinal
-        ? { at, until: Infinity, refusal: failure }
-        : { at, until: at + NOTICE_MS + SECOND_MS },
+        ? { at, until: FAR_FUTURE, refusal: failure }
+        : { at, until: addMs(at, NOTICE_MS + SECOND_MS) },
     );
     if (isRefusal) return;
     if (failure.kind === "worker_lost") {
@@ -409,7 +416,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (refused !== undefined && (run.end !== undefined || presence.isAlive(run.worker))) {
       // A keeper needs some time to detect that the worker has lost the run.
       const mayMove = run.end === undefined && run.number < task.info.runs_max;
-      if (mayMove && now - refused.at < NOTICE_MS) return undefined;
+      if (mayMove && msBetween(refused.at, now) < NOTICE_MS) return undefined;
       return (run.end === undefined ? this.#loss?.failure : undefined) ?? refused.refusal;
     }
     const { failure, worker, at } = this.#loss ??= {
@@ -421,15 +428,17 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     };
     const isRunLost = run.end?.state === "lost";
     if (!isRunLost && refused === undefined && this.#sources().length > 0) {
-      return now - at > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
+      return msBetween(at, now) > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
     }
-    if (!isRunLost && now - at < reattachMs) return undefined;
+    if (!isRunLost && msBetween(at, now) < reattachMs) return undefined;
     if (!this.#room.mayRestart(task) || isClosedTask(task)) return failure;
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
     }
     // A worker that has just restarted reports its lost run before the list shows it again.
-    if (!presence.isAlive(worker) && now - this.#lossReportedAt < NOTICE_MS) return undefined;
+    if (!presence.isAlive(worker) && msBetween(this.#lossReportedAt, now) < NOTICE_MS) {
+      return undefined;
+    }
     const next = `When one is available, run \`sleap-rtc follow ${
       parentJobId(this.#id)
     }\` to resume it.`;

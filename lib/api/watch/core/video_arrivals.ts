@@ -1,6 +1,6 @@
 /** Decides when the videos in a watched folder are complete, and when to try one again. */
 
-import { type Instant, MINUTE_MS, SECOND_MS } from "../../../base/time.ts";
+import { addMs, FAR_FUTURE, type Instant, MINUTE_MS, SECOND_MS } from "../../../base/time.ts";
 
 const RETRY_MS_MIN = 2 * SECOND_MS;
 /** Higher: work resumes later after an outage. Lower: a bad file is opened more often. */
@@ -34,7 +34,7 @@ export class VideoArrivals {
     this.#files = new Map(
       versions.entries().map(([file, version]) => {
         const known = this.#files.get(file);
-        const fresh = { version, dueAt: now + this.#settleMs, retryMs: RETRY_MS_MIN };
+        const fresh = { version, dueAt: addMs(now, this.#settleMs), retryMs: RETRY_MS_MIN };
         return [file, known?.version === version ? known : fresh];
       }),
     );
@@ -48,14 +48,14 @@ export class VideoArrivals {
   /** Leaves a file alone until it changes. */
   finish(file: string): void {
     const arrival = this.#files.get(file);
-    if (arrival !== undefined) arrival.dueAt = Infinity;
+    if (arrival !== undefined) arrival.dueAt = FAR_FUTURE;
   }
 
   /** Makes a file due again, later each time. One that has changed meanwhile still has to settle. */
   postpone(file: string, now: Instant): void {
     const arrival = this.#files.get(file);
     if (arrival === undefined || arrival.dueAt > now) return;
-    arrival.dueAt = now + arrival.retryMs;
+    arrival.dueAt = addMs(now, arrival.retryMs);
     arrival.retryMs = Math.min(2 * arrival.retryMs, RETRY_MS_MAX);
   }
 }

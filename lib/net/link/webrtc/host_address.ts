@@ -1,19 +1,21 @@
 /** Lists the addresses of this machine that a link can use. */
 
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { SECOND_MS } from "../../../base/time.ts";
+import { FAR_PAST, msBetween, SECOND_MS } from "../../../base/time.ts";
 import { systemClock } from "../../../os/clock.ts";
 
 const LOOPBACK = "127.0.0.1";
 /** Listing the interfaces is slow, and a busy worker describes itself many times a second. */
 const INTERFACES_KEPT_MS = SECOND_MS;
 
-let known = { interfaces: {}, at: -Infinity };
+let known = { interfaces: {}, at: FAR_PAST };
 
 /** Returns the network interfaces as they were up to a second ago. */
 export function recentInterfaces(): ReturnType<typeof networkInterfaces> {
   const now = systemClock.now();
-  if (now - known.at >= INTERFACES_KEPT_MS) known = { interfaces: networkInterfaces(), at: now };
+  if (msBetween(known.at, now) >= INTERFACES_KEPT_MS) {
+    known = { interfaces: networkInterfaces(), at: now };
+  }
   return known.interfaces;
 }
 

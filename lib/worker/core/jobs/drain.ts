@@ -3,7 +3,7 @@
  * want their results. Both waits have a deadline.
  */
 
-import { type Instant, MINUTE_MS } from "../../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, type Instant, MINUTE_MS } from "../../../base/time.ts";
 import type { JobOutbox } from "./job_effect.ts";
 
 /**
@@ -27,9 +27,9 @@ export class Drain {
   readonly #serveMs: number;
   #state: "not begun" | "jobs" | "clients" | "over" = "not begun";
   /** Deadline of the current phase. */
-  #until: Instant = Infinity;
+  #until: Instant = FAR_FUTURE;
   /** The earliest pending timer. */
-  #wakeAt: Instant = Infinity;
+  #wakeAt: Instant = FAR_FUTURE;
 
   constructor(emit: JobOutbox, serveMs: number) {
     this.#emit = emit;
@@ -39,12 +39,12 @@ export class Drain {
   /** Starts draining, to finish by `until`. If called again, the earlier deadline applies. */
   begin(until: Instant): void {
     if (this.#state === "not begun") this.#state = "jobs";
-    this.#until = Math.min(this.#until, until);
+    this.#until = earliest(this.#until, until);
   }
 
   /** Handles a timer. If it fired early, `reconcile` sets another. */
   woke(): void {
-    this.#wakeAt = Infinity;
+    this.#wakeAt = FAR_FUTURE;
   }
 
   /** Advances the drain, and emits `drained` when there is nothing left to wait for. */
@@ -52,7 +52,7 @@ export class Drain {
     if (this.#state === "not begun" || this.#state === "over") return;
     if (!isBusy && this.#state === "jobs") {
       this.#state = "clients";
-      this.#until = Math.min(this.#until, now + this.#serveMs);
+      this.#until = earliest(this.#until, addMs(now, this.#serveMs));
     }
     if ((isBusy || mayWantResults) && !isStopping && now < this.#until) return this.#wakeUp();
     this.#state = "over";

@@ -14,7 +14,7 @@
  */
 
 import type { PeerId } from "../../../base/id.ts";
-import type { Instant } from "../../../base/time.ts";
+import { addMs, type Instant } from "../../../base/time.ts";
 import type { JobOwner, JobOwnership } from "../../../files/core/job_record.ts";
 import type { JobEnding } from "../../../protocol/job/run.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
@@ -121,7 +121,7 @@ export class WorkerJobs {
           isReplaced: true,
         }, now);
       case "draining":
-        this.#drain.begin(now + input.limitMs);
+        this.#drain.begin(addMs(now, input.limitMs));
         return this.#slots.stepAll({ type: "closed", notice: input.notice }, now);
       case "stopping":
         this.#isStopping = true;

@@ -4,7 +4,7 @@
  * before it, so that a traceback stays in one piece.
  */
 
-import { type Instant, SECOND_MS } from "../../../base/time.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../../base/time.ts";
 
 /** Bucket size. Higher: a flood costs more; lower: long tracebacks are cut. */
 const BURST_CHARACTERS = 1024 * 1024;
@@ -46,7 +46,7 @@ export class OutputRateLimiter {
     this.#refill(now);
     this.#hold(line);
     if (this.#bufferCost > this.#tokens) {
-      if (now - this.#flushedAt < GATHER_MS || costOf(line) > this.#tokens) {
+      if (msBetween(this.#flushedAt, now) < GATHER_MS || costOf(line) > this.#tokens) {
         if (this.#buffer.length > LAST_LINES) this.#dropOldest();
         return [];
       }
@@ -69,7 +69,7 @@ export class OutputRateLimiter {
 
   #refill(now: Instant): void {
     const rate = CHARACTERS_PER_S * (this.#budget / TOTAL_CHARACTERS);
-    const seconds = Math.max(0, now - this.#at) / SECOND_MS;
+    const seconds = Math.max(0, msBetween(this.#at, now)) / SECOND_MS;
     const earned = seconds * Math.max(LOWEST_CHARACTERS_PER_S, rate);
     this.#tokens = Math.min(BURST_CHARACTERS, this.#tokens + earned);
     this.#at = now;

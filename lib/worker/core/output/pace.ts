@@ -1,6 +1,6 @@
 /** Measures a job's time per epoch and estimates when it will finish. */
 
-import { type Instant, SECOND_MS } from "../../../base/time.ts";
+import { addMs, type Instant, msBetween, SECOND_MS } from "../../../base/time.ts";
 
 /** The latest and first epoch counts seen, and when the first and latest were seen. */
 export interface Pace {
@@ -25,8 +25,8 @@ export function expectedEnd(
   epochsMax: number | undefined,
 ): Instant | undefined {
   if (pace === undefined || epochsMax === undefined) return undefined;
-  const seenMs = pace.last - pace.since;
+  const seenMs = msBetween(pace.since, pace.last);
   if (pace.epochs <= pace.first || seenMs < SEEN_MS_MIN) return undefined;
   const epochMs = seenMs / (pace.epochs - pace.first);
-  return pace.last + epochMs * Math.max(0, epochsMax - pace.epochs);
+  return addMs(pace.last, epochMs * Math.max(0, epochsMax - pace.epochs));
 }

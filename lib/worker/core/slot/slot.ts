@@ -16,7 +16,7 @@
  */
 
 import type { JobId, PeerId } from "../../../base/id.ts";
-import type { Instant } from "../../../base/time.ts";
+import { addMs, type Instant, msBetween } from "../../../base/time.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import type { JobEnding } from "../../../protocol/job/run.ts";
 import type { JobEvent } from "../../../protocol/link/job_message.ts";
@@ -108,7 +108,7 @@ export class JobSlot {
         return;
       case "alive":
         if (this.#state.name !== "leased" || this.#state.client !== input.client) return;
-        this.#state = { ...this.#state, until: now + LEASE_MS };
+        this.#state = { ...this.#state, until: addMs(now, LEASE_MS) };
         return;
       case "adopted":
         return this.#adopt(input);
@@ -143,7 +143,15 @@ export class JobSlot {
     const refused = this.refusalAt(now);
     if (refused !== undefined) return this.#refuse(request, refused);
     const complete = inputs.files.length === 0;
-    this.#state = { name: "leased", client, jobId, spec, inputs, complete, until: now + LEASE_MS };
+    this.#state = {
+      name: "leased",
+      client,
+      jobId,
+      spec,
+      inputs,
+      complete,
+      until: addMs(now, LEASE_MS),
+    };
     this.#effects.push({ type: "prepare", client, jobId, spec, inputs });
     this.#grant(request);
     this.#publishStatus("reserved", { job_id: jobId, client_id: client });
@@ -161,7 +169,7 @@ export class JobSlot {
         "The job is already reserved with different settings or files; release it first";
       return this.#refuse(request, { code: "unsuitable", reason });
     }
-    this.#state = { ...state, until: now + LEASE_MS };
+    this.#state = { ...state, until: addMs(now, LEASE_MS) };
     this.#grant(request);
   }
 
@@ -242,7 +250,7 @@ export class JobSlot {
 
   #end(verdict: Verdict, now: Instant): void {
     if (this.#state.name !== "running") return;
-    const duration_ms = Math.max(0, now - this.#state.startedAt);
+    const duration_ms = Math.max(0, msBetween(this.#state.startedAt, now));
     // An eviction may kill the trainer before the worker, in any way. That is not the job's fault.
     const isEvicted = verdict.type === "failed" && this.#closed &&
       this.#state.spec.run !== undefined && this.#state.ending === undefined;

@@ -1,6 +1,6 @@
 /** Builds a slot's "busy" refusals and its verdict events. */
 
-import { formatDuration, type Instant } from "../../../base/time.ts";
+import { formatDuration, type Instant, msBetween } from "../../../base/time.ts";
 import type { JobEvent } from "../../../protocol/link/job_message.ts";
 import { runnerJobOf } from "../../../sleap/runner/registry.ts";
 import { expectedEnd } from "../output/pace.ts";
@@ -11,13 +11,13 @@ import type { Leased, Running } from "./slot_state.ts";
 /** Returns why the slot is busy, and when to retry. */
 export function busyHint(state: Leased | Running, now: Instant): Omit<Refused, "code"> {
   if (state.name === "leased") {
-    const retryAfterMs = Math.max(0, state.until - now);
+    const retryAfterMs = Math.max(0, msBetween(now, state.until));
     return { reason: "The worker is reserved for another job", retryAfterMs };
   }
   const { pace, startedAt } = state;
   const epochsMax = soleEpochsMax(state);
   const sentence = `The worker has been running another job for ${
-    formatDuration(Math.max(0, now - startedAt))
+    formatDuration(Math.max(0, msBetween(startedAt, now)))
   }`;
   if (pace === undefined) return { reason: `${sentence}, before its first epoch` };
   if (epochsMax === undefined) return { reason: `${sentence}, epoch ${pace.epochs}` };
@@ -25,7 +25,7 @@ export function busyHint(state: Leased | Running, now: Instant): Omit<Refused, "
   const freeAt = expectedEnd(pace, epochsMax);
   return freeAt === undefined
     ? { reason }
-    : { reason, retryAfterMs: Math.max(0, Math.round(freeAt - now)) };
+    : { reason, retryAfterMs: Math.max(0, Math.round(msBetween(now, freeAt))) };
 }
 
 /** Returns the epoch limit of a single-model job. One model's pace does not predict the next's. */

@@ -1,6 +1,7 @@
 /** Drives `WorkerJobs` with inputs, and renders each effect as one line. */
 
 import { isLinkId, type LinkId, type PeerId } from "../../../../lib/base/id.ts";
+import { instant } from "../../../../lib/base/time.ts";
 import type { RecordedJob, RecoveredJob } from "../../../../lib/files/core/job_record.ts";
 import type { ShownPass } from "../../../../lib/protocol/member/pass.ts";
 import type { JobEffect } from "../../../../lib/worker/core/jobs/job_effect.ts";
@@ -43,7 +44,7 @@ export const LEFT: RecoveredJob = {
   sequence: 3,
   told: { outputBytes: 70, rows: 2 },
   isOver: false,
-  startedAt: -60_000,
+  startedAt: instant(-60_000),
   isSupervised: true,
   order: { owner: { client_id: ADA }, spec: SPEC },
 };
@@ -62,7 +63,7 @@ export class WorkerScene {
 
   /** Applies `input`, and returns its effects except log lines. */
   step(input: JobInput): string[] {
-    const effects = this.#jobs.step(input, this.now);
+    const effects = this.#jobs.step(input, instant(this.now));
     for (const effect of effects) {
       const isQuestion = effect.type === "examine" || effect.type === "look_up" ||
         effect.type === "list_results";

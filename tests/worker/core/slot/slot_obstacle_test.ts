@@ -1,6 +1,7 @@
 /** Tests what blocks a slot: a job adopted after a restart, an obstruction, or maintenance. */
 
 import { deepEqual, equal, throws } from "node:assert/strict";
+import { instant } from "../../../../lib/base/time.ts";
 import type { SlotInput } from "../../../../lib/worker/core/slot/slot_input.ts";
 import {
   ADA,
@@ -24,19 +25,22 @@ const ADOPTED: SlotInput = {
   jobId: ONE,
   spec: SPEC,
   sequence: 7,
-  startedAt: -60_000,
+  startedAt: instant(-60_000),
 };
 
 Deno.test("slot: an adopted job keeps its sequence number, owner and start time", () => {
   const one = slot();
-  deepEqual(one.step(ADOPTED, 0).map(line), ["status busy ada"]);
+  deepEqual(one.step(ADOPTED, instant(0)).map(line), ["status busy ada"]);
   equal(one.sequenceOf(ONE), 7);
-  deepEqual(one.step({ ...STOP, client: ADA_AGAIN }, 0).map(line), [
+  deepEqual(one.step({ ...STOP, client: ADA_AGAIN }, instant(0)).map(line), [
     "tell ada job_following",
     "subscribe ada2",
     "end stop",
   ]);
-  const [report, status] = one.step({ type: "ended", verdict: { type: "lost", reason: "x" } }, 1);
+  const [report, status] = one.step(
+    { type: "ended", verdict: { type: "lost", reason: "x" } },
+    instant(1),
+  );
   deepEqual(report, {
     type: "report",
     event: {
@@ -53,8 +57,11 @@ Deno.test("slot: an adopted job keeps its sequence number, owner and start time"
 
 Deno.test("slot: only a free slot can adopt a job", () => {
   const one = slot();
-  one.step(RESERVE, 0);
-  throws(() => one.step({ ...ADOPTED, jobId: TWO }, 1), /The slot for job-two22222 is in use/);
+  one.step(RESERVE, instant(0));
+  throws(
+    () => one.step({ ...ADOPTED, jobId: TWO }, instant(1)),
+    /The slot for job-two22222 is in use/,
+  );
 });
 
 const OBSTRUCTED: SlotInput = {

@@ -1,6 +1,7 @@
 /** Tests a slot's estimate of when it will be free, from its lease or its job's epoch rate. */
 
 import { deepEqual } from "node:assert/strict";
+import { instant } from "../../../../lib/base/time.ts";
 import type { JobSpec } from "../../../../lib/protocol/job/job_spec.ts";
 import { LEASE_MS } from "../../../../lib/worker/core/slot/slot.ts";
 import type { SlotInput } from "../../../../lib/worker/core/slot/slot_input.ts";
@@ -46,8 +47,8 @@ const hints: [string, readonly [number, SlotInput][], number, string, number | u
 for (const [what, script, now, reason, retryAfterMs] of hints) {
   Deno.test(`slot: the refusal and retry time for ${what}`, () => {
     const one = slot();
-    for (const [at, input] of script) one.step(input, at);
-    const [refusal] = one.step(OTHERS, now);
+    for (const [at, input] of script) one.step(input, instant(at));
+    const [refusal] = one.step(OTHERS, instant(now));
     const message = refusal?.type === "tell" && refusal.message.type === "job_refused"
       ? refusal.message
       : undefined;
@@ -64,21 +65,21 @@ Deno.test("slot: the expected end follows from the configured epochs and their r
     run_name: "fly",
     config_content: SAMPLE_CONFIG.replace("r_config: {}", "r_config: {max_epochs: 200}"),
   };
-  one.step({ ...RESERVE, spec }, 0);
-  one.step(COMPLETE, 0);
-  const accepted = one.step(START, 0).find(({ type }) => type === "report");
+  one.step({ ...RESERVE, spec }, instant(0));
+  one.step(COMPLETE, instant(0));
+  const accepted = one.step(START, instant(0)).find(({ type }) => type === "report");
   deepEqual(
     accepted?.type === "report" && accepted.event.type === "job_accepted" &&
       accepted.event.epochs_max,
     200,
   );
   deepEqual(one.freeAt, undefined);
-  one.step(epoch(0), 10_000);
+  one.step(epoch(0), instant(10_000));
   deepEqual(one.freeAt, undefined);
-  one.step(epoch(1), 10_001);
+  one.step(epoch(1), instant(10_001));
   deepEqual(one.freeAt, undefined, "rows that come at once are no pace");
-  one.step(epoch(9), 28_000);
+  one.step(epoch(9), instant(28_000));
   deepEqual(one.freeAt, 28_000 + 190 * 2_000);
-  one.step({ type: "ended", verdict: { type: "cancelled" } }, 29_000);
+  one.step({ type: "ended", verdict: { type: "cancelled" } }, instant(29_000));
   deepEqual(one.freeAt, undefined);
 });

@@ -1,6 +1,7 @@
 /** Provides clients, jobs and inputs for slot tests, and renders each effect as one line. */
 
 import { isJobId, isPeerId, isRequestId } from "../../../../lib/base/id.ts";
+import { instant } from "../../../../lib/base/time.ts";
 import { sha256Of } from "../../../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../../../lib/protocol/job/job_spec.ts";
 import type { Manifest } from "../../../../lib/protocol/job/manifest.ts";
@@ -101,6 +102,6 @@ export function line(effect: SlotEffect): string {
 /** Applies `inputs` at time 0, and returns the effects of `last` at `now`. */
 export function after(inputs: readonly SlotInput[], last: SlotInput, now = 0): string[] {
   const one = slot();
-  for (const input of inputs) one.step(input, 0);
-  return one.step(last, now).map(line);
+  for (const input of inputs) one.step(input, instant(0));
+  return one.step(last, instant(now)).map(line);
 }

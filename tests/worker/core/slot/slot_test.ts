@@ -1,6 +1,7 @@
 /** Tests a job slot's leases, events and refusals. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { instant } from "../../../../lib/base/time.ts";
 import { LEASE_MS } from "../../../../lib/worker/core/slot/slot.ts";
 import type { SlotInput, Verdict } from "../../../../lib/worker/core/slot/slot_input.ts";
 import {
@@ -51,7 +52,7 @@ Deno.test("slot: a job from its reservation to its end", () => {
     ]],
   ];
   for (const [now, input, expected] of script) {
-    deepEqual(one.step(input, now).map(line), expected, `${input.type} at ${now}`);
+    deepEqual(one.step(input, instant(now)).map(line), expected, `${input.type} at ${now}`);
   }
 });
 
@@ -107,9 +108,9 @@ const refusals: [string, SlotInput[], SlotInput, string[]][] = [
 for (const [what, before, input, expected] of refusals) {
   Deno.test(`slot: ${what} changes nothing`, () => {
     const one = slot();
-    for (const step of before) one.step(step, 0);
+    for (const step of before) one.step(step, instant(0));
     const held = one.jobId;
-    deepEqual(one.step(input, 1).map(line), expected);
+    deepEqual(one.step(input, instant(1)).map(line), expected);
     equal(one.jobId, held);
   });
 }
@@ -181,7 +182,9 @@ Deno.test("slot: keepalives renew the lease with only one pending wake-up", () =
   const one = slot();
   const wakes: string[] = [];
   const step = (input: SlotInput, now: number) =>
-    wakes.push(...one.step(input, now).map(line).filter((text) => text.startsWith("wake")));
+    wakes.push(
+      ...one.step(input, instant(now)).map(line).filter((text) => text.startsWith("wake")),
+    );
   step(RESERVE, 0);
   for (let now = 1; now < LEASE_MS; now++) step({ type: "alive", client: ADA }, now);
   deepEqual(wakes, [`wake ${LEASE_MS}`]);
@@ -192,9 +195,9 @@ Deno.test("slot: keepalives renew the lease with only one pending wake-up", () =
 
 Deno.test("slot: another client's keepalives do not renew the lease", () => {
   const one = slot();
-  one.step(RESERVE, 0);
-  one.step({ type: "alive", client: BOB }, LEASE_MS - 1);
-  one.step({ type: "woke" }, LEASE_MS);
+  one.step(RESERVE, instant(0));
+  one.step({ type: "alive", client: BOB }, instant(LEASE_MS - 1));
+  one.step({ type: "woke" }, instant(LEASE_MS));
   equal(one.jobId, undefined);
 });
 
@@ -216,8 +219,8 @@ const verdicts: [Verdict, Readonly<Record<string, unknown>>][] = [
 for (const [verdict, words] of verdicts) {
   Deno.test(`slot: a job that ends as ${verdict.type} says so, and frees the slot`, () => {
     const one = slot();
-    for (const input of [RESERVE, COMPLETE, START]) one.step(input, 0);
-    const [report, status] = one.step({ type: "ended", verdict }, 7);
+    for (const input of [RESERVE, COMPLETE, START]) one.step(input, instant(0));
+    const [report, status] = one.step({ type: "ended", verdict }, instant(7));
     const stamp = { job_id: ONE, attempt: 1, sequence: 2, duration_ms: 7 };
     deepEqual(report, { type: "report", event: { ...words, ...stamp } });
     deepEqual(status, { type: "status", status: "available", currentJob: null });
