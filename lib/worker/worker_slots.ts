@@ -3,7 +3,7 @@
 import { availableParallelism } from "node:os";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { addMs, type Clock, type Instant, msBetween } from "../base/time.ts";
+import { type Clock, type Instant, msBetween } from "../base/time.ts";
 import {
   freeProperties,
   type PublishedFreeTime,
@@ -113,7 +113,7 @@ export class WorkerSlots {
     let isNew = false;
     for (const [position, slot] of this.#slots.entries()) {
       const at = freeAt[position];
-      const freeAtMs = at === undefined ? undefined : msBetween(now, addMs(at, atMs));
+      const freeAtMs = at === undefined ? undefined : atMs + msBetween(now, at);
       if (!shouldPublishFreeTime(slot.freeTime, freeAtMs, atMs)) continue;
       slot.freeTime = { freeAtMs, atMs };
       isNew = true;

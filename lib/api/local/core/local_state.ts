@@ -27,7 +27,7 @@ import type { TaskState } from "../../../protocol/job/task.ts";
 export type PredictionsOrigin = "unread" | "absent" | "own" | "foreign" | "unrecorded";
 
 /** The part of a run record that tells how far the run has got. `home` lists its downloaded files. */
-export interface RecordedRun {
+export interface RunRecordState {
   readonly job_id: JobId;
   readonly standing: RecordedStatus;
   readonly home?: Manifest;
@@ -38,7 +38,7 @@ export interface TaskFiles {
   /** From the journal. Jobs of other computers and of early releases have none. */
   readonly task: Task | undefined;
   /** The last run that was followed here. The videos of a batch have none. */
-  readonly record: RecordedRun | undefined;
+  readonly record: RunRecordState | undefined;
   /** Whether the destination has a staging folder for the task. */
   readonly isStaged: boolean;
   readonly predictions: PredictionsOrigin;
@@ -134,7 +134,7 @@ function isOwedByWatch(
 }
 
 /** Returns whether a run record is about the run that counts, and not one that was replaced. */
-function isCurrent({ job_id: runId }: RecordedRun, { record }: Task): boolean {
+function isCurrent({ job_id: runId }: RunRecordState, { record }: Task): boolean {
   const run = resultRuns(record)[0] ?? newestRun(record);
   return run === undefined || run.number <= runNumberOf(runId);
 }
