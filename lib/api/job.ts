@@ -4,6 +4,7 @@ import { Failure, stillQueued } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
+import { isFinished } from "../keeper/core/task_record.ts";
 import { type JobEnding, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
@@ -158,9 +159,22 @@ export class Job implements PublicJob {
    */
   async follow(options: FollowOptions): Promise<JobEnd> {
     const submitter = this.#takeSubmitter();
-    if (submitter !== undefined) return await submitAndFollow(submitter, this.#room, options);
-    const context = await this.#subscribe(options.taskIds);
-    return await followJob(this.id, context, { reattachMs: REATTACH_MS, ...options });
+    try {
+      if (submitter !== undefined) return await submitAndFollow(submitter, this.#room, options);
+      const context = await this.#subscribe(options.taskIds);
+      return await followJob(this.id, context, { reattachMs: REATTACH_MS, ...options });
+    } catch (error) {
+      throw await this.withJobState(error);
+    }
+  }
+
+  /** Adds to a failure whether the job exists and is still in the room. Returns the same error. */
+  async withJobState(error: unknown): Promise<unknown> {
+    const state = await this.recordedState();
+    if (error instanceof Failure && state !== undefined) {
+      error.job = { id: this.id, isQueued: !isFinished(state) };
+    }
+    return error;
   }
 
   /**

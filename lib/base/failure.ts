@@ -31,6 +31,11 @@ export type FailureKind =
 export class Failure extends Error {
   override readonly name = "Failure";
   readonly kind: FailureKind;
+  /**
+   * Set if following a submitted job has failed. While `isQueued`, the job has not ended and the room
+   * may still finish it, so it must be followed again and not submitted again.
+   */
+  job?: { readonly id: JobId; readonly isQueued: boolean };
 
   constructor(kind: FailureKind, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -6,8 +6,9 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { TaskRefused } from "../client/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
-import { claimsAbout, uncheckedClaims } from "../protocol/job/run_claim.ts";
+import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
+import { claimedChange } from "./core/claim_reading.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import {
@@ -19,7 +20,6 @@ import {
 import type { Task } from "./core/task_record.ts";
 import { UnreachableInput } from "./input_check.ts";
 import { type OperationParts, RunningOperation } from "./operations.ts";
-import { claimedChange } from "./task_order.ts";
 import { UnsavedRecord } from "./task_store.ts";
 
 /** What a keeper works with. */
@@ -43,7 +43,7 @@ export class Keeper {
   readonly #inputs: SchedulerInput[] = [];
   readonly #running = new Map<number, AbortController>();
   readonly #work = new Set<Promise<void>>();
-  /** Claims that were already added to their tasks' records. */
+  /** The claims of the last view that were found authentic. */
   #claims = new Set<string>();
   /** The last warning about each task, so that retries do not repeat it. */
   readonly #warnings = new Map<JobId | undefined, string>();
@@ -95,17 +95,24 @@ export class Keeper {
         const { jobId: id, state, run } = claim;
         const [task, signature] = [this.scheduler.get(id), this.#parts.store.header(id)?.signature];
         if (task === undefined || signature === undefined) continue;
-        const name = `${worker.peer_id} ${worker.alive} ${id} ${state} ${run.number}`;
-        const isOldKeeper = state === "kept" && worker.alive &&
-          !isCapable(worker.metadata, "tasks");
-        if (!this.#claims.has(name)) {
-          const authentic = claimsAbout({ job_id: id, signature }, worker);
-          if (!authentic.some((one) => isDeepStrictEqual(one, claim))) continue;
-          const record = claimedChange(task, claim, worker, systemClock.wallMs());
-          if (record !== undefined) this.push({ type: "record_update", id, record });
-        }
+        const name = `${worker.peer_id} ${id} ${state} ${run.number} ${run.tag}`;
+        const isAuthentic = this.#claims.has(name) ||
+          claimsAbout({ job_id: id, signature }, worker).some((one) =>
+            isDeepStrictEqual(one, claim)
+          );
+        if (!isAuthentic) continue;
         read.add(name);
-        if (isOldKeeper) keptByOld.add(id);
+        const keepsTasks = isCapable(worker.metadata, "tasks");
+        if (state === "kept" && worker.alive && !keepsTasks) keptByOld.add(id);
+        if (state === "kept" || run.tag !== tagOf(worker.peer_id)) continue;
+        const record = claimedChange(task, {
+          worker: worker.peer_id,
+          number: run.number,
+          state,
+          isOnline: worker.alive,
+          canBeAsked: worker.alive && (keepsTasks || this.#parts.self === undefined),
+        }, systemClock.wallMs());
+        if (record !== undefined) this.push({ type: "record_update", id, record });
       }
     }
     this.#claims = read;

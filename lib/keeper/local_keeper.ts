@@ -23,9 +23,16 @@ import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { expectedTasks } from "./core/job_summary.ts";
-import type { TaskScheduler } from "./core/scheduler.ts";
+import { DELETED_INPUTS, type TaskScheduler } from "./core/scheduler.ts";
 import type { KeptTask } from "./core/task_decision.ts";
-import { EMPTY_RECORD, isClosedTask, mergeRecords, type Task } from "./core/task_record.ts";
+import {
+  EMPTY_RECORD,
+  isClosedTask,
+  isFinished,
+  mergeRecords,
+  type Task,
+  taskState,
+} from "./core/task_record.ts";
 import { InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { Keeper } from "./keeper.ts";
@@ -272,7 +279,11 @@ export class LocalKeeper implements AsyncDisposable {
     }
     for (const task of tasks) {
       const hasInputs = await this.store.copy(task.info.id) !== undefined;
+      const { id } = task.info;
       if (hasInputs) this.#keeper.push({ type: "task", task, hasInputs });
+      else if (this.store.header(id)?.signature !== undefined && !isFinished(taskState(task))) {
+        this.#keeper.push({ type: "inputs_lost", id, reason: DELETED_INPUTS });
+      }
     }
   }
 

@@ -1,4 +1,7 @@
-/** Performs the operations that a keeper's scheduler asks for. Makes no decisions about tasks. */
+/**
+ * Performs the operations that a keeper's scheduler asks for, and reports what they find. Only a refusal
+ * that no other attempt can change is recorded here as the task's failure.
+ */
 
 import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
@@ -37,8 +40,7 @@ import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
-import type { SchedulerInput, TaskScheduler } from "./core/scheduler.ts";
-import { originRuns } from "./core/task_decision.ts";
+import { DELETED_INPUTS, type SchedulerInput, type TaskScheduler } from "./core/scheduler.ts";
 import {
   currentTrouble,
   newestRun,
@@ -47,6 +49,7 @@ import {
   type Task,
   taskState,
 } from "./core/task_record.ts";
+import { originRuns } from "./core/task_results.ts";
 import { syncTree } from "./file_linking.ts";
 import { ChangedInput, type InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
@@ -70,8 +73,6 @@ const REATTACH_MS = 10 * SECOND_MS;
 const LATE_ANSWER_MS = 5 * SECOND_MS;
 /** Characters of a reason in a task's record. */
 const REASON_MAX = 1_000;
-/** Why a task fails if its keeper's folder for it is gone. */
-export const DELETED_INPUTS = "Its stored inputs were deleted. Submit the job again.";
 
 /** The dependencies of an operation. */
 export interface OperationParts {
@@ -417,7 +418,7 @@ export class RunningOperation {
         source,
         (event) => folder.events.append(event),
       );
-      if (verdict?.type !== "job_done" && verdict?.type !== "job_failed") return false;
+      if (verdict.type !== "job_done" && verdict.type !== "job_failed") return false;
       const target = { folder: folder.output, partsFolder };
       await link.fetchResults({ job_id: runId, ...this.#proof }, verdict, target);
       return true;
@@ -425,29 +426,23 @@ export class RunningOperation {
     if (isStored) this.#record(runChange(run, { copies: [self] }));
   }
 
-  /** Waits for a run's verdict and records it. A run that its own worker does not know is lost. */
+  /** Waits for a run's verdict and records it. */
   async #readEnd(
     link: WorkerClient,
     run: Run,
     source: PeerId,
     onEvent?: (event: JobEvent) => void,
-  ): Promise<JobVerdict | undefined> {
+  ): Promise<JobVerdict> {
     const request = { type: "job_follow", job_id: this.#runId(run), after_sequence: 0 } as const;
     const answer = await link.follow({ ...request, ...this.#proof }, onEvent);
-    const at_ms = systemClock.wallMs();
     if (answer.type !== "job_refused") {
-      this.#ended(run, runEndOf(answer, at_ms));
+      this.#ended(run, runEndOf(answer, systemClock.wallMs()));
       return answer;
     }
-    const { self, push } = this.#parts;
-    if (self !== undefined && run.end?.state === "succeeded" && answer.code === "unknown_job") {
-      push({ type: "copy_missing", id: this.#taskId, run, worker: source });
+    if (answer.code === "unknown_job" || (answer.code === "over" && run.end === undefined)) {
+      this.#parts.push({ type: "run_unknown", id: this.#taskId, run, worker: source });
     }
-    const isLost = source === run.worker && run.end === undefined &&
-      (answer.code === "unknown_job" || answer.code === "over");
-    if (!isLost) throw new Error(answer.reason);
-    this.#ended(run, { state: "lost", at_ms, reason: "its worker no longer has it" });
-    return undefined;
+    throw new Error(answer.reason);
   }
 
   #ended(run: Run, end: RunOutcome, copies: PeerId[] = []): void {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
+import { expiryMs } from "../files/core/retention.ts";
 import type { JobFinder } from "../files/jobs/job_archive.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
@@ -32,8 +33,7 @@ import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { Departure } from "./core/handover.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
-import type { TaskScheduler } from "./core/scheduler.ts";
-import { StalledJobs } from "./core/stalled_job.ts";
+import { DELETED_INPUTS, type TaskScheduler } from "./core/scheduler.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,
@@ -49,7 +49,6 @@ import {
 import { InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { Keeper } from "./keeper.ts";
-import { DELETED_INPUTS } from "./operations.ts";
 import { OwnQueue, type QueueNode } from "./own_queue.ts";
 import type { KeptTasks } from "./retention_pass.ts";
 import { RunResults } from "./run_results.ts";
@@ -118,7 +117,6 @@ export class RoomKeeper implements KeptTasks {
   /** Unfinished tasks of clients that predate tasks. */
   readonly #claimed = new Set<JobId>();
   readonly #marked = new Set<JobId>();
-  readonly #stalled = new StalledJobs();
   /** Tasks whose files are arriving. */
   readonly #arrivals = new Claims();
   /** Those of the arrivals that come from this worker's own runs, and so take only a moment. */
@@ -276,17 +274,29 @@ export class RoomKeeper implements KeptTasks {
     }));
   }
 
-  /** Starts to keep the result of a run that another keeper has started here, so as to hand it over. */
-  adoptResult(spec: MandatedSpec, folder: JobFolder, startedAtMs: number): void {
-    const own = this.#mesh?.entries.get(this.#options.self);
+  /**
+   * Writes down that this worker holds the result of a run that another keeper has started here. That
+   * keeper may never fetch it, so it counts as the only copy until the task's record shows another.
+   */
+  adoptResult(
+    { spec, folder, startedAtMs }: { spec: MandatedSpec; folder: JobFolder; startedAtMs: number },
+  ): void {
+    const { self } = this.#options;
+    const { number, mandate: { job_id: id } } = spec.run;
+    const own = this.#mesh?.entries.get(self);
     // A pool serves its workers' results from their folders.
     if (own !== undefined && poolOf(own) !== undefined) return;
-    this.#adopt(
-      spec,
-      startedAtMs,
-      async (known) =>
-        known || await this.intake.adoptFinished(spec, folder) ? { hasInputs: false } : undefined,
-    );
+    const isRecorded = this.#task(id)?.record.runs
+      .some((run) => run.number === number && run.worker === self);
+    if (isRecorded) return;
+    this.#adopt(spec, startedAtMs, async (known) => {
+      // The keepers of an older run may have forgotten its download, and would take it for a new job.
+      const endedAtMs = await folder.lastEventMs() ?? 0;
+      const isOwed = await folder.fetchedMs() === undefined &&
+        systemClock.wallMs() < expiryMs({ retention: "spare", sinceMs: endedAtMs });
+      const isStored = known || isOwed && await this.intake.adoptFinished(spec, folder);
+      return isStored ? { hasInputs: false } : undefined;
+    });
   }
 
   /** Whether this worker is drained or shutting down. */
@@ -610,20 +620,7 @@ export class RoomKeeper implements KeptTasks {
       if (this.#keeper.scheduler.isIdle) continue;
       this.#look();
       this.#keeper.push({ type: "tick" });
-      this.#endStalledJobs();
     }
-  }
-
-  #endStalledJobs(): void {
-    const jobs = () => new Map([...this.#jobs.keys()].map((id) => [id, this.tasksOf(id)]));
-    const info = {
-      wallMs: systemClock.wallMs(),
-      isWatching: this.#keeper.scheduler.presence.isWatching,
-      taskOf: (id: JobId) => this.#task(id),
-    };
-    const inputs = this.#stalled.check(jobs, info, systemClock.now())
-      .map((change) => ({ type: "record_update", ...change } as const));
-    if (inputs.length > 0) this.#keeper.push({ type: "batch", inputs });
   }
 
   #look(): void {

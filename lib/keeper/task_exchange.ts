@@ -16,8 +16,9 @@ import {
 } from "../protocol/link/task_message.ts";
 import { type JobAccess, jobAccess, type JobParty } from "../protocol/member/job_access.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
+import { haveOneKey } from "../protocol/name/identity.ts";
 import type { SchedulerInput, TaskScheduler } from "./core/scheduler.ts";
-import type { Task } from "./core/task_record.ts";
+import { isClosedTask, type Task } from "./core/task_record.ts";
 import type { TaskStore } from "./task_store.ts";
 
 /** Records that are sent to a client before the link has to drain. Higher: more memory, later heartbeats. */
@@ -237,7 +238,13 @@ export class TaskExchange {
     // A withdrawal is a request of its own, so that it gets an answer.
     if (isPublicationId(id)) return undefined;
     const access = this.access(hello, task);
-    if (access === "full") return { type: "record_update", id, record };
+    if (access === "full") {
+      // Laptops of earlier releases acknowledge an ending only by reporting it.
+      const isAcknowledged = haveOneKey(hello.peer_id, task.info.owner.client_id) &&
+        isClosedTask({ info: task.info, record });
+      const known = isAcknowledged ? { ...record, is_acknowledged: true } as const : record;
+      return { type: "record_update", id, record: known };
+    }
     const isCancel = access === "supervise" && record.request === "cancel";
     return isCancel ? { type: "record_update", id, record: { request: "cancel" } } : undefined;
   }

@@ -1,4 +1,4 @@
-/** Derives a task's description from its signed order, and reads what workers claim about its runs. */
+/** Derives a task's description from its signed order, and a run's end from its verdict. */
 
 import type { RoomId, Sha256 } from "../base/id.ts";
 import { needsOf } from "../client/job/worker_choice.ts";
@@ -8,11 +8,8 @@ import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { Manifest } from "../protocol/job/manifest.ts";
 import { isPublicationId, publicationId, publicationSchema } from "../protocol/job/publication.ts";
 import { type RunOrder, RUNS_MAX, runSuffixes, type TaskTerms } from "../protocol/job/run.ts";
-import { type RunClaim, tagOf } from "../protocol/job/run_claim.ts";
-import type { RunOutcome, TaskRecord } from "../protocol/job/task.ts";
+import type { RunOutcome } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
-import type { SeenWorker } from "./core/presence.ts";
-import { runChange, type Task } from "./core/task_record.ts";
 import type { TaskHeader } from "./task_store.ts";
 
 /** A job specification with the mandate that lets keepers run it. */
@@ -97,26 +94,4 @@ export function runEndOf(verdict: JobVerdict, at_ms: number): RunOutcome {
 export function resultsDigest({ files }: Manifest): Sha256 {
   const listed = files.map(({ path, sha256 }) => [path, sha256]);
   return sha256OfBytes(new TextEncoder().encode(JSON.stringify(listed)));
-}
-
-/**
- * Returns the change that a worker's authentic claim makes to a task's record. Claims reveal runs
- * that a client or keeper of an earlier release has started, and the final status of a worker that
- * has left.
- */
-export function claimedChange(
-  { record }: Task,
-  { state, run: { number, tag } }: RunClaim,
-  { peer_id: worker, alive }: Pick<SeenWorker, "peer_id" | "alive">,
-  wallMs: number,
-): Partial<TaskRecord> | undefined {
-  if (state === "kept" || state === "moved" || tag !== tagOf(worker)) return undefined;
-  const known = record.runs.find((run) => run.number === number && run.worker === worker);
-  // A run that died without a trace must not replace the only one that is left.
-  if (known === undefined && !alive) return undefined;
-  const run = known ?? { number, worker, at_ms: wallMs };
-  if (state === "lost" && known?.end === undefined) {
-    return runChange(run, { end: { state, at_ms: wallMs, reason: "its worker stopped" } });
-  }
-  return runChange(run, state === "closed" ? { is_fetched: true } : {});
 }

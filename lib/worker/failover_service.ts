@@ -40,8 +40,6 @@ import { LabWebhook, WEBHOOK_PROPERTY } from "./lab_webhook.ts";
 const POLL_MS = SECOND_MS;
 /** The maximum length of a list property. */
 const CLAIMS_MAX = 64;
-/** Unfetched results of other keepers' tasks that are remembered for a handover. */
-const UNFETCHED_MAX = 1_000;
 
 export interface FailoverOptions extends Omit<RoomKeeperOptions, "finished" | "uploads"> {
   readonly jobService: Pick<JobService, "supersede" | "uploads">;
@@ -59,8 +57,6 @@ export class FailoverService implements TaskListener {
   readonly #source: CopySource;
   readonly #webhook: LabWebhook;
   readonly #requests: CopyRequests;
-  /** Successful runs of other keepers' tasks, until a keeper asks for the results or their owner has them. */
-  readonly #unfetched = new Map<JobId, GuardedRun>();
   readonly #stopped = new AbortController();
   #room: KeeperMesh | undefined;
   #watching = Promise.resolve();
@@ -123,34 +119,33 @@ export class FailoverService implements TaskListener {
     this.#room = room;
     this.keeper.enter(room);
     for (const jobId of this.keeper.finishedJobs) this.#webhook.announce(jobId, true);
+    // A crash may have come between a run's end and its entry in the journal.
+    for (const run of this.#runs.succeeded) this.#holdResult(run);
     this.#watching = this.#watch();
   }
 
   /** Tracks runs and leases from the job effects. */
   observe(effect: JobEffect): void {
     this.#requests.observe(effect);
-    if (effect.type === "send_results" && !effect.isDelivery) this.#unfetched.delete(effect.jobId);
     if (!this.#runs.observe(effect)) return;
     // Publish at once: a worker that is being evicted may not reach the next poll.
     this.#options.changed();
     const run = effect.type === "run" ? this.#runs.get(effect.jobId) : undefined;
     if (run !== undefined) this.keeper.adopt(run.spec, run.folder);
     if (effect.type === "note" && effect.event.type === "job_done") {
-      this.#noteResult(effect.event.job_id);
+      this.#holdResult(this.#runs.get(effect.event.job_id));
     }
   }
 
   /** Starts to hand this worker's tasks and results over, or ends that. */
   leave(departure: Departure | undefined): void {
     this.keeper.leave(departure);
-    this.#adoptResults();
     this.#options.changed();
   }
 
   /** The owner of a run has downloaded its files. */
   delivered(runId: JobId): void {
     this.keeper.delivered(runId);
-    this.#unfetched.delete(runId);
     if (this.#runs.delivered(runId)) this.#options.changed();
   }
 
@@ -203,21 +198,9 @@ export class FailoverService implements TaskListener {
     await this.#webhook.stop();
   }
 
-  #noteResult(runId: JobId): void {
-    const run = this.#runs.get(runId);
-    if (run?.spec.run.is_kept === true) this.#unfetched.set(runId, run);
-    const [oldest] = this.#unfetched.keys();
-    if (oldest && this.#unfetched.size > UNFETCHED_MAX) this.#unfetched.delete(oldest);
-    this.#adoptResults();
-  }
-
-  /** Otherwise a worker would exit right after its last job, before any keeper has fetched the result. */
-  #adoptResults(): void {
-    if (!this.keeper.isLeaving) return;
-    for (const { spec, folder, startedAtMs } of this.#unfetched.values()) {
-      this.keeper.adoptResult(spec, folder, startedAtMs);
-    }
-    this.#unfetched.clear();
+  /** The task of a run that its owner has started here was adopted when the run began. */
+  #holdResult(run: GuardedRun | undefined): void {
+    if (run?.spec.run.is_kept === true) this.keeper.adoptResult(run);
   }
 
   /** The run ends as lost. As cancelled, it would cancel its task at keepers that know no newer run. */

@@ -38,6 +38,7 @@ export class GuardedRun {
   #savedText = "";
   #isBackedUp = false;
   #hasSuspect = false;
+  #hasSucceeded = false;
   /** Whether the shelf has the run's final checkpoint. */
   #isOver = false;
 
@@ -78,6 +79,10 @@ export class GuardedRun {
     return this.#state;
   }
 
+  get hasSucceeded(): boolean {
+    return this.#hasSucceeded;
+  }
+
   /** Whether it has ended, and that is saved. */
   get isSettled(): boolean {
     return this.#isOver && this.#savedText === this.#text;
@@ -102,6 +107,7 @@ export class GuardedRun {
   /** Updates the run's state from one of its events. */
   onEvent(event: JobEvent): void {
     if (event.type === "job_lost") this.#hasSuspect = event.suspect !== undefined;
+    this.#hasSucceeded ||= event.type === "job_done";
     if (this.#state !== "running") return;
     if (event.type === "job_done") this.#state = event.stopped_early ? "ended" : "done";
     if (event.type === "job_failed") this.#state = "ended";

@@ -31,6 +31,11 @@ export class GuardedRuns {
     return this.#listed().map(({ claim, spec }) => claimLine(this.#self, claim, spec.run.mandate));
   }
 
+  /** The runs that have results. After a start, and until the first `sync`, these are all on the disk. */
+  get succeeded(): GuardedRun[] {
+    return [...this.#runs.values()].filter((run) => run.hasSucceeded);
+  }
+
   get(runId: JobId): GuardedRun | undefined {
     return this.#runs.get(runId);
   }

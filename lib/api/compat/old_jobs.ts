@@ -12,7 +12,7 @@ import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status
 import { withdrawJob } from "../../client/job/withdrawal.ts";
 import { linkedEvent } from "../../client/job/worker_session.ts";
 import { LinkedSession } from "../../client/room/linked_session.ts";
-import { expiryMs } from "../../files/core/retention.ts";
+import { expiryMs, keepDaysOf } from "../../files/core/retention.ts";
 import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/core/task_record.ts";
 import { headerOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -27,7 +27,6 @@ import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { FollowedLocalTask, LocalTask, SavedRun } from "../local/local_tasks.ts";
-import { keepDaysOf } from "../view/job_view.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 

@@ -1,9 +1,14 @@
 /** Watches the records of a job's tasks, and follows each one that leaves the queue until it has an outcome. */
 
 import type { JobId } from "../../base/id.ts";
+import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
+import { isAbandoned } from "../../keeper/core/next_step.ts";
+import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
+import { systemClock } from "../../os/clock.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { blockedTask } from "./core/blocked_task.ts";
 import {
   type FollowedTask,
   type FollowSettings,
@@ -15,6 +20,9 @@ import {
  * Maximum number of concurrent downloads and followed predictions. Each takes a session and a link.
  */
 const FOLLOWED_MAX = 8;
+
+/** A wait is explained once it has lasted this long. Lower: every move between workers is reported. */
+const QUIET_MS = 5 * SECOND_MS;
 
 /** A task to follow, and what to do when it ends. */
 export interface WatchedTask extends FollowedTask {
@@ -39,6 +47,8 @@ export class JobFollower implements AsyncDisposable {
   readonly #working = new Map<Entry, Promise<void>>();
   readonly #listening: Disposable;
   #hasTrainings = false;
+  /** What the job waits for while nothing is running, since when, and whether the user was told. */
+  #wait: { readonly key: string; readonly since: Instant; isExplained: boolean } | undefined;
 
   constructor(context: JobContext, settings: FollowSettings) {
     this.#context = context;
@@ -92,6 +102,7 @@ export class JobFollower implements AsyncDisposable {
         this.#open.get(jobOfRunId(job_id))?.follower.reportQueue();
       }
       if (isComplete && this.#open.size === 0) return;
+      this.#explainWait();
     }
   }
 
@@ -100,6 +111,24 @@ export class JobFollower implements AsyncDisposable {
     await Promise.all(this.#working.values());
     this.#listening[Symbol.dispose]();
     for (const id of this.#open.keys()) this.remove(id);
+  }
+
+  /** Says once for what the job waits, unless the queue or a transfer shows that already. */
+  #explainWait(): void {
+    const { keeper, options: { log } } = this.#context;
+    const { stalled } = this;
+    const blocked = stalled && blockedTask(stalled, keeper.scheduler);
+    const key = JSON.stringify(blocked ?? null);
+    const [now, wallMs] = [systemClock.now(), systemClock.wallMs()];
+    if (this.#wait?.key !== key) this.#wait = { key, since: now, isExplained: false };
+    if (stalled === undefined || blocked === undefined) return;
+    // Its follower ends it at the deadline, even if it has never run.
+    const entry = this.#open.get(stalled.info.id);
+    if (entry !== undefined && isAbandoned(blocked.step, wallMs)) this.#due.add(entry);
+    if (this.#wait.isExplained || msBetween(this.#wait.since, now) < QUIET_MS) return;
+    this.#wait.isExplained = true;
+    const text = nextStepText(blocked.id, blocked.step, wallMs);
+    log.write("warning", `${blocked.id} is waiting. ${text}`, { event: "job_blocked" });
   }
 
   #review(id: JobId): void {

@@ -1,10 +1,10 @@
 /** Combines task records with the worker list into one {@linkcode JobView} per job, without I/O. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { KEEP_DAYS_MAX } from "../../base/limits.ts";
 import { queueStatuses } from "../../client/job/queue_status.ts";
-import { KEEP_DAYS_PROPERTY } from "../../files/core/retention.ts";
+import { keepDaysOf } from "../../files/core/retention.ts";
 import { summarizeJob } from "../../keeper/core/job_summary.ts";
+import type { NextStep } from "../../keeper/core/next_step.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
 import {
   currentTrouble,
@@ -12,13 +12,13 @@ import {
   fetchedRun,
   isClosedTask,
   isFinished,
+  isLostTask,
   keepersOf,
   newestRun,
   resultRuns,
   type Task,
   taskState,
 } from "../../keeper/core/task_record.ts";
-import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type Run } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
@@ -42,6 +42,7 @@ export interface ViewSources {
   /** The last known state of the runs that this computer has followed. */
   readonly followed: readonly TaskView[];
   runId(id: JobId, run: Run): JobId;
+  nextStep(task: Task): NextStep;
   /** Returns the files of a run that ended early, if they were downloaded. */
   partialResults(id: JobId): readonly string[] | undefined;
 }
@@ -56,15 +57,8 @@ export function jobViews(sources: ViewSources): JobView[] {
     views.set(id, { ...run, runName, epochs, startedAtMs });
   }
   const workers = new Map(sources.list.workers.map((worker) => [worker.peer_id, worker]));
-  const needed = new Set(sources.tasks.flatMap(({ info }) => info.after));
-  const isServed = (task: Task) =>
-    needed.has(task.info.id) && taskState(task) === "succeeded" &&
-    resultRuns(task.record).some(({ worker, copies }) =>
-      [worker, ...copies].some((source) => workers.get(source)?.alive)
-    );
   const room = {
     workers,
-    served: new Set(sources.tasks.filter(isServed).map(({ info }) => info.id)),
     present: new Set(active.flatMap((run) => run.detail === "away" ? [] : parentJobId(run.jobId))),
     queueStatus: queueStatuses(sources.list),
   };
@@ -103,8 +97,6 @@ export function jobViews(sources: ViewSources): JobView[] {
 
 interface RoomInfo {
   readonly workers: ReadonlyMap<PeerId, WorkerView>;
-  /** The dependencies whose results are on a living worker. */
-  readonly served: ReadonlySet<JobId>;
   /** The jobs that have a task on a worker, or a client in the queue. */
   readonly present: ReadonlySet<JobId>;
   readonly queueStatus: ReturnType<typeof queueStatuses>;
@@ -122,11 +114,12 @@ function taskView(
   const run = taskState(task) === "succeeded" ? resultRuns(record)[0] : newestRun(record);
   const keepers = isClosedTask(task) ? [] : keepersOf(task);
   const runId = run === undefined ? info.id : sources.runId(info.id, run);
-  const { state, detail } = currentState(task, runId, seen, room);
+  const next = sources.nextStep(task);
+  const { state, detail } = currentState(task, next, { runId, seen }, room);
   const isQueued = state === "queued";
   const trouble = isQueued ? currentTrouble(task) : undefined;
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
-  const waitsFor = info.after.filter((id) => !isPublicationId(id) && !room.served.has(id));
+  const waitsFor = "waitsFor" in next ? next.waitsFor : [];
   const days = [...keepers, ...run ? [run.worker] : []]
     .flatMap((worker) => keepDaysOf(room.workers.get(worker)) ?? []);
   const expires = isOver && !isClosedTask(task) && run !== undefined && days.length > 0;
@@ -150,6 +143,7 @@ function taskView(
     submittedAtMs: info.submitted_at_ms,
     ...(isOver && run?.end && { endedAtMs: run.end.at_ms }),
     keepers,
+    next,
     isDownloaded: fetchedRun(record) !== undefined,
     ...(expires && { expiresAtMs: resultExpiryMs(task, Math.min(...days)) }),
     ...(taskState(task) === "failed" && { failure: failureReason(task) }),
@@ -158,37 +152,23 @@ function taskView(
   };
 }
 
-/** Returns for how many days a worker keeps undownloaded results, if it publishes that. */
-export function keepDaysOf(worker: WorkerView | undefined): number | undefined {
-  const days = worker?.metadata.properties[KEEP_DAYS_PROPERTY];
-  return typeof days === "number" && days >= 1 && days <= KEEP_DAYS_MAX ? days : undefined;
-}
-
 /** The record is authoritative for a finished task. Until then, the worker list is more recent. */
 function currentState(
   task: Task,
-  runId: JobId,
-  seen: TaskView | undefined,
+  next: NextStep,
+  { runId, seen }: { readonly runId: JobId; readonly seen: TaskView | undefined },
   { workers, present }: RoomInfo,
 ): Pick<TaskView, "state" | "detail"> {
   const state = taskState(task);
-  const run = newestRun(task.record);
-  if (isFinished(state)) {
-    const isLost = state === "failed" && task.record.failure === undefined &&
-      run?.end?.state === "lost";
-    return { state, detail: isLost ? "lost" : undefined };
-  }
+  if (isFinished(state)) return { state, detail: isLostTask(task) ? "lost" : undefined };
   if (seen !== undefined && isActive(seen) && seen.detail !== "away") return seen;
   if (state === "queued") {
-    const isKept = keepersOf(task).some((worker) => workers.get(worker)?.alive);
-    return {
-      state,
-      detail: isKept || present.has(parentJobId(task.info.id)) ? undefined : "away",
-    };
+    const isAttended = next.actor === "keeper" || present.has(parentJobId(task.info.id));
+    return { state, detail: isAttended ? undefined : "away" };
   }
   // Only a worker that keeps tasks reports the end of a run that nobody follows.
-  const worker = run && workers.get(run.worker);
-  if (worker?.alive && isCapable(worker.metadata, "tasks")) return { state };
+  const worker = next.actor === "runner" ? workers.get(next.worker) : undefined;
+  if (worker !== undefined && isCapable(worker.metadata, "tasks")) return { state };
   return seen?.jobId === runId ? seen : { state: "unknown" };
 }
 

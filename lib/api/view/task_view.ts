@@ -3,6 +3,7 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { QueueStatus } from "../../client/job/queue_status.ts";
 import type { StateCounts } from "../../keeper/core/job_summary.ts";
+import type { NextStep } from "../../keeper/core/next_step.ts";
 import type { PartRole } from "../../protocol/job/run.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { jobAccess, type JobParty } from "../../protocol/member/job_access.ts";
@@ -72,6 +73,8 @@ export interface TaskView {
   readonly endedAtMs?: number;
   /** The workers that can run it or serve its results without the submitting computer. */
   readonly keepers?: readonly PeerId[];
+  /** Who acts next on the task, and until when. */
+  readonly next?: NextStep;
   readonly isDownloaded?: boolean;
   /** Why it has failed. */
   readonly failure?: string;

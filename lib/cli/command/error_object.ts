@@ -6,8 +6,9 @@ import type { Writers } from "../terminal/io.ts";
 import type { FailureReport } from "./failure_report.ts";
 
 /** Returns the JSON line. It has an `event` field, like every line of a streaming command. */
-export function errorObject({ exitCode, kind, message }: FailureReport): string {
-  return jsonText({ event: "error", ok: false, error: kind, message, exit_code: exitCode });
+export function errorObject({ exitCode, kind, message, job }: FailureReport): string {
+  const error = { event: "error", ok: false, error: kind, message, exit_code: exitCode };
+  return jsonText({ ...error, ...(job && { job_id: job.id, is_queued: job.isQueued }) });
 }
 
 /** Prints a usage error as JSON if `args` contain `--json`, even if they do not parse. */

@@ -15,6 +15,7 @@ export interface FailureReport {
   /** Machine-readable category: the kind of a failure, or the name of the exit code. */
   readonly kind: string;
   readonly message: string;
+  readonly job?: Failure["job"];
 }
 
 /** Maximum depth of the `cause` chain included in a message. */
@@ -41,7 +42,12 @@ export async function failureReportOf(error: unknown): Promise<FailureReport> {
 
 async function classify(error: Error, message: string): Promise<FailureReport> {
   if (error instanceof Failure) {
-    return { exitCode: exitCodeOf(error.kind), kind: error.kind, message };
+    return {
+      exitCode: exitCodeOf(error.kind),
+      kind: error.kind,
+      message,
+      ...(error.job && { job: error.job }),
+    };
   }
   if (error instanceof UsageError) {
     return { exitCode: exitCodeOf(error.kind), kind: "mistake", message };

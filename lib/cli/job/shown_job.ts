@@ -58,7 +58,9 @@ export async function showJob(
       screens.printError(error, io);
       throw error;
     });
-  return await printJobEnd(job.id, end, { ...flags, report }, io);
+  return await printJobEnd(job.id, end, { ...flags, report }, io).catch(async (error: unknown) => {
+    throw await job.withJobState(error);
+  });
 }
 
 /**

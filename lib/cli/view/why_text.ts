@@ -11,6 +11,8 @@ import {
 } from "../../api/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
+import type { NextStep } from "../../keeper/core/next_step.ts";
+import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
@@ -22,7 +24,7 @@ import { obstacleText, placeText, waitingJson, waitingText } from "./queue_text.
 const NAMED_MAX = 4;
 
 /** Returns the explanation as text. */
-export function whyLines(explanation: Explanation): string[] {
+export function whyLines(explanation: Explanation, nowMs = Date.now()): string[] {
   const { jobId, job, failures } = explanation;
   const { counts: tasks, missing, keepers, state, trouble, waitsFor, expiresAtMs } = job;
   const lines = placeLines(explanation);
@@ -35,6 +37,7 @@ export function whyLines(explanation: Explanation): string[] {
   else if (keepers !== undefined && state === "queued") {
     lines.push("  No worker has stored it yet, so it needs the computer that submitted it");
   }
+  lines.push(...nextStepLines(job, nowMs));
   if (expiresAtMs !== undefined) {
     lines.push(`  Its files are kept until ${localTime(expiresAtMs, "day")}`);
   }
@@ -42,13 +45,25 @@ export function whyLines(explanation: Explanation): string[] {
   if (tasks !== undefined && tasks.failed > failures.length) {
     lines.push(`  To list all failed tasks: sleap-rtc jobs ${jobId} --state failed`);
   }
-  if (state === "unknown" || failures.some(({ log }) => log.length > 0)) {
+  const isOffline = job.tasks.some(({ next }) => next?.actor === "offline_workers");
+  if ((state === "unknown" && !isOffline) || failures.some(({ log }) => log.length > 0)) {
     lines.push(`  To see its output: sleap-rtc logs ${jobId}`);
   }
   if (failures.length > 0 && job.submittedAtMs !== undefined && !job.isFromElsewhere) {
     lines.push(`  To try again: sleap-rtc rerun ${parentJobId(jobId)} --failed`);
   }
   return lines.map((line) => line.replace(/\S.*/s, (text) => cleanText(text)));
+}
+
+/**
+ * Says who has to act next. Of a job's tasks, one that needs an offline worker matters most. The other
+ * lines already tell of a task that only its submitter has.
+ */
+function nextStepLines({ tasks }: JobView, nowMs: number): string[] {
+  const needs = (actor: NextStep["actor"]) => tasks.find(({ next }) => next?.actor === actor);
+  const { jobId, next } = needs("offline_workers") ?? needs("keeper") ?? {};
+  const text = jobId && next && nextStepText(jobId, next, nowMs);
+  return text ? [`  ${text}`] : [];
 }
 
 /** Describes each task's state. Tasks with the same reason share a line if there are many. */

@@ -205,6 +205,11 @@ export class JobFolder {
     await Deno.writeTextFile(join(this.path, FETCHED_NAME), "", { mode: 0o600 });
   }
 
+  /** When its last event was written; `undefined` if it has none. The folder's own time does not change. */
+  lastEventMs(): Promise<number | undefined> {
+    return modifiedMs(join(this.path, EVENTS_NAME));
+  }
+
   /** When the owner last downloaded the results; `undefined` if never. */
   fetchedMs(): Promise<number | undefined> {
     return modifiedMs(join(this.path, FETCHED_NAME));

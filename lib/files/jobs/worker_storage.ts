@@ -4,11 +4,10 @@ import { join } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
-import { datedEntries, modifiedMs, namesIn, removeTree } from "../../os/folder_content.ts";
+import { datedEntries, namesIn, removeTree } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { KEEP_DAYS_DEFAULT, type Retained } from "../core/retention.ts";
-import { EVENTS_NAME } from "./event_log.ts";
 import { JobFolder, submitterSchema } from "./job_folder.ts";
 
 const SETTINGS_NAME = "retention.json";
@@ -54,8 +53,7 @@ export class WorkerStorage {
       if (name.endsWith(TRASH_SUFFIX)) items.push({ path, retention: "temporary", sinceMs: 0 });
       else if (isJobId(name)) {
         const job = new JobFolder(jobs, name);
-        // The folder itself does not change while the trainer writes below it.
-        const sinceMs = await modifiedMs(join(path, EVENTS_NAME)) ?? folderMs;
+        const sinceMs = await job.lastEventMs() ?? folderMs;
         // A damaged job may still hold a model, so it gets the full period.
         const damaged = { retention: "unfetched", sinceMs } as const;
         items.push({ path, job, ...await classify(job, sinceMs).catch(() => damaged) });

@@ -10,6 +10,7 @@
  *    their views of the room lag.
  * 2. A result is handed over once the other worker has its files, and not only the task's record.
  * 3. It follows the same rules as any backup: see `chooseKeeper`. It reports what it cannot copy.
+ * 4. The record of a closed task goes to one worker that stays, if anybody still needs to hear of it.
  */
 
 import type { PeerId } from "../../base/id.ts";
@@ -35,7 +36,7 @@ export interface HandoverState {
 }
 
 /** What a handover depends on besides the task. */
-export interface DepartureInfo {
+export interface DepartureContext {
   readonly self: PeerId;
   readonly presence: RoomPresence;
   readonly departure: Departure;
@@ -50,7 +51,7 @@ export class Handover {
   /** Whether the task should be offered to another worker. */
   readonly isWanted: boolean;
   readonly #task: Task;
-  readonly #info: DepartureInfo;
+  readonly #context: DepartureContext;
   /** Whether the task has failed without files. Its record is passed on, but not missed. */
   readonly #isBareFailure: boolean;
   /** Whether this worker has something that the room still needs. */
@@ -59,10 +60,10 @@ export class Handover {
   readonly #complete: readonly PeerId[];
   readonly #needsOne: boolean;
 
-  constructor(task: Task, info: DepartureInfo) {
-    const { self, presence, departure } = info;
+  constructor(task: Task, context: DepartureContext) {
+    const { self, presence, departure } = context;
     this.#task = task;
-    this.#info = info;
+    this.#context = context;
     const { holders } = task.record;
     const [all, withResult] = [keepersOf(task), resultHolders(task)];
     const hasResult = withResult.includes(self);
@@ -86,9 +87,22 @@ export class Handover {
     this.isWanted = this.#isHeld && !isClosed && !(this.#needsOne && this.#complete.length > 0);
   }
 
+  /** The workers that may stay and have the task's record. */
+  get witnesses(): PeerId[] {
+    return this.#task.record.holders.flatMap(({ worker }) => this.mayStay(worker) ? worker : []);
+  }
+
+  /** Returns the state of a closed task (invariant 4). Nobody misses its files, so it is not reported. */
+  endingState(operations: readonly TaskOperation[]): HandoverState | undefined {
+    const { witnesses } = this;
+    if (witnesses.some((worker) => this.#context.presence.intentOf(worker).stays)) return undefined;
+    const isPending = witnesses.length > 0 || operations.some(({ type }) => type === "replicate");
+    return isPending ? { isLastCopy: false, isPending } : undefined;
+  }
+
   /** Returns whether another worker could keep the task, and has neither said that it leaves nor stayed silent. */
   mayStay(worker: PeerId): boolean {
-    const { self, presence, isPast } = this.#info;
+    const { self, presence, isPast } = this.#context;
     const seen = worker === self ? undefined : presence.get(worker);
     const isAble = this.#task.info.model
       ? presence.keepsModels(worker)
@@ -101,7 +115,9 @@ export class Handover {
   /** Returns the state, given the task's operations; `undefined` if nothing is left to do or report. */
   state(operations: readonly TaskOperation[]): HandoverState | undefined {
     if (!this.#isHeld) return undefined;
-    const confirmed = this.#complete.filter((worker) => this.#info.presence.intentOf(worker).stays);
+    const confirmed = this.#complete.filter((worker) =>
+      this.#context.presence.intentOf(worker).stays
+    );
     const isLastCopy = confirmed.length === 0;
     if (!isLastCopy && this.#needsOne) return undefined;
     const isPending = (isLastCopy && this.#mayBeFetched()) ||
@@ -114,7 +130,7 @@ export class Handover {
 
   /** A drained keeper is better than none, so it gets the time to fetch a result that only this worker has. */
   #mayBeFetched(): boolean {
-    const { self, presence, isPast } = this.#info;
+    const { self, presence, isPast } = this.#context;
     const copies = resultHolders(this.#task);
     const others = presence.workers.map(({ peer_id }) => peer_id)
       .filter((worker) => worker !== self && presence.keepsTasks(worker));

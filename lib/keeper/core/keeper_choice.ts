@@ -21,6 +21,8 @@ export interface KeeperInfo {
   readonly self: PeerId | undefined;
   /** The workers that keep the task and are not gone. */
   readonly keepers: readonly PeerId[];
+  /** Set if no file follows the offer. A task that must not move can still tell how it has ended. */
+  readonly isEnding?: boolean | undefined;
   /** Returns whether a worker is out of the question, for example because it has refused. */
   isExcluded(worker: PeerId): boolean;
 }
@@ -44,7 +46,7 @@ export function isTemporary({ metadata }: Pick<SeenWorker, "metadata">): boolean
  */
 export function chooseKeeper(
   workers: readonly SeenWorker[],
-  { info, self, keepers, isExcluded }: KeeperInfo,
+  { info, self, keepers, isEnding = false, isExcluded }: KeeperInfo,
 ): PeerId | undefined {
   const byId = new Map(workers.map((worker) => [worker.peer_id, worker]));
   const machineOf = (id: PeerId) => byId.get(id)?.metadata.properties["machine"] ?? id;
@@ -63,7 +65,8 @@ export function chooseKeeper(
     if (isPublicationId(info.id)) return takesModels(worker);
     if (own === undefined) return info.after.length > 0 || couldRun(worker, workers, info.needs);
     if (worker.peer_id === poolOf(own)) return true;
-    return info.runs_max > 1 && worker.invite !== undefined && trusted.includes(worker.invite);
+    const mayMove = info.runs_max > 1 || isEnding;
+    return mayMove && worker.invite !== undefined && trusted.includes(worker.invite);
   };
   const isApart = ({ peer_id }: SeenWorker) => !machines.has(machineOf(peer_id));
   const candidates = workers.filter((worker) =>

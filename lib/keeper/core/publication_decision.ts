@@ -17,8 +17,9 @@ import { personOf } from "../../protocol/member/person.ts";
 import { Handover, type HandoverState } from "./handover.ts";
 import { chooseKeeper, takesModels } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
-import type { DecisionInfo, KeptTask, NextSteps } from "./task_decision.ts";
+import type { KeptTask, TaskDecision } from "./task_decision.ts";
 import { isClosedTask, keepersOf, type Task } from "./task_record.ts";
+import type { WorkerContext } from "./worker_policy.ts";
 
 /** Publications of one person, withdrawn ones included. Higher: one person can fill every worker's memory. */
 export const PUBLICATIONS_PER_PERSON = 500;
@@ -26,13 +27,12 @@ export const PUBLICATIONS_PER_PERSON = 500;
 /** Holders up to which the record spreads. The other places stay free for later keepers. */
 const RECORD_HOLDERS_MAX = HOLDERS_MAX / 2;
 
-/** Returns what a keeper should do about a publication. A client only mirrors the record. */
-export function decidePublication(task: KeptTask, details: DecisionInfo): NextSteps {
-  const { self, presence, now, departure } = details;
+/** Returns what a worker should do about a publication. */
+export function decidePublication(task: KeptTask, context: WorkerContext): TaskDecision {
+  const { self, presence, now, departure } = context;
   const { info, record, hasInputs, passedOver } = task;
   const isReleased = isClosedTask(task);
   let wakeAt: Instant = FAR_FUTURE;
-  if (self === undefined) return { operations: [], isReleased, peers: [], wakeAt };
   const isPast = (at: Instant) => {
     if (now < at) wakeAt = earliest(wakeAt, at);
     return now >= at;

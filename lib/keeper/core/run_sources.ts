@@ -4,8 +4,8 @@ import type { PeerId } from "../../base/id.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import type { RoomPresence } from "./presence.ts";
 import type { TaskScheduler } from "./scheduler.ts";
-import { validResults } from "./task_decision.ts";
 import { type Task, taskState } from "./task_record.ts";
+import { validResults } from "./task_results.ts";
 
 /** A run, and a worker that has it. */
 export interface RunSource {

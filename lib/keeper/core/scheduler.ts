@@ -4,37 +4,48 @@
  *
  * A *keeper* stores a task's inputs, starts its runs and serves its results. There is no consensus:
  * keepers exchange task records, which merge like a CRDT (`task_record.ts`). The holder of lowest
- * rank that has the inputs leads, and `task_decision.ts` derives its operations from the record.
+ * rank that has the inputs leads, and a policy derives each keeper's operations from the record:
+ * `worker_policy.ts` on a worker, and `laptop_policy.ts` on a personal computer.
  *
  * A *holder* is any worker that a record lists. It counts as one of the task's keepers (`keepersOf`)
  * while it has the inputs or a result. `KEEPERS_WANTED` is their target number.
  *
- * Invariants
- * 1. A task that a worker holds finishes without its owner, through restarts of every machine.
- * 2. A task with two keepers survives the permanent loss of one.
- * 3. A task has one accepted result, which records the results that it was made from.
- * 4. A finished or cancelled task does not run again if a worker in the room knows its outcome.
- * 5. Results that were not downloaded are deleted only when they expire.
+ * Invariants (docs/design/jobs.md gives the reasons)
+ * 1. Every task that has not ended has somebody responsible for it, and a deadline (`next_step.ts`).
+ * 2. A task that a worker holds finishes without its owner, through restarts of every machine. With
+ *    two keepers, it survives the permanent loss of one.
+ * 3. What a keeper holds is in its journal. It deletes inputs only once the record shows an ending or
+ *    its own copy of the result, and results only after their download or their expiry.
+ * 4. A task has one accepted result, which records the results that it was made from.
+ * 5. A finished or cancelled task does not run again if a worker in the room knows that. Workers
+ *    remember it for as long as anybody could restart it, and a task that may have been forgotten is
+ *    not taken for lost.
  * 6. Queued tasks count toward fair share and pool demand under their owner's name.
  * 7. Losing inputs prevents new runs, but ends no run and deletes no checkpoint.
- * 8. A worker that leaves copies its tasks to workers that stay, or reports them (`handover.ts`).
+ * 8. A worker that leaves copies what it holds to workers that stay, or reports it (`handover.ts`).
  */
 
+import { assert } from "../../base/assert.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import {
   addMs,
   FAR_FUTURE,
+  FAR_PAST,
+  HOUR_MS,
   type Instant,
   MINUTE_MS,
   msBetween,
   SECOND_MS,
 } from "../../base/time.ts";
+import { keepDaysOf } from "../../files/core/retention.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, type Run, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { Departure, HandoverState } from "./handover.ts";
 import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
+import { isOpenOnLaptop, LaptopPolicy } from "./laptop_policy.ts";
+import { type NextStep, nextStep, type RoomFacts } from "./next_step.ts";
 import {
   type OperationEffect,
   OperationQueue,
@@ -43,18 +54,32 @@ import {
 } from "./operation_queue.ts";
 import { RoomPresence, type SeenWorker } from "./presence.ts";
 import { decidePublication } from "./publication_decision.ts";
-import { copyKey, decideTask, type InputLoss, isOpenTask, type KeptTask } from "./task_decision.ts";
-import { earliestExpiryMs } from "./task_expiry.ts";
+import { deadlineMs, StalledJobs } from "./stalled_job.ts";
+import {
+  copyKey,
+  type InputLoss,
+  isHeld,
+  isOpenTask,
+  type KeptTask,
+  type TaskDecision,
+} from "./task_decision.ts";
+import { earliestExpiryMs, lastEventMs } from "./task_expiry.ts";
 import {
   EMPTY_RECORD,
   isClosedTask,
+  isEndingConfirmed,
+  isFinished,
   isSameRecord,
   keepersOf,
   mergeRecords,
   needsDependencies,
+  newestRun,
+  runChange,
   type Task,
   taskState,
+  TEMPORARY_RANK,
 } from "./task_record.ts";
+import { WorkerPolicy } from "./worker_policy.ts";
 
 /** An event for the scheduler. */
 export type SchedulerInput =
@@ -94,9 +119,9 @@ export type SchedulerInput =
   | { readonly type: "finished"; readonly id: number; readonly outcome: Outcome }
   /** The inputs of a task are damaged or missing here. */
   | { readonly type: "inputs_lost"; readonly id: JobId; readonly reason: string }
-  /** A worker that the record lists has said that it no longer has the results of a run. */
+  /** A worker that the record lists has said that it does not have a run. */
   | {
-    readonly type: "copy_missing";
+    readonly type: "run_unknown";
     readonly id: JobId;
     readonly run: Run;
     readonly worker: PeerId;
@@ -150,8 +175,10 @@ const PASSED_OVER_BLOCKED_MS = 30 * SECOND_MS;
 const REFUSED_MAX = 4;
 /** Failed uploads to one worker before another is tried. */
 const REPLICATIONS_MAX = 4;
-/** Added to the rank of a worker that leaves by itself, so that a lasting one leads. */
-const TEMPORARY_RANK = 1_000;
+/** Added to the rank of a worker that joins without the inputs, so that it ties with no keeper. */
+const BYSTANDER_RANK = 100;
+/** Why a task fails if its keeper's folder for it is gone. */
+export const DELETED_INPUTS = "Its stored inputs were deleted. Submit the job again.";
 const EXPIRED = "Its workers no longer have it. It may have been downloaded or cancelled elsewhere";
 
 interface Entry extends KeptTask {
@@ -159,6 +186,10 @@ interface Entry extends KeptTask {
   hasInputs: boolean;
   inputLoss: InputLoss | undefined;
   wasAway: boolean;
+  /** Whether a worker has sent its record since the room came into view. */
+  isHeardOf: boolean;
+  /** Whether its files here were deleted, and have not been sent again. */
+  isReleased: boolean;
   runSeenAt: Instant;
   missingCopies?: Set<string>;
   readonly passedOver: Map<PeerId, Instant>;
@@ -186,14 +217,32 @@ export class TaskScheduler {
   readonly #effects: SchedulerEffect[] = [];
   readonly #handovers = new Map<Entry, HandoverState>();
   #departure: Departure | undefined;
-  /** All tasks of the jobs that were open when this worker began to leave. */
-  #ofOpenJobs = new Set<Entry>();
+  /** The jobs that were open when this worker began to leave. */
+  #openJobs: ReadonlySet<JobId> = new Set();
+  /** The closed tasks whose record this leaving worker must pass on. */
+  readonly #endings = new Set<Entry>();
+  /** For each job, the date of the last event of any of its tasks. */
+  readonly #activeAtMs = new Map<JobId, number>();
+  readonly #stalled = new StalledJobs();
+  #deadlinesCheckedAt: Instant = FAR_PAST;
   /** Set if a client has taken on tasks that its last queries did not ask about. */
   #hasUnaskedTasks = false;
   /** New tasks that a worker has yet to ask about; undefined if it may ask at once. */
   #unasked: JobId[] | undefined;
   #keptByOldWorkers: ReadonlySet<JobId> = new Set();
   #steppedAt: Instant | undefined;
+
+  readonly #room: RoomFacts = {
+    isOnline: (worker) => this.presence.isAlive(worker),
+    poolOf: (worker) => this.presence.poolOf(worker),
+    taskOf: (id) => this.#tasks.get(id),
+    deadlineMs: (task) => {
+      const activeAtMs = this.#activeAtMs.get(parentJobId(task.info.id)) ?? lastEventMs(task);
+      return deadlineMs(task, this.dependenciesOf(task), activeAtMs);
+    },
+    canResubmit: ({ info }) =>
+      this.#self === undefined && this.#tasks.get(info.id)?.hasInputs === true,
+  };
 
   /** @param self This worker; undefined on a client. */
   constructor(self: PeerId | undefined) {
@@ -226,6 +275,11 @@ export class TaskScheduler {
 
   get(id: JobId): KeptTask | undefined {
     return this.#tasks.get(id);
+  }
+
+  /** Returns who acts next on a task, and until when (invariant 1). */
+  nextStep(task: Task): NextStep {
+    return nextStep(task, this.#room);
   }
 
   /** Returns the tasks that a task depends on, as far as they are known. */
@@ -275,7 +329,7 @@ export class TaskScheduler {
     this.#take(input, now, wallMs);
     for (const entry of this.#dirty) {
       this.#dirty.delete(entry);
-      this.#reconcile(entry, now);
+      this.#reconcile(entry, now, wallMs);
     }
     const changed = [...this.#changed];
     this.#changed.clear();
@@ -308,22 +362,15 @@ export class TaskScheduler {
         for (const id of input.unknown) this.#dropHolder(id, input.worker, now, wallMs);
         return this.#touch("all");
       case "leaving":
-        this.#departure = input.departure;
-        this.presence.forgetIntents();
-        // This is the last chance, so workers that have refused a task are asked again.
-        for (const entry of this.#open) entry.passedOver.clear();
-        // The tasks of an earlier departure must drop their offers.
-        this.#touch("all");
-        this.#ofOpenJobs = new Set(this.isLeaving ? this.#tasksOfOpenJobs() : []);
-        return this.#touch("all");
+        return this.#leave(input.departure);
       case "starting":
-        return this.#commit(input, now);
+        return this.#commit(input, now, wallMs);
       case "finished":
         return this.#finish(input, now);
       case "inputs_lost":
         return this.#loseInputs(input, now);
-      case "copy_missing":
-        return this.#loseCopy(input);
+      case "run_unknown":
+        return this.#loseRun(input, now, wallMs);
       case "kept_by_old_workers":
         this.#touch([...input.ids.symmetricDifference(this.#keptByOldWorkers)]);
         this.#keptByOldWorkers = input.ids;
@@ -336,6 +383,7 @@ export class TaskScheduler {
         this.#askAboutNew();
         if (this.#hasUnaskedTasks) this.#askAgain();
         this.#operations.wake(now);
+        this.#checkDeadlines(now, wallMs);
         for (const [entry, at] of this.#wakeAt) if (now >= at) this.#dirty.add(entry);
         return;
       default:
@@ -343,17 +391,41 @@ export class TaskScheduler {
     }
   }
 
-  #tasksOfOpenJobs(): Iterable<Entry> {
-    const jobs = new Set(this.#open.values().map(({ info }) => parentJobId(info.id)));
-    return this.#tasks.values().filter(({ info }) =>
-      info.count > 1 && jobs.has(parentJobId(info.id))
-    );
+  #leave(departure: Departure | undefined): void {
+    this.#departure = departure;
+    this.presence.forgetIntents();
+    // This is the last chance, so workers that have refused a task are asked again.
+    for (const entry of this.#open) entry.passedOver.clear();
+    this.#openJobs = new Set(this.#open.values().map(({ info }) => parentJobId(info.id)));
+    this.#touch("all");
+    for (const entry of this.#tasks.values()) if (this.#owesEnding(entry)) this.#dirty.add(entry);
+  }
+
+  /**
+   * A laptop that is away, or a keeper that is off, would run a closed task again if the room forgot it
+   * (invariant 5). And a keeper needs the records of all tasks of a job to see that job end.
+   */
+  #owesEnding(task: Task): boolean {
+    if (!this.isLeaving || !isClosedTask(task) || task.info.model !== undefined) return false;
+    const isOfOpenJob = task.info.count > 1 && this.#openJobs.has(parentJobId(task.info.id));
+    return isOfOpenJob || !isEndingConfirmed(task);
+  }
+
+  /** Deadlines are dates weeks away, so they are checked once an hour, and need no timer for each task. */
+  #checkDeadlines(now: Instant, wallMs: number): void {
+    if (msBetween(this.#deadlinesCheckedAt, now) < HOUR_MS) return;
+    this.#deadlinesCheckedAt = now;
+    if (this.#self === undefined) return this.#touch("all");
+    const tasks = this.presence.isWatching ? this.#tasks.values() : [];
+    for (const { id, record } of this.#stalled.check(tasks, this.#room, wallMs)) {
+      this.#learn({ type: "record_update", id, record }, now);
+    }
   }
 
   #resetPresence(): void {
     if (!this.presence.isWatching) return;
     this.presence.reset();
-    for (const entry of this.#open) entry.wasAway = true;
+    for (const entry of this.#open) Object.assign(entry, { wasAway: true, isHeardOf: false });
     this.#touch("all");
   }
 
@@ -367,12 +439,15 @@ export class TaskScheduler {
       inputLoss: undefined,
       isNew,
       wasAway: record.holders.some(({ worker }) => worker === this.#self),
+      isHeardOf: isNew,
+      isReleased: false,
       passedOver: new Map(),
       runSeenAt: now,
       committed: undefined,
     };
     this.#hasUnaskedTasks ||= this.#self === undefined && hasInputs && !isNew;
     entry.hasInputs ||= hasInputs;
+    entry.isReleased &&= !hasInputs;
     this.#tasks.set(info.id, entry);
     this.#dirty.add(entry);
     if (isNew) this.#changed.set(entry, new Set());
@@ -383,7 +458,7 @@ export class TaskScheduler {
       this.#touch("all");
     }
     for (const id of info.after) setMember(this.#dependents, id, info.id, true);
-    this.#noteAwaiting(entry);
+    this.#index(entry);
     this.#touch([...info.after, ...this.#dependents.get(info.id) ?? []]);
     this.#merge(entry, record, now);
   }
@@ -423,6 +498,7 @@ export class TaskScheduler {
     if (entry === undefined) return;
     this.#merge(entry, record, now);
     if (from === undefined) return;
+    entry.isHeardOf = true;
     const informed = this.#changed.get(entry);
     const knowsAll = isSameRecord(entry.record, record) ||
       isSameRecord(entry.record, mergeRecords(EMPTY_RECORD, record));
@@ -441,14 +517,16 @@ export class TaskScheduler {
     // A worker that had no space for the inputs has space for the record of a failure.
     if (record.failure !== entry.record.failure) entry.passedOver.clear();
     entry.record = record;
-    this.#noteAwaiting(entry);
+    this.#index(entry);
     this.#changed.set(entry, new Set());
     this.#dirty.add(entry);
     this.#touch([...entry.info.after, ...this.#dependents.get(entry.info.id) ?? []]);
   }
 
-  #noteAwaiting(task: Task): void {
+  #index(task: Task): void {
     const { id, after } = task.info;
+    const jobId = parentJobId(id);
+    this.#activeAtMs.set(jobId, Math.max(this.#activeAtMs.get(jobId) ?? 0, lastEventMs(task)));
     for (const dependency of after) {
       setMember(this.#awaiting, dependency, id, needsDependencies(task));
     }
@@ -484,24 +562,53 @@ export class TaskScheduler {
     if (entry === undefined || holder === undefined || holder.has === "nothing") return;
     const dropped = { ...holder, version: holder.version + 1, has: "nothing" } as const;
     this.#merge(entry, { holders: [dropped] }, now);
-    // Workers do not wait for a client before they forget a closed task, so it must not revive one.
-    const seen = this.presence.get(worker);
-    const mayBeClosed = seen !== undefined && !isTemporary(seen) &&
-      wallMs >= earliestExpiryMs(entry);
-    if (this.#self === undefined && mayBeClosed && !isClosedTask(entry)) {
-      this.#release(entry);
-      if (!entry.record.holders.some(({ has }) => has === "inputs")) {
-        this.#merge(entry, { failure: EXPIRED }, now);
-      }
+    this.#giveUpIfForgotten(entry, worker, now, wallMs);
+  }
+
+  /** A worker does not have a run: either its copy of the results is gone, or the run has died. */
+  #loseRun(
+    { id, run, worker }: Extract<SchedulerInput, { type: "run_unknown" }>,
+    now: Instant,
+    wallMs: number,
+  ): void {
+    const entry = this.#tasks.get(id);
+    if (entry === undefined) return;
+    if (run.end === undefined && worker === run.worker) {
+      this.#giveUpIfForgotten(entry, worker, now, wallMs);
+      const end = { state: "lost", at_ms: wallMs, reason: "its worker no longer has it" } as const;
+      this.#merge(entry, runChange(run, { end }), now);
+    } else if (run.end?.state === "succeeded" && this.#self !== undefined) {
+      (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
+      this.#touch([id, ...this.#dependents.get(id) ?? []]);
     }
   }
 
-  #commit({ id, run }: Extract<SchedulerInput, { type: "starting" }>, now: Instant): void {
+  /**
+   * A worker that does not know a task has either lost its folder, or has forgotten the task after it
+   * ended. Earlier releases forget after a week, whatever the laptop has heard. So a laptop that may have
+   * missed the ending gives up its inputs, instead of running the task again (invariant 5).
+   */
+  #giveUpIfForgotten(entry: Entry, worker: PeerId, now: Instant, wallMs: number): void {
+    const seen = this.presence.get(worker);
+    if (this.#self !== undefined || entry.isHeardOf || isClosedTask(entry)) return;
+    // A temporary worker usually starts with an empty folder.
+    if (seen === undefined || isTemporary(seen)) return;
+    if (wallMs < earliestExpiryMs(entry, keepDaysOf(seen))) return;
+    this.#release(entry, now);
+    const isKept = entry.record.holders.some(({ has }) => has === "inputs");
+    if (!isKept) this.#merge(entry, { failure: EXPIRED }, now);
+  }
+
+  #commit(
+    { id, run }: Extract<SchedulerInput, { type: "starting" }>,
+    now: Instant,
+    wallMs: number,
+  ): void {
     const operation = this.#operations.get(id)?.operation;
     const entry = operation && this.#tasks.get(operation.task);
     if (entry === undefined) return;
     // A suspended process learns here that its view is outdated.
-    this.#reconcile(entry, now);
+    this.#reconcile(entry, now, wallMs);
     if (this.#operations.get(id) === undefined) return;
     entry.committed = id;
     this.#merge(entry, { runs: [run] }, now);
@@ -533,19 +640,17 @@ export class TaskScheduler {
     this.#dirty.add(entry);
   }
 
-  #loseCopy({ id, run, worker }: Extract<SchedulerInput, { type: "copy_missing" }>): void {
-    const entry = this.#tasks.get(id);
-    if (entry === undefined) return;
-    (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
-    this.#touch([id, ...this.#dependents.get(id) ?? []]);
-  }
-
-  #release(entry: Entry): void {
+  /** Deletes the task's files here, and a laptop tells the workers that it has (invariant 5). */
+  #release(entry: Entry, now: Instant): void {
     const keepsCheckpoints = entry.record.failure !== undefined && !isClosedTask(entry);
+    const isSubmitter = this.#self === undefined && isHeld(entry);
     entry.hasInputs = false;
-    entry.inputLoss = undefined;
+    entry.isReleased = true;
+    // A late report can reopen a task. Its laptop must then not wait for inputs that it has deleted.
+    entry.inputLoss = isSubmitter ? { reason: DELETED_INPUTS, at: now } : undefined;
     this.#effects.push({ type: "release", id: entry.info.id, keepsCheckpoints });
     this.#dirty.add(entry);
+    if (isSubmitter) this.#merge(entry, { is_acknowledged: true }, now);
   }
 
   #forget(id: JobId): void {
@@ -553,39 +658,59 @@ export class TaskScheduler {
     if (entry === undefined) return;
     this.#effects.push(...this.#operations.set(id, []));
     this.#tasks.delete(id);
+    this.#activeAtMs.delete(parentJobId(id));
     for (const dependency of entry.info.after) {
       for (const map of [this.#dependents, this.#awaiting]) setMember(map, dependency, id, false);
     }
     this.#noteRefusal(entry, false);
     this.#touch([...entry.info.after, ...this.#dependents.get(id) ?? []]);
-    for (const list of [this.#open, this.#dirty, this.#wakeAt, this.#handovers, this.#ofOpenJobs]) {
+    for (const list of [this.#open, this.#dirty, this.#wakeAt, this.#handovers, this.#endings]) {
       list.delete(entry);
     }
   }
 
-  #reconcile(entry: Entry, now: Instant): void {
+  #isOpen(task: Task): boolean {
+    const { id } = task.info;
+    // Workers keep a publication's name taken for ever. A laptop only mirrors its record.
+    if (isPublicationId(id)) return this.#self !== undefined;
+    return (this.#self === undefined ? isOpenOnLaptop : isOpenTask)(task, this.isAwaited(id));
+  }
+
+  #decide(entry: Entry, now: Instant, wallMs: number): TaskDecision {
+    const [self, { id }] = [this.#self, entry.info];
+    const shared = {
+      presence: this.presence,
+      now,
+      dependencies: this.dependenciesOf(entry),
+      isAwaited: this.isAwaited(id),
+      isKeptByOldWorker: this.#keptByOldWorkers.has(id),
+    };
+    if (self === undefined) {
+      return isPublicationId(id)
+        ? { operations: [], isReleased: isClosedTask(entry), peers: [], wakeAt: FAR_FUTURE }
+        : new LaptopPolicy(entry, { ...shared, self, room: this.#room, wallMs }).decide();
+    }
+    const owesEnding = this.#endings.has(entry);
+    const context = { ...shared, self, departure: this.#departure, owesEnding };
+    return isPublicationId(id)
+      ? decidePublication(entry, context)
+      : new WorkerPolicy(entry, context).decide();
+  }
+
+  #reconcile(entry: Entry, now: Instant, wallMs: number): void {
     if (entry.committed !== undefined) return;
     const { id } = entry.info;
-    const isAwaited = this.isAwaited(id);
-    const decide = () =>
-      (isPublicationId(id) ? decidePublication : decideTask)(entry, {
-        self: this.#self,
-        presence: this.presence,
-        now,
-        dependencies: this.dependenciesOf(entry),
-        isAwaited,
-        isKeptByOldWorker: this.#keptByOldWorkers.has(id),
-        departure: this.#departure,
-        isOfOpenJob: this.#ofOpenJobs.has(entry),
-      });
-    const isOpen = isOpenTask(entry, { self: this.#self, isAwaited });
+    const isOpen = this.#isOpen(entry);
     if (isOpen) this.#open.add(entry);
     else this.#open.delete(entry);
-    this.#assertHolding(entry, isOpen, now);
-    let decision = decide();
-    if (this.#query(decision.peers, now)) decision = decide();
+    this.#recordHolding(entry, isOpen, now);
+    if (this.#owesEnding(entry)) this.#endings.add(entry);
+    else this.#endings.delete(entry);
+    let decision = this.#decide(entry, now, wallMs);
+    if (this.#query(decision.peers, now)) decision = this.#decide(entry, now, wallMs);
+    assertSafe(entry, decision);
     if (decision.change !== undefined) this.#merge(entry, decision.change, now);
-    if (decision.isReleased && (entry.hasInputs || entry.inputLoss)) this.#release(entry);
+    if (decision.isReleased && isHeld(entry) && !entry.isReleased) this.#release(entry, now);
     if (decision.wakeAt === FAR_FUTURE) this.#wakeAt.delete(entry);
     else this.#wakeAt.set(entry, decision.wakeAt);
     if (decision.handover === undefined) this.#handovers.delete(entry);
@@ -604,7 +729,7 @@ export class TaskScheduler {
   }
 
   /** Keeps this worker's entry in the record true, whatever others have written about it. */
-  #assertHolding(entry: Entry, isOpen: boolean, now: Instant): void {
+  #recordHolding(entry: Entry, isOpen: boolean, now: Instant): void {
     const worker = this.#self;
     if (worker === undefined) return;
     const { holders } = entry.record;
@@ -612,7 +737,8 @@ export class TaskScheduler {
     const has = entry.hasInputs ? "inputs" : isOpen ? "record" : "nothing";
     if (own?.has === has) return;
     const seen = this.presence.get(worker);
-    const rank = own?.rank ?? holders.length + (seen && isTemporary(seen) ? TEMPORARY_RANK : 0);
+    const rank = own?.rank ?? holders.length + (entry.hasInputs ? 0 : BYSTANDER_RANK) +
+        (seen && isTemporary(seen) ? TEMPORARY_RANK : 0);
     this.#merge(entry, { holders: [{ worker, version: (own?.version ?? 0) + 1, rank, has }] }, now);
   }
 
@@ -636,10 +762,26 @@ export class TaskScheduler {
 
   #touch(ids: readonly JobId[] | "all"): void {
     const entries = ids === "all"
-      ? [...this.#open, ...this.#ofOpenJobs]
+      ? [...this.#open, ...this.#endings]
       : ids.map((id) => this.#tasks.get(id));
     for (const entry of entries) {
       if (entry !== undefined) this.#dirty.add(entry);
+    }
+  }
+}
+
+/** Checks the decisions that cannot be undone, whichever policy has made them. */
+function assertSafe(task: KeptTask, { operations, isReleased }: TaskDecision): void {
+  const { info, record } = task;
+  const hasEnded = isClosedTask(task) || isFinished(taskState(task));
+  assert(!isReleased || hasEnded, "inputs are kept until their task has ended");
+  for (const operation of operations) {
+    if (operation.type === "start") {
+      assert(task.hasInputs, "only a keeper with the inputs starts a run");
+      assert(!isClosedTask(task) && record.request !== "cancel", "a closed task never runs again");
+      assert(operation.number <= info.runs_max, "a task gets no more runs than its owner allows");
+    } else if (operation.type === "end" && operation.run === newestRun(record)) {
+      assert(hasEnded || record.request !== undefined, "only a request ends the current run");
     }
   }
 }

@@ -1,8 +1,21 @@
 /** Decides for how long a keeper remembers a task. */
 
+import { DAY_MS } from "../../base/time.ts";
 import { expiryMs } from "../../files/core/retention.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import { isClosedTask, isFinished, type Task, taskState } from "./task_record.ts";
+import {
+  isClosedTask,
+  isEndingConfirmed,
+  isFinished,
+  type Task,
+  taskState,
+} from "./task_record.ts";
+
+/**
+ * For how long an ending is remembered while somebody may not have heard of it. It must exceed the time
+ * for which a laptop may restart a task, which is `STALL_DAYS`.
+ */
+export const ENDING_DAYS = 90;
 
 /** Returns when a finished task's results expire, or `Infinity` if it has not finished. */
 export function resultExpiryMs(task: Task, keepDays?: number): number {
@@ -11,21 +24,25 @@ export function resultExpiryMs(task: Task, keepDays?: number): number {
 }
 
 /**
- * Returns when a keeper may forget a task. A closed task is remembered for the full period while one
- * of its holders has not heard of that, and could come back to run it again. A publication
- * is never forgotten, so that its name is never reused.
+ * Returns when a keeper may forget a task. A closed task is remembered for longer while its laptop or a
+ * holder has not heard of that, and could come back to run it again. A publication is never forgotten,
+ * so that its name is never reused.
  */
 export function taskExpiryMs(task: Task, keepDays?: number): number {
   if (isPublicationId(task.info.id)) return Infinity;
-  const isAgreed = isClosedTask(task) && task.record.holders.every(({ has }) => has === "nothing");
-  if (isAgreed) return earliestExpiryMs(task, keepDays);
   if (!isClosedTask(task)) return resultExpiryMs(task, keepDays);
-  return expiryMs({ retention: "unfetched", sinceMs: lastEventMs(task) }, keepDays);
+  const sinceMs = lastEventMs(task);
+  if (isEndingConfirmed(task)) return expiryMs({ retention: "spare", sinceMs }, keepDays);
+  return sinceMs + Math.max(ENDING_DAYS, keepDays ?? 0) * DAY_MS;
 }
 
-/** Returns when a task's holders may forget it at the earliest, if they agree that it is closed. */
-export function earliestExpiryMs(task: Task, keepDays?: number): number {
-  return expiryMs({ retention: "spare", sinceMs: lastEventMs(task) }, keepDays);
+/**
+ * Returns from when on a holder of any release may have forgotten a task. It ignores when runs have
+ * ended, because a keeper that learns of an end late records the date on which it did.
+ */
+export function earliestExpiryMs({ info, record }: Task, keepDays?: number): number {
+  const sinceMs = Math.max(info.submitted_at_ms, ...record.runs.map(({ at_ms }) => at_ms));
+  return expiryMs({ retention: "spare", sinceMs }, keepDays);
 }
 
 /** Returns when a task was submitted, or its last run started or ended. */

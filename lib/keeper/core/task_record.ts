@@ -26,6 +26,9 @@ export interface Task {
 /** The record of a task that was just submitted. */
 export const EMPTY_RECORD: TaskRecord = { holders: [], runs: [] };
 
+/** Added to the rank of a worker that leaves by itself, so that a lasting one leads. */
+export const TEMPORARY_RANK = 1_000;
+
 const END_STATES: readonly RunOutcome["state"][] = ["lost", "cancelled", "failed", "succeeded"];
 const HOLDINGS: readonly Holder["has"][] = ["nothing", "record", "inputs"];
 
@@ -49,6 +52,7 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     ...(request && { request }),
     ...(failure !== undefined && { failure }),
     ...(trouble && { trouble }),
+    ...((one.is_acknowledged ?? other.is_acknowledged) && { is_acknowledged: true }),
     ...(jobSize !== undefined && { job_size: jobSize }),
     ...(rejected !== undefined && { job_rejected: rejected }),
     ...(withdrawn !== undefined && { job_withdrawn: withdrawn }),
@@ -121,6 +125,30 @@ export function isFinished(state: TaskState): boolean {
 /** Returns whether the owner wants nothing more of a task: it is cancelled or downloaded. */
 export function isClosedTask(task: Task): boolean {
   return fetchedRun(task.record) !== undefined || taskState(task) === "cancelled";
+}
+
+/**
+ * Returns whether a holder of a closed task has yet to hear of that. A temporary worker usually never
+ * returns, so it counts only if it could start the task again.
+ */
+export function awaitsEnding({ has, rank }: Holder): boolean {
+  return has === "inputs" || (has === "record" && rank < TEMPORARY_RANK);
+}
+
+/** Returns whether a task is closed, and everybody who could start it again has confirmed that. */
+export function isEndingConfirmed(task: Task): boolean {
+  const { is_acknowledged, holders } = task.record;
+  return isClosedTask(task) && is_acknowledged === true && !holders.some(awaitsEnding);
+}
+
+/**
+ * Returns whether everybody has let go of a task that no record shows as closed. Its holders have
+ * forgotten it, so it was downloaded elsewhere or has expired.
+ */
+export function isForgottenTask({ record }: Task): boolean {
+  const { is_acknowledged, holders } = record;
+  return is_acknowledged === true && holders.length > 0 &&
+    holders.every(({ has }) => has === "nothing");
 }
 
 /** Returns whether a task may still run, and so needs the results that it depends on. */

@@ -98,7 +98,13 @@ class Run:
         exit_code = self._process.wait()
         self._listener.join()
         if last.get("event") == "error":
-            raise SleapRtcError(last["message"], last["error"], last["exit_code"])
+            raise SleapRtcError(
+                last["message"],
+                last["error"],
+                last["exit_code"],
+                last.get("job_id"),
+                last.get("is_queued", False),
+            )
         if exit_code != 0:
             said = "\n".join(self._said) or f"sleap-rtc exited with code {exit_code}"
             raise SleapRtcError(said, exit_code=exit_code)

@@ -16,6 +16,7 @@ const RUNNING = task({ runs: [run(1)] });
 const DONE = task({ runs: [run(1, "succeeded")] });
 const FETCHED = task({ runs: [run(1, "succeeded", { is_fetched: true })] });
 const REPEATED = task({ runs: [run(1, "lost"), run(2, "succeeded")] });
+const EMPTY_HOLDER = { worker: run(1).worker, version: 2, rank: 0, has: "nothing" } as const;
 
 const seen = (standing: RecordedStatus) => ({ job_id: INFO.id, standing });
 const saved = (standing: RecordedStatus) => ({ ...seen(standing), home: { files: [] } });
@@ -39,6 +40,11 @@ const CASES: [name: string, files: Partial<TaskFiles>, expected: string][] = [
   ["an end that the journal lacks", { task: RUNNING, record: seen("failed") }, "failed none"],
   ["a lost run that is repeated", { task: RUNNING, record: seen("lost") }, "running none owed"],
   ["the files of a replaced run", { task: REPEATED, record: saved("lost") }, "succeeded due owed"],
+  [
+    "results that the workers have forgotten",
+    { task: task({ ...DONE.record, holders: [EMPTY_HOLDER], is_acknowledged: true }) },
+    "succeeded elsewhere",
+  ],
   ["a killed download", { task: DONE, isStaged: true }, "succeeded partial owed"],
   [
     "a download that 0.2.0 recorded before it was killed",

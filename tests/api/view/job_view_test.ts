@@ -5,12 +5,13 @@ import { filterJobs, type JobFilter } from "../../../lib/api/tasks/job_listing.t
 import { jobViews, type ViewSources } from "../../../lib/api/view/job_view.ts";
 import { type JobView, stateLabel } from "../../../lib/api/view/task_view.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
+import { nextStep } from "../../../lib/keeper/core/next_step.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
 import { list, view, waiting } from "../../client/job/waiting_room.ts";
-import { INFO, run, task } from "../../keeper/core/tasks.ts";
+import { INFO, roomFacts, run, task } from "../../keeper/core/tasks.ts";
 import { idOf } from "../../pool/core/members.ts";
 
 const A = idOf("a");
@@ -21,8 +22,11 @@ const KEEPER = view("a", {
 const HELD: Partial<TaskRecord> = { holders: [{ worker: A, version: 1, rank: 0, has: "inputs" }] };
 
 function rows(tasks: Task[], sources: Partial<ViewSources> = {}): JobView[] {
+  const { list: seen = list([KEEPER], []) } = sources;
+  const online = seen.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
   return jobViews({
-    list: list([KEEPER], []),
+    list: seen,
+    nextStep: (one) => nextStep(one, roomFacts(online, tasks)),
     followed: [],
     partialResults: () => undefined,
     submissions: [],

@@ -2,6 +2,7 @@
  * Builds job views without task records, as for other people's jobs and those of earlier releases.
  */
 
+import { fail } from "node:assert/strict";
 import { jobViews } from "../../../lib/api/view/job_view.ts";
 import type { JobView, TaskView } from "../../../lib/api/view/task_view.ts";
 import type { JobParty } from "../../../lib/protocol/member/job_access.ts";
@@ -13,5 +14,12 @@ export function untaskedViews(
   followed: readonly TaskView[] = [],
 ): JobView[] {
   const none = { tasks: [], submissions: [], partialResults: () => undefined };
-  return jobViews({ list, self, followed, runId: (id) => id, ...none });
+  return jobViews({
+    list,
+    self,
+    followed,
+    runId: (id) => id,
+    nextStep: () => fail("It has no task"),
+    ...none,
+  });
 }

@@ -1,21 +1,17 @@
 /** Tests what a leaving worker copies, what it waits for, and what it reports. */
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { copiesText, groupCopies, taskCopy } from "../../../lib/keeper/core/single_copy.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
-import { type Holder, taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
-import { INFO, keeper, run, task } from "./tasks.ts";
+import { held, INFO, keeper, run, task } from "./tasks.ts";
 
 const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
-
-function held(has: Holder["has"], ...workers: SeenWorker[]): Holder[] {
-  return workers.map(({ peer_id: worker }, rank) => ({ worker, has, rank, version: 1 }));
-}
 
 /** Returns the scheduler of `a`, which has begun to leave. */
 function leaving(departure: Departure, kept: Task, workers: SeenWorker[]): SchedulerBench {
@@ -105,7 +101,10 @@ Deno.test("single copies are grouped by job and kind", () => {
 Deno.test("handover: the record of a downloaded task goes along with the rest of its job", () => {
   const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
   const runs = [run(1, "succeeded", { is_fetched: true })];
-  const downloaded = task({ holders: held("nothing", A), runs }, { id: first, count: 2 });
+  const downloaded = task({ holders: held("nothing", A), runs, is_acknowledged: true }, {
+    id: first,
+    count: 2,
+  });
   const leavingWith = (record: Parameters<typeof task>[0]) => {
     const other = task(record, { id: second, count: 2 });
     const bench = new SchedulerBench(A.peer_id, [downloaded, other], [A, B]);
@@ -120,4 +119,49 @@ Deno.test("handover: the record of a downloaded task goes along with the rest of
   deepEqual(bench.scheduler.handovers.map(({ isLastCopy }) => isLastCopy), [false]);
   bench.step({ type: "record_update", id: first, record: { holders: held("nothing", A, B) } });
   deepEqual([offers(bench), bench.scheduler.handovers], [[], []]);
+});
+
+Deno.test("handover: an ending goes along unless everybody who could restart the task has confirmed it", () => {
+  const cancelled = { holders: held("nothing", A), request: "cancel" } as const;
+  const offered = (record: Parameters<typeof task>[0], runs_max = 3) =>
+    progress(leaving("restart", task({ ...cancelled, ...record }, { runs_max }), [A, B]));
+  deepEqual(offered({}), [B.peer_id, "pending"]);
+  deepEqual(offered({}, 1), [B.peer_id, "pending"]);
+  deepEqual(offered({ is_acknowledged: true }), []);
+  const offline = [...held("nothing", A), ...held("inputs", C)];
+  deepEqual(offered({ is_acknowledged: true, holders: offline }), [B.peer_id, "pending"]);
+  deepEqual(offered({ holders: held("nothing", A, B) }), []);
+});
+
+Deno.test("handover: a task that must not move tells that it has failed, but keeps its files", () => {
+  const offers = (record: Parameters<typeof task>[0]) => {
+    const failed = task({ holders: held("record", A), ...record }, { runs_max: 1 });
+    return leaving("retirement", failed, [A, B]).begun("replicate").length;
+  };
+  deepEqual(offers({ failure: "An input has changed" }), 1);
+  deepEqual(offers({ runs: [run(1, "failed", { copies: [A.peer_id] })] }), 0);
+});
+
+Deno.test("handover: a task goes along even if its dependency can never run", () => {
+  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const bench = new SchedulerBench(A.peer_id, [], [A, B]);
+  const stuck = task({ holders: held("inputs", C) }, { id: first, count: 2 });
+  bench.step({ type: "task", task: stuck, hasInputs: false });
+  const dependent = task({}, { id: second, count: 2, after: [first] });
+  bench.step({ type: "task", task: dependent, hasInputs: true });
+  bench.step({ type: "leaving", departure: "restart" });
+  const offered = () => bench.scheduler.operationsOf(second).map((operation) => operation.task);
+  deepEqual(offered(), [first]);
+  bench.step({ type: "record_update", id: first, record: { holders: held("record", B) } });
+  deepEqual(offered(), [second]);
+});
+
+Deno.test("handover: a worker does not rely on one that answers that it leaves too", () => {
+  const bench = new SchedulerBench(A.peer_id, [task({ holders: held("inputs", A, B) })], [A, B, C]);
+  bench.silent = B.peer_id;
+  bench.step({ type: "leaving", departure: "restart" });
+  const query = bench.effects.findLast((one) => one.type === "query" && one.worker === B.peer_id);
+  ok(query?.type === "query");
+  bench.step({ ...query, type: "synced", unknown: [], isLeaving: true });
+  deepEqual(progress(bench), [C.peer_id, "last", "pending"]);
 });

@@ -5,8 +5,8 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
-import { RESEND_MS } from "../../../lib/keeper/core/task_decision.ts";
 import { type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { RESEND_MS } from "../../../lib/keeper/core/worker_policy.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";

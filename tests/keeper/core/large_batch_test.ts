@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
-import { instant, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, instant, SECOND_MS } from "../../../lib/base/time.ts";
 import {
   type SchedulerEffect,
   type SchedulerInput,
@@ -10,7 +10,6 @@ import {
 } from "../../../lib/keeper/core/scheduler.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
-import { START_DATE_MS } from "../../support/clocks.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
 const [A, B] = [keeper("a"), keeper("b")];
@@ -29,7 +28,7 @@ class Scene {
 
   step(input: SchedulerInput): SchedulerEffect[] {
     if (input.type === "tick") this.#now += SECOND_MS;
-    const effects = this.scheduler.step(input, instant(this.#now), START_DATE_MS + this.#now);
+    const effects = this.scheduler.step(input, instant(this.#now), DAY_MS + this.#now);
     this.effects.push(...effects);
     for (const effect of effects) {
       if (effect.type === "query") this.step({ ...effect, type: "synced", unknown: [] });

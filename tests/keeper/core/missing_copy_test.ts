@@ -17,7 +17,7 @@ function afterLoss(info: Partial<Run>, runsMax = INFO.runs_max): SchedulerBench 
   const bench = new SchedulerBench(B.peer_id, [training, task({}, { after: [TRAINING] })], [A, B]);
   bench.wait(2 * INFO.grace_ms);
   deepEqual([taskState(bench.task), bench.begun("start")], ["queued", []]);
-  bench.step({ type: "copy_missing", id: TRAINING, run: done, worker: A.peer_id });
+  bench.step({ type: "run_unknown", id: TRAINING, run: done, worker: A.peer_id });
   return bench;
 }
 

@@ -2,14 +2,13 @@
 
 import { ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
-import { instant } from "../../../lib/base/time.ts";
+import { DAY_MS, instant } from "../../../lib/base/time.ts";
 import {
   type SchedulerEffect,
   type SchedulerInput,
   TaskScheduler,
 } from "../../../lib/keeper/core/scheduler.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
-import { START_DATE_MS } from "../../support/clocks.ts";
 import { INFO, keeper } from "./tasks.ts";
 
 const A = keeper("a");
@@ -21,9 +20,20 @@ export class SchedulerBench {
   workers = [A];
   /** A worker that answers no query. */
   silent: PeerId | undefined;
+  /** Workers that answer that they know none of the tasks. */
+  wiped: readonly PeerId[];
+  readonly #startDateMs: number;
   #now = 0;
 
-  constructor(self: PeerId | undefined, tasks: readonly Task[], workers = [A]) {
+  /** @param day When the process starts, counted from the tasks' submission. */
+  constructor(
+    self: PeerId | undefined,
+    tasks: readonly Task[],
+    workers = [A],
+    { day = 1, wiped = [] }: { day?: number; wiped?: readonly PeerId[] } = {},
+  ) {
+    this.#startDateMs = INFO.submitted_at_ms + day * DAY_MS;
+    this.wiped = wiped;
     this.scheduler = new TaskScheduler(self);
     this.workers = workers;
     for (const task of tasks) this.step({ type: "task", task, hasInputs: true });
@@ -37,11 +47,12 @@ export class SchedulerBench {
   }
 
   step(input: SchedulerInput): void {
-    const effects = this.scheduler.step(input, instant(this.#now), START_DATE_MS + this.#now);
+    const effects = this.scheduler.step(input, instant(this.#now), this.#startDateMs + this.#now);
     for (const effect of effects) {
       this.effects.push(effect);
       if (effect.type === "query" && effect.worker !== this.silent) {
-        this.step({ ...effect, type: "synced", unknown: [] });
+        const unknown = this.wiped.includes(effect.worker) ? effect.ids : [];
+        this.step({ ...effect, type: "synced", unknown });
       }
     }
   }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
-import { instant } from "../../../lib/base/time.ts";
+import { DAY_MS, instant } from "../../../lib/base/time.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import {
   type SchedulerEffect,
@@ -12,7 +12,6 @@ import {
 import type { KeptTask } from "../../../lib/keeper/core/task_decision.ts";
 import { runChange, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
-import { START_DATE_MS } from "../../support/clocks.ts";
 import { INFO, keeper, task } from "./tasks.ts";
 
 /** Each decision looks up its task's dependencies once. */
@@ -40,7 +39,7 @@ class CalmRoom {
   #now = 0;
 
   step(at: PeerId, input: SchedulerInput): void {
-    const [now, wallMs] = [instant(this.#now), START_DATE_MS + this.#now];
+    const [now, wallMs] = [instant(this.#now), DAY_MS + this.#now];
     for (const effect of this.schedulers.get(at)?.step(input, now, wallMs) ?? []) {
       this.effects += effect.type === "query" ? effect.ids.length : 1;
       this.#messages.push(() => this.#perform(at, effect));
@@ -90,7 +89,7 @@ class CalmRoom {
       const run = {
         number: operation.number,
         worker: at,
-        at_ms: START_DATE_MS + this.#now,
+        at_ms: DAY_MS + this.#now,
         copies: [],
       };
       this.step(at, { type: "starting", id, run });

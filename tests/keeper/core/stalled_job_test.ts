@@ -1,13 +1,13 @@
 /** A job that cannot go on ends after 60 days, and no other does. */
 
 import assert from "node:assert/strict";
-import { DAY_MS, HOUR_MS, instant } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS } from "../../../lib/base/time.ts";
 import { summarizeJob } from "../../../lib/keeper/core/job_summary.ts";
 import { StalledJobs } from "../../../lib/keeper/core/stalled_job.ts";
 import { mergeRecords, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
-import { INFO, run, task } from "./tasks.ts";
+import { INFO, keeper, roomFacts, run, task } from "./tasks.ts";
 
 const TRAINING = jobIdSchema.parse("job-bbbbbbbbbbbb");
 const DONE = { runs: [run(1, "succeeded")] };
@@ -17,19 +17,17 @@ function batch(count: number, ...records: Partial<TaskRecord>[]): Task[] {
   return records.map((record, at) => task(record, { id: taskIdIn(INFO.id, at + 1), count }));
 }
 
-/** Returns the changes of a keeper that starts on this day, and checks every 20 minutes. */
+/** Returns the changes of a keeper that starts on this day, and checks every hour. */
 function changesOf(
   tasks: readonly Task[],
   day: number,
   { hours = 24, training, blindHour }: { hours?: number; training?: Task; blindHour?: number } = {},
 ) {
   const stalled = new StalledJobs();
-  const taskOf = (id: string) => id === TRAINING ? training : undefined;
-  return Array.from({ length: 3 * hours + 1 }, (_, at) => at * HOUR_MS / 3).flatMap((now) => {
-    const isWatching = now / HOUR_MS !== blindHour;
-    const info = { wallMs: day * DAY_MS + now, isWatching, taskOf };
-    return stalled.check(() => new Map([[INFO.id, tasks]]), info, instant(now));
-  });
+  const room = roomFacts([run(1).worker], [...tasks, ...training ? [training] : []]);
+  return Array.from({ length: hours + 1 }, (_, hour) => hour).flatMap((hour) =>
+    stalled.check(hour === blindHour ? [] : tasks, room, day * DAY_MS + hour * HOUR_MS)
+  );
 }
 
 Deno.test("stalled job: a queued task fails after 60 days, with what has kept it waiting", () => {
@@ -53,6 +51,11 @@ Deno.test("stalled job: progress of another task, or of the awaited training, re
     changesOf([task({}, { after: [TRAINING] })], 61, { training: task(record, { id: TRAINING }) })
       .length;
   assert.deepEqual([{}, { runs: [run(1)] }, RECENT, DONE].map(after), [0, 0, 0, 1]);
+});
+
+Deno.test("stalled job: a run whose worker never returns does not keep its job open", () => {
+  const abandoned = task({ runs: [run(1, undefined, { worker: keeper("b").peer_id })] });
+  assert.match(changesOf([abandoned], 61)[0]?.record.failure ?? "", /could not start for 60 days/);
 });
 
 Deno.test("stalled job: tasks that never arrive count as cancelled, and the job ends once", () => {

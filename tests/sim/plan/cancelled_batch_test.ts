@@ -26,12 +26,12 @@ Deno.test("plans: no video starts once a killed submitter's batch is cancelled",
     room.hosts.push(host);
     return host;
   };
-  const start = (host: SimHost) => {
+  const start = (host: SimHost, options?: { drives: boolean }) => {
     host.boot();
     const keeper = new SimKeeper(host, stage);
     keepers.set(host, keeper);
     room.members.set(host, keeper);
-    keeper.restore();
+    keeper.restore(options);
     return keeper;
   };
   const wait = (seconds: number) => {
@@ -47,7 +47,9 @@ Deno.test("plans: no video starts once a killed submitter's batch is cancelled",
   const owner = { client_id: laptop.id, pass: { name: "ann", key: "", made_at: 0 } };
   start(worker);
   const submitter = start(laptop);
-  for (const id of ids) submitter.submit({ ...INFO, id, owner, count: VIDEOS });
+  for (const id of ids) {
+    submitter.submit({ ...INFO, id, owner, count: VIDEOS, submitted_at_ms: room.wallMs });
+  }
   while (worker.journal.size < HANDED_OVER) wait(1);
   keepers.delete(laptop);
   laptop.state = "off";
@@ -56,8 +58,7 @@ Deno.test("plans: no video starts once a killed submitter's batch is cancelled",
   ok(worker.runs.length > 0 && worker.inputs.size > HANDED_OVER / 2);
 
   // As in `cancel`, this process does not take over the submission.
-  laptop.inputs.clear();
-  const canceller = start(laptop);
+  const canceller = start(laptop, { drives: false });
   wait(1);
   const open = [...canceller.scheduler.tasks].filter((task) => !isFinished(taskState(task)));
   for (const { info } of open) referee.of(info).isCancelled = true;

@@ -1,8 +1,9 @@
 /** Lists the code that the plan simulation tests. A planted fault replaces part of it. */
 
 import { TaskFollower } from "../../../lib/api/follow/core/task_follower.ts";
+import { claimedChange } from "../../../lib/keeper/core/claim_reading.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
-import { originRuns, validResults } from "../../../lib/keeper/core/task_decision.ts";
+import { originRuns, validResults } from "../../../lib/keeper/core/task_results.ts";
 import { taskExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
 import { workersNeeded } from "../../../lib/pool/core/demand.ts";
 
@@ -10,6 +11,7 @@ import { workersNeeded } from "../../../lib/pool/core/demand.ts";
 export const PLAN_CODE = {
   TaskScheduler,
   TaskFollower,
+  claimedChange,
   originRuns,
   validResults,
   taskExpiryMs,

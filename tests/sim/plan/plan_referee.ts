@@ -16,25 +16,29 @@
  *  4. No keeper starts a run if a worker in its reach knew that the task is cancelled or downloaded,
  *     knew that it has failed, or had its result, either before the keeper returned or for 15 seconds.
  *     A worker that has forgotten a closed task still counts toward the keepers that it knew of, and
- *     toward a laptop that knew of it.
+ *     toward a laptop that knew of it. So does a worker that was replaced in an orderly way.
  *  5. No keeper deletes a result that was neither downloaded nor cancelled before the day shown.
  *  6. A free GPU goes to a person who has no more GPUs than any other who waits for it, and in a calm
  *     room the pool's demand covers every task that could start.
  *  7. Workers that are replaced in an orderly way lose no published model, no waiting task and no
  *     result. They report a task that must not move.
  *  8. Once faults end, a command that follows a task exits, and agrees with the task's record.
+ *  9. After every step, each open task has somebody responsible for it. A keeper that `nextStep` names
+ *     acts, and no keeper has deleted the last copy of the inputs. After the deadline, every task has
+ *     finished on its laptop and on every worker.
  *
- * A permanent loss is final in three cases. A task waits if its dependency was downloaded and every
+ * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was downloaded and every
  * machine with that result is lost, or if its inputs have changed and either a lost machine has the
  * last copy or a successful run would have to be repeated.
  * And a task that must not restart, which is never replicated, loses
  * its result if the run's machine is lost before the keeper has copied it.
  */
 
-import type { JobId, Sha256 } from "../../../lib/base/id.ts";
+import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
-import { KEEP_DAYS_DEFAULT } from "../../../lib/files/core/retention.ts";
-import { validResults } from "../../../lib/keeper/core/task_decision.ts";
+import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
+import type { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
 import { resultExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
 import {
   fetchedRun,
@@ -46,6 +50,7 @@ import {
   type Task,
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
+import { validResults } from "../../../lib/keeper/core/task_results.ts";
 import type { Run, TaskInfo, TaskState } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -56,6 +61,9 @@ import type { SimRoom } from "./sim_room.ts";
 const SPREAD_MS = 15 * SECOND_MS;
 /** The time allowed for a grace period to pass and a failed start to be retried. */
 const DEMAND_MS = 150 * SECOND_MS;
+
+/** The time allowed for a keeper to hear from the others, and to wait out the grace period of a leader. */
+const ACTION_MS = 100 * SECOND_MS;
 
 /** What really happened to a task. */
 export interface History {
@@ -71,8 +79,14 @@ export interface History {
    * again.
    */
   readonly forgotten: Map<SimHost, readonly SimHost[]>;
-  /** Whether some host has forgotten it after its download. */
-  isExpired: boolean;
+  /** Whether a worker has known that it is closed, and was then replaced in an orderly way. */
+  isEndingHandedOver: boolean;
+  /** For each keeper that is responsible for its next run, since when it has not acted. */
+  readonly idleSince: Map<SimHost, SimTime>;
+  /** Whether a downloaded result that it needs has expired before any worker kept this task. */
+  hasExpiredDependency: boolean;
+  /** Whether a worker that had it has denied that to a personal computer, a week or more later. */
+  maySeemForgotten: boolean;
   isReplicated: boolean;
   isCancelled: boolean;
   /** Whether its inputs have changed on some host. */
@@ -104,7 +118,10 @@ export class PlanReferee {
       downloads: new Set(),
       witnesses: new Map(),
       forgotten: new Map(),
-      isExpired: false,
+      isEndingHandedOver: false,
+      idleSince: new Map(),
+      hasExpiredDependency: false,
+      maySeemForgotten: false,
       isReplicated: false,
       isCancelled: false,
       isSpoiled: false,
@@ -116,7 +133,7 @@ export class PlanReferee {
 
   /** Returns the real run that a record's run stands for, if it was ever started. */
   runOf(task: JobId, { number, worker }: Run): SimRun | undefined {
-    return this.#histories.get(task)?.runs.find((run) =>
+    return this.#histories.get(task)?.runs.findLast((run) =>
       run.number === number && run.host.id === worker
     );
   }
@@ -169,6 +186,8 @@ export class PlanReferee {
       const what = `is run again by ${keeper.name}: ${witness.name} has forgotten it`;
       check(!covered.includes(keeper), 4, task, what);
     }
+    const isKnownEnded = isExecuted && this.of(info).isEndingHandedOver;
+    check(!isKnownEnded, 4, task, `is run again by ${keeper.name}: a retired worker knew its end`);
     return info.after.map((id, at) => {
       const source = details.sources[at];
       const real = source && this.runOf(id, source);
@@ -176,6 +195,53 @@ export class PlanReferee {
       check(digest !== undefined, 3, task, `is started without a result of ${id}`);
       return digest;
     });
+  }
+
+  /** Checks that somebody is responsible for each of these tasks of a keeper. */
+  stepped(host: SimHost, scheduler: TaskScheduler, tasks: Iterable<Task>): void {
+    const { now } = this.#room;
+    for (const saved of tasks) {
+      const task = scheduler.get(saved.info.id);
+      if (task === undefined) continue;
+      const { id, model } = task.info;
+      if (model !== undefined) continue;
+      const { idleSince } = this.of(task.info);
+      const step = scheduler.nextStep(task);
+      const isNamed = step.actor === "keeper"
+        ? step.worker === host.id
+        : step.actor === "submitter" && task.hasInputs;
+      // A task with dependencies also waits for this keeper's copies of their results.
+      const isIdle = isNamed && task.info.after.length === 0 && scheduler.presence.isWatching &&
+        scheduler.operationsOf(id).length === 0;
+      if (!isIdle) idleSince.delete(host);
+      else if (!idleSince.has(host)) idleSince.set(host, now);
+      const since = Math.max(idleSince.get(host) ?? now, this.#room.changedAt);
+      check(now - since < ACTION_MS, 9, task, `is left to ${host.name}, which does nothing`);
+    }
+  }
+
+  /** Checks that a keeper may delete the inputs, given what is on the other disks. */
+  releasing(host: SimHost, { info }: Task): void {
+    if (info.model !== undefined || !host.inputs.has(info.id)) return;
+    const history = this.of(info);
+    const isElsewhere = this.#room.hosts.some((one) => one !== host && one.inputs.has(info.id));
+    const hasResult = history.runs.some(({ end }) => end?.state === "succeeded");
+    const isOver = hasResult || history.isCancelled || this.mayFail(history);
+    check(isElsewhere || isOver, 9, history, `loses its last inputs on ${host.name}`);
+  }
+
+  /** A worker tells a personal computer that it does not know a task, which the record says it has had. */
+  denied(worker: PeerId, { info, record }: Task): void {
+    const hasHadIt = [...record.holders, ...record.runs].some((one) => one.worker === worker);
+    const isWeekOld = this.#room.wallMs >= info.submitted_at_ms + SPARE_DAYS * DAY_MS;
+    this.of(info).maySeemForgotten ||= hasHadIt && isWeekOld;
+  }
+
+  /** A worker exits for good, after its handover. */
+  retired({ journal }: SimHost): void {
+    for (const task of journal.values()) {
+      if (isClosedTask(task)) this.of(task.info).isEndingHandedOver = true;
+    }
   }
 
   downloaded(run: Run, real: SimRun, dependencies: readonly (Task | undefined)[]): void {
@@ -187,10 +253,18 @@ export class PlanReferee {
     check(String(accepted) === String(real.origins), 3, real, "mixes results of different origins");
   }
 
+  /** A host deletes its files of a task. */
+  expired(info: TaskInfo): void {
+    if (this.of(info).downloads.size === 0) return;
+    for (const history of this.histories.filter((one) => one.info.after.includes(info.id))) {
+      history.hasExpiredDependency ||= history.keepers.size === 0;
+    }
+  }
+
   forgetting(host: SimHost, task: Task): void {
     const history = this.of(task.info);
     const { downloads, isCancelled, shownExpiryMs, witnesses, forgotten, keepers } = history;
-    history.isExpired ||= downloads.size > 0;
+    this.expired(task.info);
     if (witnesses.delete(host) && isClosedTask(task)) {
       const { hosts } = this.#room;
       // A laptop revives a task through any worker, so all are covered if no other keeper could.
@@ -300,13 +374,15 @@ export class PlanReferee {
   }
 
   /** Returns whether a task has a real reason to fail. */
-  mayFail({ info, runs, keepers, isSpoiled }: History): boolean {
+  mayFail({ info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency }: History): boolean {
+    if (maySeemForgotten || hasExpiredDependency) return true;
+    if (this.#room.wallMs >= info.submitted_at_ms + STALL_DAYS * DAY_MS) return true;
     if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
       return runs.length === 0 || runs.some((run) => !this.#isServed(run) || !run.end?.digest);
     }
     return this.#dependenciesOf(info).some((one) =>
-      one.isCancelled || one.forgotten.size > 0 || (one.isExpired && keepers.size === 0) ||
+      one.isCancelled || one.forgotten.size > 0 ||
       this.mayFail(one)
     );
   }

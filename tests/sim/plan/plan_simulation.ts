@@ -6,9 +6,11 @@
 
 import type { JobId } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
-import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
-import { isClosedTask, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
+import { ENDING_DAYS } from "../../../lib/keeper/core/task_expiry.ts";
+import { isClosedTask, isFinished, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -120,6 +122,7 @@ class PlanWorld implements ReplacedWorld {
     add("ann", "laptop", { person: "ann" });
     add("desk", "desktop", { person: "ann" });
     if (room.oneIn(2)) add("bob", "laptop", { person: "bob" });
+    for (const host of room.hosts) host.forgetsEarly = seed % 3 === 0 && !this.#isReplaced;
   }
 
   run(): void {
@@ -150,13 +153,18 @@ class PlanWorld implements ReplacedWorld {
         this.#unrest()
     );
 
+    this.#phase("the deadline passes");
+    if (this.#unfinished() !== undefined) this.#passDeadline();
+    const unfinished = this.#unfinished();
+    if (unfinished !== undefined) throw new Violation(unfinished);
+
     this.#phase("everything expires");
-    this.#skipDays(KEEP_DAYS_DEFAULT + 1);
-    for (const { name, journal } of this.#hosts(({ state }) => state === "on")) {
-      for (const task of journal.values()) {
-        if (task.info.model !== undefined) continue;
-        const isWaiting = referee.isStranded(referee.of(task.info));
-        if (!isWaiting) throw new Violation(`${name} never forgets ${task.info.id}`);
+    this.#skipDays(Math.max(KEEP_DAYS_DEFAULT, ENDING_DAYS) + 1);
+    for (
+      const { name, journal } of this.#hosts(({ state, isClient }) => state === "on" && !isClient)
+    ) {
+      for (const { info } of journal.values()) {
+        if (info.model === undefined) throw new Violation(`${name} never forgets ${info.id}`);
       }
     }
   }
@@ -393,6 +401,30 @@ class PlanWorld implements ReplacedWorld {
     room.timeline.run(room.now + days * DAY_MS);
     this.#startAll((host) => running.includes(host));
     this.tick();
+  }
+
+  /** Lets the deadline pass, and then the day for which a worker still waits. */
+  #passDeadline(): void {
+    const { room } = this;
+    this.#skipDays(STALL_DAYS + 1);
+    for (let hour = 0; hour < 30 && this.#unfinished() !== undefined; hour++) {
+      // A keeper takes a long gap between two steps for a suspension, and looks at the room again.
+      for (let second = 0; second < 120; second++) this.tick();
+      room.timeline.run(room.now + HOUR_MS);
+      for (const [host, keeper] of this.keepers) {
+        host.steadySince = room.now;
+        keeper.lookAgain();
+      }
+    }
+  }
+
+  /** Describes the first task that has not finished on its laptop or on a worker, if any. */
+  #unfinished(): string | undefined {
+    for (const host of this.#hosts(({ state, role }) => state === "on" && role !== "desktop")) {
+      const open = host.journal.values().find((task) => !isFinished(taskState(task)));
+      if (open !== undefined) return report(9, open, `never finishes on ${host.name}`);
+    }
+    return undefined;
   }
 
   #await(pending: () => string | undefined): void {

@@ -10,13 +10,13 @@ import { simulatePlans } from "./plan_simulation.ts";
 
 const SEEDS = 300;
 const MODULES: Record<string, string[]> = {
-  "keeper/core": ["scheduler.ts", "task_decision.ts", "task_expiry.ts"],
+  "keeper/core": ["scheduler.ts", "task_results.ts", "task_expiry.ts"],
   "pool/core": ["demand.ts"],
   "api/follow/core": ["task_follower.ts"],
 };
 
 for (const [invariant, faults] of Object.entries(PLANTED_IN_PLANS)) {
-  for (const [name, path, sound, faulty, firstSeed = 1] of faults) {
+  for (const [name, path, sound, faulty] of faults) {
     const layer = dirname(path);
     const file = path.slice(layer.length + 1);
     Deno.test(`plans: invariant ${invariant} fails if ${name}`, () =>
@@ -25,7 +25,7 @@ for (const [invariant, faults] of Object.entries(PLANTED_IN_PLANS)) {
         for (const module of MODULES[layer] ?? []) {
           code = { ...code, ...await import(pathToFileURL(join(folder, module)).href) };
         }
-        for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
+        for (let seed = 1; seed <= SEEDS; seed++) {
           const { violation } = simulatePlans({ seed, code });
           if (!violation?.includes(`invariant ${invariant}:`)) continue;
 

@@ -83,6 +83,7 @@ function retire(world: ReplacedWorld, leavers: readonly SimHost[]): void {
       const handovers = keeper.handovers();
       if (handovers.some(({ isPending }) => isPending) && second < LEAVING_S_MAX) continue;
       for (const { task, isLastCopy } of handovers) if (isLastCopy) reported.add(task.info.id);
+      referee.retired(host);
       world.crash(host);
       room.note(`### ${host.name} is retired`);
       host.state = "lost";
@@ -121,7 +122,7 @@ function lostWith(
   if (isSettled || isCancelled || downloads.size > 0) return undefined;
   // A result that came too late is replaced by the next run, which needs the inputs.
   const isNewest = ({ number }: SimRun) => runs.every((run) => run.number <= number);
-  const isOwn = (run: SimRun) => host.copies.has(run) || host.lastResults.has(run);
+  const isOwn = (run: SimRun) => host.copies.has(run) || host.runs.includes(run);
   if (results.filter(isNewest).some(isOwn)) return "result";
   const isElsewhere = staying.some(({ inputs }) => inputs.has(id));
   return host.inputs.has(id) && !isElsewhere && !isSpoiled ? "inputs" : undefined;

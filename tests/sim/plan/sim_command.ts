@@ -77,6 +77,9 @@ export class SimCommand {
     if (result !== undefined) return isDownloaded(task, result.run);
     const state = taskState(task);
     if (!(error instanceof Failure)) return false;
+    // It must say that the results are gone, and not just repeat a worker's refusal.
+    const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
+    if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
     return error.kind === "job_cancelled" ? state === "cancelled" : state === "failed";
   }
 
@@ -151,6 +154,7 @@ export class SimCommand {
       const { state } = real.end;
       this.#last = { key, status: state === "succeeded" ? "done" : state };
       if (state !== "succeeded") return this.#failed(failureOf(state));
+      this.#host.staged.add(id);
       downloadMs -= SECOND_MS;
     }
     const task = this.keeper.scheduler.get(id);
@@ -159,7 +163,10 @@ export class SimCommand {
     const dependencies = this.keeper.scheduler.dependenciesOf(task);
     const known = task.record.runs.find((one) => runKey(one) === key) ?? run;
     referee.downloaded({ ...known, ...(real.end && { end: real.end }) }, real, dependencies);
+    this.#host.saved.add(id);
     this.#step({ type: "saved", success: { digest, isStoppedEarly: false } });
+    this.#host.staged.delete(id);
+    if (source === real.host) real.fetchedAtMs = room.wallMs;
     return { type: "finished", result: { folder: id, run: real } };
   }
 

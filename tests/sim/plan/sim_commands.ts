@@ -1,5 +1,6 @@
 /** Keeps a command running for each open task of each laptop, as a person who tries again would. */
 
+import { localState } from "../../../lib/api/local/core/local_state.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import {
@@ -18,6 +19,14 @@ import type { SimKeeper, Stage } from "./sim_keeper.ts";
 
 /** The time that a room needs to exchange its records after the last fault. */
 const SETTLE_MS = MINUTE_MS;
+
+/** Asks the laptop's files, as a restarted watch does. */
+function isOwed(task: Task, { staged, saved }: SimHost): boolean {
+  const { id } = task.info;
+  const predictions = saved.has(id) ? "own" : "absent";
+  const files = { task, record: undefined, isStaged: staged.has(id), isUnassessed: false };
+  return localState({ ...files, predictions }).isOwed;
+}
 
 export class SimCommands {
   readonly #stage: Stage;
@@ -46,7 +55,9 @@ export class SimCommands {
       if (command?.keeper === keeper && command.outcome !== undefined) this.#check(command, task);
       if (command?.keeper !== keeper || command.outcome !== undefined) {
         this.#commands.delete(info.id);
-        if (isClosedTask(task) || !this.#stage.room.oneIn(5)) continue;
+        // A person also follows a failed task, to see its error.
+        const isFailure = taskState(task) === "failed" && !isClosedTask(task);
+        if (!(isOwed(task, host) || isFailure) || !this.#stage.room.oneIn(5)) continue;
         command = new SimCommand(info, host, keeper, this.#stage);
         this.#commands.set(info.id, command);
       }

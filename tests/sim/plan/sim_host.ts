@@ -24,7 +24,11 @@ export interface SimRun {
   readonly host: SimHost;
   /** The digests of the results that it read. */
   readonly origins: readonly Sha256[];
+  /** Whether a worker has started it, and not its owner. */
+  readonly isKept: boolean;
   end: RunOutcome | undefined;
+  /** When its owner downloaded it from its own worker. */
+  fetchedAtMs?: number;
 }
 
 /** A request in the room's queue. */
@@ -56,8 +60,11 @@ export class SimHost {
   readonly copies = new Set<SimRun>();
   /** The runs that it has executed. */
   readonly runs: SimRun[] = [];
-  /** The successful runs of its current process whose results nobody had fetched when it left. */
-  readonly lastResults = new Set<SimRun>();
+  /** On a personal computer: the tasks that have a staging folder, and those whose results are saved. */
+  readonly staged = new Set<JobId>();
+  readonly saved = new Set<JobId>();
+  /** Whether it forgets a closed task as releases up to 0.2.0 do, whatever its laptop has heard. */
+  forgetsEarly = false;
   state: "off" | "on" | "paused" | "lost" = "off";
   /**
    * Hosts reach those on the same side of a partition. Side 0 has the server, and a negative side

@@ -2,28 +2,37 @@
 
 import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
-import { HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { SPARE_DAYS } from "../../../lib/files/core/retention.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
-import type {
-  Outcome,
-  SchedulerEffect,
-  SchedulerInput,
-  TaskScheduler,
+import {
+  DELETED_INPUTS,
+  type Outcome,
+  type SchedulerEffect,
+  type SchedulerInput,
+  type TaskScheduler,
 } from "../../../lib/keeper/core/scheduler.ts";
 import {
   EMPTY_RECORD,
   fetchedRun,
   isClosedTask,
+  isFinished,
   newestRun,
   runChange,
   runKey,
   type Task,
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
-import { jobOfRunId, runNumberOf } from "../../../lib/protocol/job/run.ts";
-import type { Run, RunOutcome, TaskInfo, TaskRecord } from "../../../lib/protocol/job/task.ts";
+import type { RunState } from "../../../lib/protocol/job/run_claim.ts";
+import {
+  compareTaskIds,
+  type Run,
+  type RunOutcome,
+  type TaskInfo,
+  type TaskRecord,
+} from "../../../lib/protocol/job/task.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
 import { SimClock } from "../base/sim_clock.ts";
 import type { SimTime } from "../base/timeline.ts";
@@ -31,6 +40,9 @@ import type { PlanCode } from "./plan_code.ts";
 import type { PlanReferee } from "./plan_referee.ts";
 import { type SimHost, type SimRequest, type SimRun, simRunId } from "./sim_host.ts";
 import type { Member, SimRoom } from "./sim_room.ts";
+
+/** How often the referee checks the tasks that no step has changed. */
+const AUDIT_MS = 20 * SECOND_MS;
 
 /** The longest time by which a view lags behind the room. */
 const VIEW_LAG_MS_MAX = 6 * SECOND_MS;
@@ -60,10 +72,12 @@ export class SimKeeper implements Member {
   readonly #room: SimRoom;
   readonly #host: SimHost;
   readonly #view = new Map<SimHost, SeenWorker>();
+  /** What each worker claimed about its runs when it was last seen. */
+  readonly #claims = new Map<SimHost, ReturnType<typeof claimsOf>>();
   readonly #staleSince = new Map<SimHost, SimTime>();
   readonly #works = new Map<number, Work>();
-  readonly #startedAtMs: number;
   #sweptAt: SimTime = -Infinity;
+  #auditedAt: SimTime = -Infinity;
   #isDownloading = false;
 
   constructor(host: SimHost, stage: Stage) {
@@ -71,7 +85,6 @@ export class SimKeeper implements Member {
     this.#room = stage.room;
     this.#host = host;
     this.clock = new SimClock(stage.room.timeline, host.name);
-    this.#startedAtMs = stage.room.wallMs;
     this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id);
   }
 
@@ -79,11 +92,29 @@ export class SimKeeper implements Member {
     return this.#stage.keepers.get(this.#host) === this;
   }
 
-  /** Reads the journal. */
-  restore(): void {
-    for (const task of [...this.#host.journal.values()]) {
-      this.step({ type: "task", task, hasInputs: this.#host.inputs.has(task.info.id) });
+  /**
+   * Reads the journal.
+   *
+   * @param drives Unset for a command that only looks at the tasks, and does not take their inputs.
+   */
+  restore({ drives = true } = {}): void {
+    const { journal, inputs, role } = this.#host;
+    for (const task of [...journal.values()]) {
+      const { id } = task.info;
+      this.step({ type: "task", task, hasInputs: drives && inputs.has(id) });
+      const isLost = drives && role === "laptop" && !inputs.has(id) && !isFinished(taskState(task));
+      if (isLost) this.step({ type: "inputs_lost", id, reason: DELETED_INPUTS });
     }
+    for (const run of this.#host.runs) this.holdResult(run);
+  }
+
+  holdResult({ info, number, end, isKept, fetchedAtMs }: SimRun): void {
+    const host = this.#host;
+    if (end?.state !== "succeeded" || !isKept || host.role === "seat") return;
+    const isRecent = this.#room.wallMs < end.at_ms + SPARE_DAYS * DAY_MS;
+    if (!this.scheduler.get(info.id) && (fetchedAtMs !== undefined || !isRecent)) return;
+    const runs = [{ number, worker: host.id, at_ms: end.at_ms, copies: [] }];
+    this.#take({ info, record: { holders: [], runs } }, { hasInputs: false });
   }
 
   sees(worker: SimHost): boolean {
@@ -93,6 +124,12 @@ export class SimKeeper implements Member {
   step(input: SchedulerInput): void {
     if (!this.#isAlive) return;
     const room = this.#room;
+    if (this.#host.isClient && (input.type === "synced" || input.type === "run_unknown")) {
+      const ids = input.type === "synced" ? input.unknown : [input.id];
+      for (const task of ids.flatMap((id) => this.scheduler.get(id) ?? [])) {
+        this.#stage.referee.denied(input.worker, task);
+      }
+    }
     const effects = this.scheduler.step(input, this.clock.now(), room.wallMs);
     if (room.trace !== undefined && (input.type !== "tick" || effects.length > 0)) {
       room.note(`${this.#host.name} < ${describe(input)}`);
@@ -102,6 +139,14 @@ export class SimKeeper implements Member {
       this.#perform(effect);
       if (--this.fuse <= 0) return this.#stage.crash(this.#host);
     }
+    const isAudit = room.now - this.#auditedAt >= AUDIT_MS;
+    if (isAudit) this.#auditedAt = room.now;
+    const changed = effects.flatMap((effect) => effect.type === "save" ? effect.task : []);
+    this.#stage.referee.stepped(
+      this.#host,
+      this.scheduler,
+      isAudit ? this.scheduler.tasks : changed,
+    );
   }
 
   /** Runs once per second. */
@@ -112,6 +157,11 @@ export class SimKeeper implements Member {
     if (scheduler.isIdle) return void this.#look(false);
     this.step({ type: "tick" });
     this.#look(!scheduler.presence.isWatching);
+  }
+
+  /** Renews its view, as a worker does before each tick. */
+  lookAgain(): void {
+    this.#look(true);
   }
 
   /** Submits a task for the room to keep. */
@@ -132,20 +182,9 @@ export class SimKeeper implements Member {
     this.step({ type: "leaving", departure });
   }
 
-  /** Adopts the results that no keeper has fetched from it, and returns the state of the handover. */
+  /** Returns the state of the handover. */
   handovers(): TaskScheduler["handovers"] {
-    const host = this.#host;
     this.#look(true);
-    for (const real of host.runs) {
-      const { info, number, end } = real;
-      const isFetched = this.#room.hosts.some(({ copies }) => copies.has(real)) ||
-        this.#stage.referee.of(info).downloads.has(real);
-      if (end?.state !== "succeeded" || end.at_ms < this.#startedAtMs || isFetched) continue;
-      if (host.lastResults.has(real)) continue;
-      host.lastResults.add(real);
-      const runs = [{ number, worker: host.id, at_ms: end.at_ms, copies: [] }];
-      this.#take({ info, record: { holders: [], runs } }, { hasInputs: false });
-    }
     return this.scheduler.handovers;
   }
 
@@ -197,6 +236,7 @@ export class SimKeeper implements Member {
     const real = this.#sourceOf(task, run);
     if (real === undefined) return "failed";
     this.#stage.referee.downloaded(run, real, dependencies);
+    if (this.#host.reaches(real.host)) real.fetchedAtMs = this.#room.wallMs;
     this.#record(info.id, runChange(run, { is_fetched: true }));
     return "done";
   }
@@ -213,8 +253,26 @@ export class SimKeeper implements Member {
   #sweep(): void {
     const host = this.#host;
     this.#sweptAt = this.#room.now;
-    for (const task of [...this.scheduler.tasks]) {
-      if (this.#room.wallMs < this.#stage.code.taskExpiryMs(task) || !this.#isAlive) continue;
+    const { wallMs } = this.#room;
+    for (const run of [...host.runs]) {
+      const { end, fetchedAtMs = end?.state === "cancelled" ? end.at_ms : Infinity } = run;
+      const isSpare = wallMs >= fetchedAtMs + SPARE_DAYS * DAY_MS;
+      if (isSpare && !this.scheduler.isAwaited(run.info.id)) {
+        host.runs.splice(host.runs.indexOf(run), 1);
+        this.#stage.referee.expired(run.info);
+      }
+    }
+    // A task is kept for as long as a later one awaits it.
+    const tasks = [...this.scheduler.tasks].sort((one, other) =>
+      compareTaskIds(other.info.id, one.info.id)
+    );
+    for (const task of tasks) {
+      const record = {
+        ...task.record,
+        ...(host.forgetsEarly && { is_acknowledged: true } as const),
+      };
+      if (wallMs < this.#stage.code.taskExpiryMs({ ...task, record }) || !this.#isAlive) continue;
+      if (this.scheduler.isAwaited(task.info.id)) continue;
       const { id } = task.info;
       this.#stage.referee.forgetting(host, task);
       host.journal.delete(id);
@@ -230,6 +288,7 @@ export class SimKeeper implements Member {
     const room = this.#room;
     if (host.side < 0 || (host.isClient && host.side !== 0)) {
       this.#view.clear();
+      this.#claims.clear();
       if (this.scheduler.presence.isWatching) this.step({ type: "room", workers: undefined });
       return;
     }
@@ -253,16 +312,15 @@ export class SimKeeper implements Member {
       changed.push(entry);
     }
     if (changed.length === 0 && !isNeeded) return;
-    const workers = [...this.#view.values()];
-    this.step({ type: "room", workers });
-    for (const { alive, status, current_job: job, peer_id: worker } of workers) {
-      if (!alive || status !== "busy" || job === null) continue;
-      const [id, number] = [jobOfRunId(job.job_id), runNumberOf(job.job_id)];
-      const runs = this.scheduler.get(id)?.record.runs;
-      if (runs === undefined || runs.some((run) => runKey(run) === runKey({ number, worker }))) {
-        continue;
+    this.step({ type: "room", workers: [...this.#view.values()] });
+    for (const [worker, { alive }] of this.#view) {
+      if (alive && host.reaches(worker)) this.#claims.set(worker, claimsOf(worker));
+      for (const { id, ...claim } of this.#claims.get(worker) ?? []) {
+        const task = this.scheduler.get(id);
+        const own = { ...claim, worker: worker.id, isOnline: alive, canBeAsked: alive };
+        const change = task && this.#stage.code.claimedChange(task, own, room.wallMs);
+        if (change !== undefined) this.#record(id, change);
       }
-      this.#record(id, runChange({ number, worker, at_ms: room.wallMs }));
     }
   }
 
@@ -312,6 +370,9 @@ export class SimKeeper implements Member {
         });
       }
       case "release":
+        for (const task of [this.scheduler.get(effect.id) ?? []].flat()) {
+          this.#stage.referee.releasing(host, task);
+        }
         return void host.inputs.delete(effect.id);
       case "begin":
         return this.#spawn(this.#operate(effect.id, effect.operation), effect.id);
@@ -448,10 +509,14 @@ export class SimKeeper implements Member {
       if (source.id === run.worker) yield* this.#awaitEnd(task, run, source);
       if (!host.reaches(source) || !room.link(host, source)) continue;
       const real = this.#stage.referee.runOf(task.info.id, run);
-      if (real === undefined && source.id === run.worker) return this.#ended(task, run, undefined);
-      if (real === undefined || !room.serves(source, real)) continue;
+      if (real === undefined || !room.serves(source, real)) {
+        this.step({ type: "run_unknown", id: task.info.id, run, worker: source.id });
+        continue;
+      }
       this.#ended(task, run, real.end);
-      if (host.isClient || real.end?.state === "lost") return "done";
+      if (host.isClient || real.end?.state === "lost" || real.end?.state === "cancelled") {
+        return "done";
+      }
       yield room.between(10, 4_000);
       if (host.isFull) return "failed";
       if (!host.reaches(source) || !room.serves(source, real)) continue;
@@ -480,12 +545,15 @@ export class SimKeeper implements Member {
       worker.work = undefined;
     }
     yield room.latencyMs;
-    return this.#host.reaches(worker) ? this.#ended(task, run, real?.end) : "failed";
+    if (!this.#host.reaches(worker)) return "failed";
+    if (real !== undefined) return this.#ended(task, run, real.end);
+    this.step({ type: "run_unknown", id: task.info.id, run, worker: worker.id });
+    return "failed";
   }
 
-  /** Records the end of a run. `known` is `undefined` if its worker does not know the run. */
-  #ended(task: Task, run: Run, known: RunOutcome | undefined): Outcome {
-    const end = known ?? { state: "lost", at_ms: this.#room.wallMs };
+  /** Records the end of a run. */
+  #ended(task: Task, run: Run, end: RunOutcome | undefined): Outcome {
+    if (end === undefined) return "failed";
     const isCancelled = end.state === "cancelled" &&
       runKey(newestRun(task.record) ?? run) === runKey(run);
     this.#record(task.info.id, {
@@ -514,6 +582,25 @@ export class SimKeeper implements Member {
     this.step({ type: "record_update", id, record, from: to });
     return "done";
   }
+}
+
+/** Like a real worker, it lists a finished run only if that is a job's only task, or was lost. */
+function claimsOf({ runs }: SimHost): { id: JobId; number: number; state: RunState }[] {
+  return runs.flatMap(({ info, number, end, fetchedAtMs }) => {
+    const states = {
+      succeeded: "done",
+      failed: "ended",
+      cancelled: "closed",
+      lost: "lost",
+    } as const;
+    const state = fetchedAtMs !== undefined && end?.state === "succeeded"
+      ? "closed"
+      : end === undefined
+      ? "running"
+      : states[end.state];
+    const isListed = info.count === 1 || state === "running" || state === "lost";
+    return isListed ? { id: info.id, number, state } : [];
+  });
 }
 
 function isOwner(host: SimHost, { owner }: TaskInfo): boolean {

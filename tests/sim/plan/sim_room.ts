@@ -16,6 +16,8 @@ import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
 /** The process of a host, as the room sees it. */
 export interface Member {
   step(input: SchedulerInput): void;
+  /** Takes note of a result of its own GPU. */
+  holdResult(run: SimRun): void;
   /** Returns whether it would ask `worker` for its GPU. */
   sees(worker: SimHost): boolean;
 }
@@ -53,6 +55,11 @@ export class SimRoom {
   /** The date, on which all hosts agree. */
   get wallMs(): number {
     return dateAt(this.now);
+  }
+
+  /** When a host last started, resumed, changed sides or lost a link. */
+  get changedAt(): SimTime {
+    return this.hosts.reduce((last, host) => Math.max(last, host.steadySince, host.unlinkedAt), 0);
   }
 
   get pool(): SimHost | undefined {
@@ -175,7 +182,14 @@ export class SimRoom {
     const { info, number } = request;
     this.withdraw(request);
     if (host.runOf(info.id, request) !== undefined) return;
-    const run: SimRun = { info, number, host, origins, end: undefined };
+    const run: SimRun = {
+      info,
+      number,
+      host,
+      origins,
+      isKept: !request.from.isClient,
+      end: undefined,
+    };
     this.note(`### ${host.name} starts run ${number} of ${info.id}`);
     host.runs.push(run);
     host.work = run;
@@ -191,6 +205,7 @@ export class SimRoom {
     run.end = { state, at_ms: this.wallMs, ...(state === "succeeded" && { digest }) };
     run.host.work = undefined;
     this.note(`### run ${run.number} of ${run.info.id} on ${run.host.name}: ${state}`);
+    run.host.after(0, () => this.members.get(run.host)?.holdResult(run));
   }
 
   /** Returns whether a host can serve the log and results of a run. A pool serves its workers'. */

@@ -7,7 +7,8 @@
  * 2. The task's record says which run counts. The follower only remembers what has failed here.
  * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
  *    room has had time to declare it dead.
- * 4. Once faults end, it reaches an outcome, which agrees with the record.
+ * 4. Once faults end, it reaches an outcome, which agrees with the record. If they never end, it stops
+ *    at the deadline of the task's next step.
  */
 
 import { errorMessage } from "../../../base/error_message.ts";
@@ -29,20 +30,30 @@ import {
   SECOND_MS,
 } from "../../../base/time.ts";
 import type { JobState } from "../../../client/core/job_state.ts";
-import { type KnownTasks, type RunSource, sourcesOf } from "../../../keeper/core/run_sources.ts";
-import { isOutdated } from "../../../keeper/core/task_decision.ts";
+import { isAbandoned } from "../../../keeper/core/next_step.ts";
+import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
+import {
+  holdersOf,
+  type KnownTasks,
+  type RunSource,
+  sourcesOf,
+} from "../../../keeper/core/run_sources.ts";
 import {
   failureReason,
   fetchedRun,
   hasRunEnded,
   isClosedTask,
+  isForgottenTask,
+  isLostTask,
   keepersOf,
   newestRun,
+  resultRuns,
   runChange,
   runKey,
   type Task,
   taskState,
 } from "../../../keeper/core/task_record.ts";
+import { isOutdated } from "../../../keeper/core/task_results.ts";
 import {
   parentJobId,
   type Run,
@@ -243,7 +254,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const source = this.#sources()
       .find((one) => (this.#avoided.get(sourceKey(one))?.until ?? 0) <= now.at);
     if (source === undefined) {
-      const failure = this.#rules.isFetchOnly ? this.#fetchFailure() : this.#finalFailure(now);
+      const failure = this.#rules.isFetchOnly ? this.#fetchFailure(now) : this.#finalFailure(now);
       if (failure === undefined || this.#waitsOut(failure, now)) return this.#reportMove();
       return this.#end({ error: failure });
     }
@@ -302,10 +313,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   /** Prefers the end that workers have recorded, which has the digest and the exact time. */
-  #recordEnd(run: Run, end: Omit<RunOutcome, "at_ms">, now: Moment, info?: Partial<Run>): void {
+  #recordEnd(run: Run, end: Omit<RunOutcome, "at_ms">, now: Moment, facts?: Partial<Run>): void {
     const known = this.#task.record.runs.find((one) => runKey(one) === runKey(run));
     const ended = !(known && hasRunEnded(known)) && { end: { ...end, at_ms: now.wallMs } };
-    this.#effects.push({ type: "record", change: runChange(known ?? run, { ...ended, ...info }) });
+    this.#effects.push({ type: "record", change: runChange(known ?? run, { ...ended, ...facts }) });
   }
 
   /** Turns a failed attempt into a reason to try another source, or into the outcome. */
@@ -375,17 +386,19 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   /** Returns the first refusal, if every source has refused. Only the record knows of a download. */
-  #refusal(): { readonly at: Instant; readonly refusal?: Failure } | undefined {
+  #refusal(): { readonly at: Instant; readonly refusal?: Failure | undefined } | undefined {
     const avoided = this.#sources().map((source) => this.#avoided.get(sourceKey(source)));
     const [first] = avoided.every((one) => one?.refusal !== undefined) ? avoided : [];
-    const isDeleted = fetchedRun(this.#task.record) !== undefined &&
-      avoided.every((one) => one?.refusal instanceof UnknownRun);
-    return first && isDeleted ? { ...first, refusal: deletedAfterDownload(this.#id) } : first;
+    if (first === undefined || !avoided.every((one) => one?.refusal instanceof UnknownRun)) {
+      return first;
+    }
+    return { ...first, refusal: deletedResults(this.#task, first.refusal) ?? first.refusal };
   }
 
-  #fetchFailure(): Failure {
+  #fetchFailure({ wallMs }: Moment): Failure {
     const task = this.#task;
     const refusal = this.#refusal()?.refusal;
+    if (refusal?.kind === "worker_lost") return this.#offlineFailure(wallMs) ?? refusal;
     if (refusal !== undefined) return refusal;
     if (taskState(task) === "failed") {
       return new Failure("job_failed", `${this.#id} never ran: ${failureReason(task)}`);
@@ -394,10 +407,24 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     return new Failure("job_cancelled", `${this.#id} was cancelled before it ran`);
   }
 
+  /** Explains a failed connection if the room has no worker with the run. That is no network fault. */
+  #offlineFailure(wallMs: number): Failure | undefined {
+    const { scheduler } = this.#room;
+    const task = this.#task;
+    const run = resultRuns(task.record)[0] ?? newestRun(task.record);
+    if (run === undefined || !scheduler.presence.isWatching) return undefined;
+    if (holdersOf(run, scheduler.presence).length > 0) return undefined;
+    const step = scheduler.nextStep(task);
+    const have = run.end?.state === "succeeded" ? "results" : "run";
+    const text = step.actor === "offline_workers"
+      ? nextStepText(this.#id, step, wallMs)
+      : offlineText(have, [...new Set([run.worker, ...run.copies])]);
+    return new Failure("worker_lost", `Cannot download ${this.#id}. ${text}`);
+  }
+
   /** Returns a failure if waiting for a source is pointless. */
-  #finalFailure({ at: now }: Moment): Failure | undefined {
-    const { presence } = this.#room.scheduler;
-    const { reattachMs, waitsForWorkers } = this.#rules;
+  #finalFailure({ at: now, wallMs }: Moment): Failure | undefined {
+    const { scheduler } = this.#room;
     const task = this.#task;
     const state = taskState(task);
     const run = newestRun(task.record);
@@ -406,19 +433,40 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
     }
     if (state === "failed") {
-      const isLost = task.record.failure === undefined && run?.end?.state === "lost";
-      return (isLost ? this.#loss?.failure : undefined) ??
+      return (isLostTask(task) ? this.#loss?.failure : undefined) ??
         new Failure("job_failed", `The job failed: ${failureReason(task)}`);
     }
-    if (run === undefined || !presence.isWatching || this.#isOutdated(run)) return undefined;
+    if (!scheduler.presence.isWatching) return undefined;
+    const step = scheduler.nextStep(task);
+    if (isAbandoned(step, wallMs)) {
+      const reason = nextStepText(this.#id, step, wallMs);
+      return new Failure("job_failed", `${this.#id} has waited too long. ${reason}`);
+    }
+    // A task that has never run, or whose result must be made again, waits for its next step.
+    if (run === undefined || this.#isOutdated(run)) return undefined;
     const refused = this.#refusal();
     // Only the run's own worker knows of a run that has not ended. Its pool does not.
-    if (refused !== undefined && (run.end !== undefined || presence.isAlive(run.worker))) {
+    const isRefusalFinal = run.end !== undefined || scheduler.presence.isAlive(run.worker);
+    if (refused !== undefined && isRefusalFinal) {
+      if (run.end !== undefined) return refused.refusal;
       // A keeper needs some time to detect that the worker has lost the run.
-      const mayMove = run.end === undefined && run.number < task.info.runs_max;
-      if (mayMove && msBetween(refused.at, now) < NOTICE_MS) return undefined;
-      return (run.end === undefined ? this.#loss?.failure : undefined) ?? refused.refusal;
+      const mayMove = run.number < task.info.runs_max && msBetween(refused.at, now) < NOTICE_MS;
+      return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
     }
+    const isListed = refused === undefined && this.#sources().length > 0;
+    return this.#failureAfterLoss(run, isListed, { at: now, wallMs });
+  }
+
+  /**
+   * The run or its worker is lost. The command waits for the worker for `reattachMs`, and after that
+   * only if another worker can repeat the run.
+   *
+   * @param isListed Whether the room still lists a worker that has the run.
+   */
+  #failureAfterLoss(run: Run, isListed: boolean, { at: now, wallMs }: Moment): Failure | undefined {
+    const { presence } = this.#room.scheduler;
+    const { reattachMs, waitsForWorkers } = this.#rules;
+    const task = this.#task;
     const { failure, worker, at } = this.#loss ??= {
       failure: run.end?.suspect === undefined
         ? new Failure("worker_lost", `${workerName(run.worker)} is not responding`)
@@ -427,25 +475,26 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       at: now,
     };
     const isRunLost = run.end?.state === "lost";
-    if (!isRunLost && refused === undefined && this.#sources().length > 0) {
-      return msBetween(at, now) > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
+    const waitedMs = msBetween(at, now);
+    // The room still reaches the worker, so it will not move the task for this computer's sake.
+    if (!isRunLost && isListed) {
+      return waitedMs > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
     }
-    if (!isRunLost && msBetween(at, now) < reattachMs) return undefined;
-    if (!this.#room.mayRestart(task) || isClosedTask(task)) return failure;
+    if (!isRunLost && waitedMs < reattachMs) return undefined;
+    const hasResults = taskState(task) === "succeeded";
+    const offline = hasResults ? this.#offlineFailure(wallMs) : undefined;
+    if (!this.#room.mayRestart(task) || isClosedTask(task)) return offline ?? failure;
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
     }
     // A worker that has just restarted reports its lost run before the list shows it again.
-    if (!presence.isAlive(worker) && msBetween(this.#lossReportedAt, now) < NOTICE_MS) {
-      return undefined;
-    }
-    const next = `When one is available, run \`sleap-rtc follow ${
-      parentJobId(this.#id)
-    }\` to resume it.`;
-    const message = `${problemOf(failure)}. No other worker can run the job. ${next}`;
-    // A machine's fault is no failure of the job, which stays queued.
-    const kind = run.end?.suspect === undefined ? failure.kind : "no_worker";
-    return new Failure(kind, message, { cause: failure.cause });
+    const isRestarting = !presence.isAlive(worker) &&
+      msBetween(this.#lossReportedAt, now) < NOTICE_MS;
+    if (isRestarting) return undefined;
+    const follow = `sleap-rtc follow ${parentJobId(this.#id)}`;
+    const message = `${problemOf(failure)}. No other worker can run the job. ` +
+      `When one is available, run \`${follow}\` to resume it.`;
+    return offline ?? new Failure(failure.kind, message, { cause: failure.cause });
   }
 
   /** Returns whether to retry after a failure: until the deadline, unless the record makes it final. */
@@ -481,12 +530,17 @@ function afterTraining({ message, exitCode }: TrainerFailure, place: string): Tr
   );
 }
 
-function deletedAfterDownload(id: JobId): Failure {
-  return new Failure(
-    "job_refused",
-    `The results of ${id} were downloaded earlier, and the workers have since deleted them. ` +
-      "Copy them from the computer that downloaded them, or submit the job again.",
-  );
+/** Explains why no worker knows a run, if the record can tell. */
+function deletedResults(task: Task, cause: Failure | undefined): Failure | undefined {
+  const results = `The results of ${task.info.id}`;
+  const advice = "Copy them from the computer that downloaded them, or submit the job again.";
+  if (fetchedRun(task.record) !== undefined) {
+    const problem = "were downloaded earlier, and the workers have since deleted them.";
+    return new Failure("job_refused", `${results} ${problem} ${advice}`);
+  }
+  if (!isForgottenTask(task) || taskState(task) !== "succeeded") return undefined;
+  const problem = "are no longer on the workers. They were downloaded elsewhere, or have expired.";
+  return new Failure("job_refused", `${results} ${problem} ${advice}`, { cause });
 }
 
 function problemOf(failure: Failure): string {

@@ -10,6 +10,7 @@ import type { RecordedStatus } from "../../../client/core/job_state.ts";
 import {
   fetchedRun,
   isFinished,
+  isForgottenTask,
   isLostTask,
   newestRun,
   resultRuns,
@@ -53,7 +54,7 @@ export interface TaskFiles {
  * - `due`: they wait on a worker.
  * - `partial`: a download was interrupted, and the next command must finish it.
  * - `here`: they were saved on this computer.
- * - `elsewhere`: another computer has them, or they were moved away.
+ * - `elsewhere`: another computer has them, or they were moved away or have expired.
  */
 export type Download = "none" | "due" | "partial" | "here" | "elsewhere";
 
@@ -117,7 +118,8 @@ function downloadOf(files: TaskFiles, state: LocalState["state"]): Download {
   if (state === "queued" || state === "running") return "none";
   if (record?.home !== undefined && (task === undefined || isCurrent(record, task))) return "here";
   if (task !== undefined && fetchedRun(task.record) !== undefined) return "elsewhere";
-  return state === "succeeded" ? "due" : "none";
+  if (state !== "succeeded") return "none";
+  return task !== undefined && isForgottenTask(task) ? "elsewhere" : "due";
 }
 
 /** Predictions of another job or program are never replaced, so they leave nothing to save. */

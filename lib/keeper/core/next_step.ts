@@ -1,0 +1,112 @@
+/**
+ * Answers, for any task, who acts next and until when. Commands, views and keepers all ask here, so
+ * that they cannot disagree about whether a task is still worth waiting for.
+ *
+ * The answer is derived from the task's record, in which each worker writes what it has on its disk.
+ * It is total: a task that has not ended always has somebody responsible for it. Only a run has no
+ * deadline, because its worker reports its end.
+ */
+
+import type { JobId, PeerId } from "../../base/id.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
+import type { Run } from "../../protocol/job/task.ts";
+import { resultExpiryMs } from "./task_expiry.ts";
+import {
+  hasRunEnded,
+  isClosedTask,
+  isForgottenTask,
+  newestRun,
+  resultRuns,
+  type Task,
+  taskState,
+} from "./task_record.ts";
+import { validResults } from "./task_results.ts";
+
+/** What the answer depends on besides the task's record. */
+export interface RoomFacts {
+  isOnline(worker: PeerId): boolean;
+  /** Returns the pool that serves a worker's finished runs, if it is online. */
+  poolOf(worker: PeerId): PeerId | undefined;
+  taskOf(id: JobId): Task | undefined;
+  /** Returns the date at which the task fails if nothing of its job has run. */
+  deadlineMs(task: Task): number;
+  /** Returns whether this is the computer that submitted the task, and it still has the inputs. */
+  canResubmit(task: Task): boolean;
+}
+
+/** A wait that ends at a date, in ms since 1970. It is `Infinity` while an awaited job has its own. */
+interface Wait {
+  readonly untilMs: number;
+  /** The tasks whose results are needed first, and that no online worker has. */
+  readonly waitsFor: readonly JobId[];
+}
+
+/** Who has to act on a task. */
+export type NextStep =
+  /** It has failed, or was cancelled, downloaded or forgotten. */
+  | { readonly actor: "nobody" }
+  /** A worker runs it. */
+  | { readonly actor: "runner"; readonly worker: PeerId }
+  /** Its owner downloads its results, before they expire. */
+  | { readonly actor: "owner" } & Wait
+  /** A worker that has its inputs starts the next run. */
+  | { readonly actor: "keeper"; readonly worker: PeerId } & Wait
+  /** The computer that submitted it hands it over or starts it. */
+  | { readonly actor: "submitter" } & Wait
+  /** Only workers that are offline have what it needs, and one of them must return. */
+  | {
+    readonly actor: "offline_workers";
+    readonly workers: readonly PeerId[];
+    readonly have: "inputs" | "run" | "results";
+  } & Wait;
+
+export function nextStep(task: Task, room: RoomFacts): NextStep {
+  const { info, record } = task;
+  const state = taskState(task);
+  if (state === "failed" || isClosedTask(task) || isForgottenTask(task)) return { actor: "nobody" };
+  const run = newestRun(record);
+  if (state === "running" && run !== undefined && room.isOnline(run.worker)) {
+    return { actor: "runner", worker: run.worker };
+  }
+  const results = state === "succeeded" ? validResults(task, info.after.map(room.taskOf)) : [];
+  const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
+  if (results.some((one) => isServed(one, room))) return { actor: "owner", ...expiry };
+
+  // It needs another run, or the return of a worker.
+  const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };
+  const mayRun = record.request !== "cancel" && (run?.number ?? 0) < info.runs_max;
+  const keepers = record.holders.flatMap(({ worker, has }) => has === "inputs" ? worker : []);
+  const keeper = keepers.find((worker) => room.isOnline(worker));
+  if (mayRun && keeper !== undefined) return { actor: "keeper", worker: keeper, ...wait };
+  if (mayRun && room.canResubmit(task) && wait.waitsFor.length === 0) {
+    return { actor: "submitter", ...wait };
+  }
+  if (results.length > 0) {
+    const workers = [...new Set(results.flatMap(({ worker, copies }) => [worker, ...copies]))];
+    return { actor: "offline_workers", workers, have: "results", ...expiry };
+  }
+  if (run !== undefined && !hasRunEnded(run) && !room.isOnline(run.worker)) {
+    return { actor: "offline_workers", workers: [run.worker], have: "run", ...wait };
+  }
+  return mayRun && keepers.length > 0
+    ? { actor: "offline_workers", workers: keepers, have: "inputs", ...wait }
+    : { actor: "submitter", ...wait };
+}
+
+/** Returns whether the step's time is up, with no worker online that could still take it. */
+export function isAbandoned(step: NextStep, wallMs: number): boolean {
+  return (step.actor === "submitter" || step.actor === "offline_workers") && wallMs >= step.untilMs;
+}
+
+function isServed({ worker, copies }: Run, room: RoomFacts): boolean {
+  return [worker, ...copies].some((one) => room.isOnline(one) || room.poolOf(one) !== undefined);
+}
+
+function unservedDependencies({ info }: Task, room: RoomFacts): JobId[] {
+  return info.after.filter((id) => {
+    if (isPublicationId(id)) return false;
+    const task = room.taskOf(id);
+    return task === undefined || taskState(task) !== "succeeded" ||
+      !resultRuns(task.record).some((run) => isServed(run, room));
+  });
+}

@@ -1,0 +1,160 @@
+/** Tests how a command that follows one task ends, for each state of its record and its room. */
+
+import assert from "node:assert/strict";
+import { blockedTask } from "../../../lib/api/follow/core/blocked_task.ts";
+import {
+  type FollowerEffect,
+  type FollowerInput,
+  type FollowRules,
+  TaskFollower,
+} from "../../../lib/api/follow/core/task_follower.ts";
+import { Failure, UnknownRun } from "../../../lib/base/failure.ts";
+import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { resultRuns, type Task } from "../../../lib/keeper/core/task_record.ts";
+import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
+import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { sha256Schema } from "../../../lib/protocol/name/name.ts";
+import { held, INFO, keeper, run, task } from "../../keeper/core/tasks.ts";
+import { idOf, poolEntry } from "../../pool/core/members.ts";
+
+type Input = FollowerInput<{ folder: string }>;
+
+const [A, B] = [keeper("a"), keeper("b")];
+const DONE = { runs: [run(1, "succeeded")] };
+const SAVED: Input[] = [
+  { type: "saved", success: { digest: sha256Schema.parse("1".repeat(64)), isStoppedEarly: false } },
+  { type: "finished", result: { folder: "results" } },
+];
+
+function refusal(error: Failure): Input[] {
+  return [{ type: "failed", error, isRejection: true, last: undefined, hasModel: false }];
+}
+const UNKNOWN = refusal(new UnknownRun("The worker does not know the job"));
+const UNREACHABLE = refusal(new Failure("worker_lost", "Cannot connect"));
+
+interface Scene {
+  readonly record: Partial<TaskRecord>;
+  readonly online?: readonly SeenWorker[];
+  /** How every attempt ends. */
+  readonly answer?: readonly Input[];
+  readonly rules?: Partial<FollowRules>;
+  /** Whether another worker could run the task. */
+  readonly canRun?: boolean;
+  readonly day?: number;
+}
+
+function schedulerWith(tasks: readonly Task[], workers: readonly SeenWorker[]): TaskScheduler {
+  const scheduler = new TaskScheduler(undefined);
+  scheduler.step({ type: "room", workers }, instant(0), 0);
+  for (const one of tasks) {
+    scheduler.step({ type: "task", task: one, hasInputs: false }, instant(0), 0);
+  }
+  return scheduler;
+}
+
+/** Follows a task for five minutes. Returns its exit, and the record that it leaves. */
+function follow({ record, online = [A], answer = SAVED, rules, canRun = false, day = 1 }: Scene) {
+  const scheduler = schedulerWith([task(record)], online);
+  const follower = new TaskFollower<{ folder: string }>(
+    INFO.id,
+    { scheduler, mayRestart: () => true, canRun: () => canRun },
+    { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false, ...rules },
+  );
+  for (let ms = 0; ms < 5 * MINUTE_MS; ms += SECOND_MS) {
+    const step = (input: Input): void =>
+      follower.step(input, { at: instant(ms), wallMs: day * DAY_MS + ms }).forEach(perform);
+    const perform = (effect: FollowerEffect) => {
+      if (effect.type === "attach") answer.forEach(step);
+      if (effect.type !== "record") return;
+      scheduler.step({ type: "record_update", id: INFO.id, record: effect.change }, instant(0), 0);
+    };
+    step({ type: "due" });
+  }
+  const { state } = follower;
+  const error = state.name === "ended" ? state.outcome.error : undefined;
+  const exit = error instanceof Failure ? `${error.kind}: ${error.message}` : "downloaded";
+  return { exit: state.name === "ended" ? exit : "waiting", task: scheduler.get(INFO.id) };
+}
+
+const BROKEN_GPU = run(1, undefined, {
+  end: { state: "lost", at_ms: 0, reason: "ECC error", suspect: "GPU-0" },
+});
+const FETCH = { isFetchOnly: true };
+
+const CASES: [string, Scene, RegExp][] = [
+  ["a finished task", { record: DONE }, /^downloaded/],
+  ["a queued task", { record: { holders: held("inputs", A) } }, /^waiting/],
+  ["a cancelled task", { record: { request: "cancel" } }, /^job_cancelled/],
+  ["a task that cannot start", { record: { failure: "No model" } }, /^job_failed.*No model/],
+  ["a task without runs left", { record: { runs: [run(3, "lost")] }, online: [] }, /^job_failed/],
+  ["a broken GPU, and no other", { record: { runs: [BROKEN_GPU] } }, /^job_failed.*No other/],
+  ["a broken GPU, and another", { record: { runs: [BROKEN_GPU] }, canRun: true }, /^waiting/],
+  ["a lost worker, and no other", { record: { runs: [run(1)] }, online: [] }, /^worker_lost/],
+  [
+    "a lost worker in a batch",
+    { record: { runs: [run(1)] }, online: [], rules: { waitsForWorkers: true } },
+    /^waiting/,
+  ],
+  ["an offline keeper", { record: { holders: held("inputs", B) }, day: 59 }, /^waiting/],
+  [
+    "an offline keeper, at the deadline",
+    { record: { holders: held("inputs", B) }, day: 60 },
+    /^job_failed.*inputs are on b, which has left/,
+  ],
+  [
+    "a result on a worker that has left",
+    { record: DONE, online: [] },
+    /^worker_lost.*results are on a, which has left the room. Start that worker/,
+  ],
+  [
+    "the download of a run whose worker has left",
+    { record: { runs: [run(1)] }, online: [B], answer: UNREACHABLE, rules: FETCH },
+    /^worker_lost.*are on a, which has left the room. Start that worker/,
+  ],
+  [
+    "a worker that only this computer cannot reach",
+    { record: DONE, answer: UNREACHABLE, rules: FETCH },
+    /^worker_lost: Cannot connect/,
+  ],
+  ["the download of a queued task", { record: {}, rules: FETCH }, /^no_worker.*still queued/],
+  [
+    "results that were deleted after their download",
+    { record: { runs: [run(1, "succeeded", { is_fetched: true })] }, answer: UNKNOWN },
+    /^job_refused.*downloaded earlier/,
+  ],
+  [
+    "results that the workers have forgotten",
+    { record: { ...DONE, holders: held("nothing", A), is_acknowledged: true }, answer: UNKNOWN },
+    /^job_refused.*downloaded elsewhere, or have expired/,
+  ],
+];
+
+for (const [name, scene, expected] of CASES) {
+  Deno.test(`follower: ${name}`, () => assert.match(follow(scene).exit, expected));
+}
+
+Deno.test("follower: a pool that does not know an unfinished run does not end the wait", () => {
+  const slurm = poolEntry();
+  const runs = [run(1, undefined, { worker: idOf("slurm-1") })];
+  const scene = { record: { runs }, online: [{ ...slurm, invite: null }], canRun: true };
+  assert.ok(schedulerWith([], scene.online).presence.poolOf(idOf("slurm-1")));
+  assert.equal(follow({ ...scene, answer: UNKNOWN }).exit, "waiting");
+});
+
+Deno.test("follower: a download replaces a loss that was presumed meanwhile", () => {
+  const presumed = run(3, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
+  const { task: after } = follow({ record: { runs: [presumed] } });
+  assert.ok(after);
+  assert.equal(resultRuns(after.record)[0]?.is_fetched, true);
+});
+
+Deno.test("follower: a wait is traced to the dependency that needs an offline worker", () => {
+  const [shard, merge] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const waiting = task({ holders: held("inputs", A) }, { id: merge, after: [shard] });
+  const blockedWith = (record: Partial<TaskRecord>) =>
+    blockedTask(waiting, schedulerWith([task(record, { id: shard }), waiting], [A]))?.id;
+  assert.equal(blockedWith({ holders: held("inputs", A) }), undefined);
+  assert.equal(blockedWith({ holders: held("inputs", B) }), shard);
+});

@@ -1,0 +1,138 @@
+/** Tests that a task which has ended does not run again, whoever was away and for how long. */
+
+import assert from "node:assert/strict";
+import { DAY_MS } from "../../../lib/base/time.ts";
+import { claimedChange, type OwnRunClaim } from "../../../lib/keeper/core/claim_reading.ts";
+import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
+import { ENDING_DAYS, taskExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
+import {
+  isClosedTask,
+  type Task,
+  taskState,
+  TEMPORARY_RANK,
+} from "../../../lib/keeper/core/task_record.ts";
+import type { TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
+import { held, INFO, keeper, run, task } from "./tasks.ts";
+
+const [A, B] = [keeper("a"), keeper("b")];
+const KEPT = task({ holders: held("inputs", A) });
+
+function restarts(bench: SchedulerBench): boolean {
+  bench.wait(2 * INFO.grace_ms);
+  return bench.begun("start").length + bench.begun("replicate").length > 0;
+}
+
+Deno.test("endings: a laptop submits a task again only if its keeper cannot have forgotten it", () => {
+  const after = (day: number, worker = A) =>
+    new SchedulerBench(undefined, [KEPT], [worker], { day, wiped: [A.peer_id] });
+  assert.equal(restarts(after(6)), true);
+  for (const bench of [after(8), after(2, keeper("a", { keep_results_days: 1 }))]) {
+    assert.equal(restarts(bench), false);
+    assert.match(bench.task.record.failure ?? "", /downloaded or cancelled elsewhere/);
+  }
+});
+
+Deno.test("endings: a laptop that has watched all along knows that a keeper has lost its folder", () => {
+  const bench = new SchedulerBench(undefined, [KEPT], [A], { day: 20 });
+  bench.step({ type: "record_update", id: INFO.id, record: KEPT.record, from: A.peer_id });
+  bench.wiped = [A.peer_id];
+  bench.step({ type: "relinked", worker: A.peer_id });
+  assert.equal(restarts(bench), true);
+});
+
+Deno.test("endings: a run that its worker no longer knows is lost only within the first week", () => {
+  const outcomes = [6, 8].map((day) => {
+    const bench = new SchedulerBench(undefined, [task({ runs: [run(1)] })], [A], { day });
+    bench.step({ type: "run_unknown", id: INFO.id, run: run(1), worker: A.peer_id });
+    return [restarts(bench), taskState(bench.task)];
+  });
+  assert.deepEqual(outcomes, [[true, "queued"], [false, "failed"]]);
+});
+
+Deno.test("endings: learning late that a run was lost does not make a forgotten task look recent", () => {
+  const lost = run(1, undefined, { end: { state: "lost", at_ms: 30 * DAY_MS } });
+  const stale = task({ ...KEPT.record, runs: [lost] });
+  const bench = new SchedulerBench(undefined, [stale], [A], { day: 30, wiped: [A.peer_id] });
+  assert.equal(restarts(bench), false);
+});
+
+Deno.test("endings: a laptop replaces an offline keeper until the deadline, and then fails the task", () => {
+  assert.equal(restarts(new SchedulerBench(undefined, [KEPT], [B], { day: STALL_DAYS - 1 })), true);
+  const late = new SchedulerBench(undefined, [KEPT], [B], { day: STALL_DAYS });
+  assert.equal(restarts(late), false);
+  assert.match(late.task.record.failure ?? "", /could not start for 60 days/);
+  const kept = new SchedulerBench(undefined, [KEPT], [A], { day: STALL_DAYS });
+  assert.deepEqual([restarts(kept), taskState(kept.task)], [false, "queued"]);
+});
+
+Deno.test("endings: workers remember one until the laptop and every keeper have confirmed it", () => {
+  const daysOf = (record: Partial<TaskRecord>, keepDays?: number) =>
+    taskExpiryMs(task({ request: "cancel", ...record }), keepDays) / DAY_MS;
+  const confirmed = { holders: held("nothing", A), is_acknowledged: true } as const;
+  const temporary = held("record", B).map((holder) => ({ ...holder, rank: TEMPORARY_RANK }));
+  assert.ok(ENDING_DAYS > STALL_DAYS);
+  assert.equal(daysOf(confirmed), 7);
+  assert.equal(daysOf({ ...confirmed, holders: temporary }), 7);
+  assert.equal(daysOf({ holders: confirmed.holders }), ENDING_DAYS);
+  assert.equal(daysOf({ holders: confirmed.holders }, 1), ENDING_DAYS);
+  assert.equal(daysOf({ ...confirmed, holders: held("inputs", B) }), ENDING_DAYS);
+});
+
+Deno.test("endings: only the computer that had the inputs acknowledges one", () => {
+  const acknowledged = [true, false].map((hasInputs) => {
+    const bench = new SchedulerBench(undefined, []);
+    bench.step({ type: "task", task: KEPT, hasInputs });
+    bench.step({ type: "record_update", id: INFO.id, record: { request: "cancel" } });
+    return bench.task.record.is_acknowledged;
+  });
+  assert.deepEqual(acknowledged, [true, undefined]);
+});
+
+Deno.test("endings: a restarted laptop asks a holder that has not heard of a cancellation", () => {
+  const bench = new SchedulerBench(undefined, [task({ ...KEPT.record, request: "cancel" })]);
+  assert.ok(bench.effects.some((effect) => effect.type === "query" && effect.worker === A.peer_id));
+});
+
+Deno.test("endings: a task that reopens after its laptop has deleted the inputs fails", () => {
+  const closed = task({ runs: [run(1, undefined, { is_fetched: true })] });
+  const bench = new SchedulerBench(undefined, [closed]);
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: [run(1, "lost")] } });
+  assert.match(bench.task.record.failure ?? "", /inputs were deleted/);
+});
+
+Deno.test("endings: a restarted keeper waits for its view to settle before it starts a run", () => {
+  const bench = new SchedulerBench(A.peer_id, [KEPT]);
+  bench.wait(8_000);
+  assert.equal(bench.begun("start").length, 0);
+  bench.wait(2_000);
+  assert.equal(bench.begun("start").length, 1);
+});
+
+Deno.test("endings: a keeper starts no run while a worker has yet to answer", () => {
+  const bench = new SchedulerBench(A.peer_id, [], [A, B]);
+  bench.silent = B.peer_id;
+  bench.step({ type: "task", task: task(), hasInputs: true });
+  bench.wait(25_000);
+  assert.equal(bench.begun("start").length, 0);
+  bench.wait(10_000);
+  assert.equal(bench.begun("start").length, 1);
+});
+
+Deno.test("endings: a claim is a receipt only if the run is known to have succeeded", () => {
+  const claim: OwnRunClaim = {
+    worker: A.peer_id,
+    number: 1,
+    state: "closed",
+    isOnline: true,
+    canBeAsked: true,
+  };
+  const closes = (before: Task, changes: Partial<OwnRunClaim> = {}) =>
+    isClosedTask(task(claimedChange(before, { ...claim, ...changes }, 0)));
+  const isFetched = (before: Task) =>
+    claimedChange(before, claim, 0)?.runs?.[0]?.is_fetched === true;
+  assert.equal(closes(task({ runs: [run(1)] })), false);
+  assert.equal(closes(task({ runs: [run(1)] }), { canBeAsked: false }), true);
+  assert.equal(isFetched(task({ runs: [run(1, "cancelled")] })), false);
+  assert.equal(isFetched(task({ runs: [run(1, "succeeded")] })), true);
+});
