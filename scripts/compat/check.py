@@ -7,6 +7,7 @@ Both versions are used from outside only. The groups of checks, for --only, are:
                on the folders that they leave. To cover another command, add a line to tour.py.
   followed     Events, exit codes and result files of each kind of job.
   failed       The same for jobs that fail, and `why`.
+  fault        The same for jobs that a broken GPU leaves in the queue.
   detached     --detach, then `jobs`, `why`, `logs`, `follow` and `results`.
   stopped      `stop`.
   cancelled    `cancel` and `rerun`.
@@ -19,7 +20,7 @@ Both versions are used from outside only. The groups of checks, for --only, are:
                the history of a watch.
 
 New keys and event types are allowed. A group is skipped if a release lacks a feature that it uses.
-The job groups are in scenarios.py and stored_data.py.
+The job groups are in scenarios.py, machine_fault.py and stored_data.py.
 
 Each release's answers are recorded in tests/fixtures/release_answers, so its program runs only to
 store data for an upgrade or to share a room. After a change to the scripts that ask, the next run
@@ -43,7 +44,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "a89c847a"
+LAST_RELEASE = "c3b8740e"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import scenarios
 from job_room import JobRoom, Versions
+from machine_fault import machine_fault
 from machines import Json, wait_for
 from recording import SCRIPTS
 from release import Release, Version
@@ -33,7 +34,8 @@ ROOMS_AT_ONCE = 4
 class Group(NamedTuple):
     """`needs` are commands with flags, or files. `rooms` are the versions of laptop, a and b.
 
-    `sources` are further files on which the answers depend.
+    `sources` are further files on which the answers depend. `wrong_in` are the releases whose answers
+    were wrong, and so bind nobody.
     """
 
     scenario: Scenario
@@ -42,6 +44,7 @@ class Group(NamedTuple):
     gpus: int = 1
     room_type: type[JobRoom] = JobRoom
     sources: tuple[Path, ...] = ()
+    wrong_in: tuple[str, ...] = ()
 
 
 class RequeuingRoom(JobRoom):
@@ -78,6 +81,9 @@ GROUPS = {
     "stopped": Group(scenarios.stopped, SPLIT_JOBS),
     "failed": Group(scenarios.failed, (*SPLIT_JOBS, "rerun")),
     "keepers": Group(scenarios.failover, ("track --after",), ("new old new", "new new old")),
+    "fault": Group(
+        machine_fault, SPLIT_JOBS, sources=(SCRIPTS / "machine_fault.py",), wrong_in=("c3b8740e",)
+    ),
 }
 
 
@@ -151,6 +157,9 @@ def job_checks(names: list[str], releases: list[Release], current: Version) -> N
             scenario = group.scenario
             if lacking := [need for need in group.needs if not has(old, need)]:
                 print(f"skip   {old.name} {name}: the old release has no `{lacking[0]}`")
+                continue
+            if old.name in group.wrong_in:
+                print(f"skip   {old.name} {name}: the old release answers wrongly")
                 continue
             if (scenario, old) not in references:
                 references[scenario, old] = pool.submit(reference, group, old)
