@@ -6,7 +6,7 @@
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../base/time.ts";
+import { addMs, FAR_PAST, type Instant, msBetween, SECOND_MS } from "../base/time.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
 import { QueuePlace, workerWithoutTurn } from "../client/job/queue_place.ts";
 import { type LinkedOptions, LinkedSession } from "../client/room/linked_session.ts";
@@ -15,6 +15,7 @@ import { MountTable } from "../files/mounts/mount_table.ts";
 import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
 import { pause } from "../os/pause.ts";
+import { noticeWait } from "../os/wait_notice.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type TaskRecord } from "../protocol/job/task.ts";
@@ -83,6 +84,7 @@ export class LocalKeeper implements AsyncDisposable {
   #takesAll = false;
   #list: WorkerList | undefined;
   #outage: Failure | undefined;
+  #outageSince: Instant = FAR_PAST;
   #lookedAt: Instant = FAR_PAST;
   #looking: Promise<void> | undefined;
 
@@ -152,6 +154,11 @@ export class LocalKeeper implements AsyncDisposable {
     return this.#outage;
   }
 
+  /** For how long that has lasted. */
+  get outageMs(): number {
+    return this.#outage === undefined ? 0 : msBetween(this.#outageSince, systemClock.now());
+  }
+
   /** The scheduler, for reading. */
   get scheduler(): Omit<TaskScheduler, "step"> {
     return this.#keeper.scheduler;
@@ -217,7 +224,7 @@ export class LocalKeeper implements AsyncDisposable {
     const limitMs = holders.size > 0
       ? KNOWN_ANSWER_MS + ANSWER_MS_PER_TASK * tasks.length
       : UNKNOWN_ANSWER_MS;
-    await withinOr<unknown>(Promise.allSettled(answers), limitMs, undefined);
+    await this.#awaitAnswers(Promise.allSettled(answers), limitMs);
     // A task is handed only to the holders of the tasks that it depends on. Those are loaded first,
     // because a driven task fails if they are unknown.
     const needed = () =>
@@ -244,13 +251,12 @@ export class LocalKeeper implements AsyncDisposable {
     ).map(({ peer_id }) => this.syncPublications(peer_id));
     // Most workers know every publication, so a silent one is awaited only briefly once another has answered.
     const all = Promise.allSettled(answers);
-    const isHeard = await withinOr(
+    const isHeard = await this.#awaitAnswers(
       Promise.any(answers).then(() => true, () => answers.length === 0),
       UNKNOWN_ANSWER_MS,
-      false,
     );
     if (!isHeard) throw new Failure("no_worker", "No worker has answered. Run `sleap-rtc doctor`.");
-    await withinOr<unknown>(all, KNOWN_ANSWER_MS, undefined);
+    await this.#awaitAnswers(all, KNOWN_ANSWER_MS);
     return [...this.scheduler.tasks].filter(({ info }) => info.model !== undefined);
   }
 
@@ -332,7 +338,7 @@ export class LocalKeeper implements AsyncDisposable {
     )
       .map((worker) => this.#links.sync(worker, [], tasks).then(() => confirmed.push(worker)));
     const limitMs = KNOWN_ANSWER_MS + ANSWER_MS_PER_TASK * tasks.length;
-    await withinOr<unknown>(Promise.allSettled(answers), limitMs, undefined);
+    await this.#awaitAnswers(Promise.allSettled(answers), limitMs);
     return [...confirmed];
   }
 
@@ -373,6 +379,23 @@ export class LocalKeeper implements AsyncDisposable {
     if (this.session.refusal !== undefined) throw this.session.refusal;
   }
 
+  /**
+   * Waits until `isDone` holds, or for `limitMs`. The user is told if that takes long.
+   *
+   * @param subject Completes the sentence "Waiting for …".
+   * @throws {Failure} If the room no longer admits this member.
+   */
+  async waitFor(
+    subject: string,
+    isDone: () => boolean,
+    { limitMs, signal }: { readonly limitMs: number; readonly signal: AbortSignal },
+  ): Promise<void> {
+    if (isDone()) return;
+    const until = addMs(systemClock.now(), limitMs);
+    using _notice = noticeWait(this.#options.log, subject, limitMs);
+    while (!isDone() && systemClock.now() < until) await this.next(signal);
+  }
+
   /** Ends all waits in {@linkcode next}, because something else has changed. */
   wake(): void {
     for (const wake of this.#waiters) wake();
@@ -387,6 +410,11 @@ export class LocalKeeper implements AsyncDisposable {
     await this.sessions.close();
     for (const lock of this.#driven.values()) lock?.[Symbol.dispose]();
     await this.#linked[Symbol.asyncDispose]();
+  }
+
+  async #awaitAnswers<T>(answers: Promise<T>, limitMs: number): Promise<T | undefined> {
+    using _notice = noticeWait(this.#options.log, "the workers to answer", limitMs);
+    return await withinOr<T | undefined>(answers, limitMs, undefined);
   }
 
   async #tick(): Promise<void> {
@@ -417,6 +445,7 @@ export class LocalKeeper implements AsyncDisposable {
       this.#lookedAt = systemClock.now();
       this.#keeper.see(this.#list.workers);
     } catch (error) {
+      if (this.#outage === undefined) this.#outageSince = systemClock.now();
       this.#outage = error instanceof Failure
         ? error
         : new Failure("server_unreachable", errorMessage(error), { cause: error });

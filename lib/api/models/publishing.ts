@@ -6,7 +6,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
 import { formatBytes } from "../../base/text/amount.ts";
-import { addMs, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
+import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TaskRefused } from "../../client/room/worker_client.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
@@ -92,9 +92,11 @@ export async function publishModel(
   const startedAt = systemClock.now();
   await handOver(copy, context);
   const tookMs = msBetween(startedAt, systemClock.now());
-  const deadline = addMs(systemClock.now(), 2 * tookMs + SECOND_COPY_MS);
   const { job_id: id } = copy.mandate;
-  while (lacksCopy(id, keeper) && systemClock.now() < deadline) await keeper.next(signal);
+  await keeper.waitFor("a second worker to copy the model", () => !lacksCopy(id, keeper), {
+    limitMs: 2 * tookMs + SECOND_COPY_MS,
+    signal,
+  });
   // Somebody else may have got the same name from another worker meanwhile.
   const published = findPublished(name, await listPublished(keeper)) ?? unknownModel(name);
   await context.store.addPublication(published.id, local.steps.map(({ folder }) => folder));

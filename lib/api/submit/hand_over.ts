@@ -1,7 +1,7 @@
 /** Waits until workers hold a job's tasks, so that the computer that submitted them can be switched off. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { msBetween, SECOND_MS } from "../../base/time.ts";
+import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   isClosedTask,
@@ -18,6 +18,8 @@ import { isOldJob } from "../compat/old_jobs.ts";
 
 /** How long to wait for a keeper or a second copy while no record changes. */
 const PATIENCE_MS = 10 * SECOND_MS;
+/** After this long without the room, the tasks stay on this computer, as if no worker took them. */
+const OUTAGE_MS_MAX = 10 * MINUTE_MS;
 
 /** How much of a job was handed over to workers. */
 export interface JobHandOver {
@@ -46,9 +48,12 @@ export async function awaitKeeper(
   const isUploading = () =>
     !scheduler.isHeldBack(id) &&
     scheduler.operationsOf(id).some(({ type }) => type === "replicate");
-  const isUnplaced = () => scheduler.get(id)?.record.runs.length === 0;
-  while (isUploading() || (!scheduler.presence.isWatching && isUnplaced())) {
-    await keeper.next(signal);
+  const isDecided = () => scheduler.presence.isWatching || scheduler.get(id)?.record.runs.length !== 0;
+  for (;;) {
+    while (isUploading()) await keeper.next(signal);
+    const limitMs = OUTAGE_MS_MAX - keeper.outageMs;
+    if (isDecided() || limitMs <= 0) return;
+    await keeper.waitFor("the room to be reachable again", isDecided, { limitMs, signal });
   }
 }
 
@@ -80,11 +85,13 @@ export async function awaitHandOver(
   };
   let changedAt = systemClock.now();
   using _listening = keeper.onChange(() => changedAt = systemClock.now());
+  const leftMs = () => PATIENCE_MS - msBetween(changedAt, systemClock.now());
   for (const id of ids) await awaitKeeper(id, keeper, signal);
   changedAt = systemClock.now();
   for (const id of ids) {
-    for (let task; (task = keeper.scheduler.get(id)) && isShort(task); await keeper.next(signal)) {
-      if (msBetween(changedAt, systemClock.now()) > PATIENCE_MS) break;
+    const isDone = () => [keeper.scheduler.get(id) ?? []].flat().every((task) => !isShort(task));
+    for (let limitMs; (limitMs = leftMs()) > 0 && !isDone();) {
+      await keeper.waitFor("another worker to copy the job", isDone, { limitMs, signal });
     }
   }
   const all = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);
@@ -104,7 +111,8 @@ export async function awaitHandOver(
 }
 
 /** Returns why the room has no keeper for a task that no worker has refused. */
-function keeperShortage({ scheduler: { presence } }: LocalKeeper): string {
+function keeperShortage({ scheduler: { presence }, outage }: LocalKeeper): string {
+  if (outage !== undefined) return "the room is unreachable";
   const alive = presence.workers.filter(({ alive }) => alive);
   const current = alive.filter(({ peer_id }) => presence.keepsTasks(peer_id));
   const lasting = current.filter((worker) => !isTemporary(worker));

@@ -2,7 +2,7 @@
 
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { addMs, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { JobState } from "../../client/core/job_state.ts";
 import { driveJob } from "../../client/job/job_driver.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
@@ -341,8 +341,7 @@ async function awaitEndings(
 ): Promise<void> {
   const isEnding = (id: JobId) =>
     keeper.scheduler.operationsOf(id).some(({ type }) => type === "end");
-  const until = addMs(systemClock.now(), limitMs);
-  while (ids.some(isEnding) && systemClock.now() < until) await keeper.next(signal);
+  await keeper.waitFor("the running tasks to end", () => !ids.some(isEnding), { limitMs, signal });
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { addMs, SECOND_MS } from "../../base/time.ts";
+import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
@@ -17,7 +17,6 @@ import {
   taskState,
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
-import { systemClock } from "../../os/clock.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -166,10 +165,11 @@ export async function awaitFailureReports(
   keeper: LocalKeeper,
   signal: AbortSignal,
 ): Promise<void> {
-  const limit = addMs(systemClock.now(), FAILURE_REPORT_MS);
   const isUnreported = (id: JobId) =>
     keeper.scheduler.operationsOf(id).some(({ type }) => type === "replicate");
-  for (const { info } of keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed")) {
-    while (isUnreported(info.id) && systemClock.now() < limit) await keeper.next(signal);
-  }
+  const failed = taskIds(keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed"));
+  await keeper.waitFor("a worker to record the failures", () => !failed.some(isUnreported), {
+    limitMs: FAILURE_REPORT_MS,
+    signal,
+  });
 }
