@@ -6,8 +6,9 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import process from "node:process";
+import { isatty } from "node:tty";
 import { fileURLToPath } from "node:url";
 
 const BUNDLE = fileURLToPath(new URL("../../dist/bundle", import.meta.url));
@@ -62,6 +63,17 @@ function runAsChild(deno, argv0, args) {
   });
 }
 
+/**
+ * Whether `nohup` may have started this process. Node resets an ignored SIGHUP before any script
+ * runs, and a shell script in front of Node would not run on Windows. So this looks for the other
+ * effect of `nohup`: it takes the standard streams off the terminal. On macOS it leaves standard
+ * input there, but shells put the command that they started in `_`.
+ */
+function mayBeUnderNohup() {
+  if (IS_WINDOWS || isatty(1) || isatty(2)) return false;
+  return !isatty(0) || basename(process.env["_"] ?? "") === "nohup";
+}
+
 /** @param {unknown} error */
 function fail(error) {
   const [reason] = (error instanceof Error ? error.message : String(error)).split("\n");
@@ -80,6 +92,7 @@ try {
   // The program reads its own name to recognize a link called sleap-nn or sleap.
   const [, argv0 = "sleap-rtc", ...given] = process.argv;
   const args = [...leading.map((word) => word.replace("{bundle}", () => BUNDLE)), ...given];
+  if (mayBeUnderNohup()) process.env["SLEAP_RTC_NOHUP"] = "1";
   // Node 22.15 and later can replace their own process.
   if (!IS_WINDOWS && process.execve) process.execve(deno, [argv0, ...args], process.env);
   else runAsChild(deno, argv0, args);

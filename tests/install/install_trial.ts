@@ -117,6 +117,26 @@ for (const [name, install] of Object.entries(INSTALLS)) {
       await assert.rejects(fetch(url));
     });
 
+    if (Deno.build.os !== "windows") {
+      await t.step("survives SIGHUP under nohup", async () => {
+        const args = ["signal", "--host", "127.0.0.1", "--port", "0", "--json"];
+        const bin = join(folder, "bin", "sleap-rtc");
+        const other = cleanup.adopt(
+          new Program({
+            bin,
+            within: ["nohup"],
+            args,
+            env: { ...env, XDG_DATA_HOME: folder },
+            cwd: folder,
+          }),
+          async (program) => void await program.end(),
+        );
+        await urlOf(other);
+        other.signal("SIGHUP");
+        assert.equal((await other.end()).code, 0);
+      });
+    }
+
     if (name.startsWith("pip")) {
       await t.step("the Python library finds its program without PATH", async () => {
         const script = "from sleap_rtc_client import Room; print(list(Room().workers()))";

@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { dirname, join } from "node:path";
 import process from "node:process";
+import { lacks } from "../requirements.ts";
 
 const LAUNCHER = "scripts/npm/sleap_rtc.mjs";
 const FILES = {
@@ -22,19 +23,25 @@ const FILES = {
     setTimeout(() => {}, 60_000);`,
 };
 
+/** Writes the package to a temporary folder, and returns the launcher's path. */
+async function install(cleanup: AsyncDisposableStack, files = FILES): Promise<string> {
+  const folder = await Deno.makeTempDir({ prefix: "launcher $& " });
+  cleanup.defer(() => Deno.remove(folder, { recursive: true }));
+  for (const [path, text] of Object.entries(files)) {
+    await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
+    await Deno.writeTextFile(join(folder, path), text, { mode: 0o755 });
+  }
+  return join(folder, LAUNCHER);
+}
+
 for (const [receiver, sign] of [["the launcher", 1], ["its process group", -1]] as const) {
   Deno.test(`Ctrl-C sent to ${receiver} reaches the program once`, {
     ignore: Deno.build.os === "windows",
   }, async () => {
     await using cleanup = new AsyncDisposableStack();
-    const folder = await Deno.makeTempDir({ prefix: "launcher $& " });
-    cleanup.defer(() => Deno.remove(folder, { recursive: true }));
-    for (const [path, text] of Object.entries(FILES)) {
-      await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
-      await Deno.writeTextFile(join(folder, path), text, { mode: 0o755 });
-    }
+    const launcher = await install(cleanup);
     const args = ["two words", "{bundle}", "--help"];
-    const child = spawn(join(folder, LAUNCHER), args, {
+    const child = spawn(launcher, args, {
       detached: true,
       stdio: ["ignore", "pipe", "inherit"],
       env: { ...process.env, DENO_NO_UPDATE_CHECK: "1", NO_COLOR: "1" },
@@ -52,5 +59,38 @@ for (const [receiver, sign] of [["the launcher", 1], ["its process group", -1]] 
     process.kill(pid, "SIGKILL");
     await closed;
     assert.match(report, /^total 1\n/);
+  });
+}
+
+for (
+  const [line, isIgnored] of [
+    ['nohup "$0"', true],
+    ['nohup "$0" >log 2>&1 </dev/null', true],
+    // The `nohup` of macOS leaves standard input on the terminal.
+    ['env _=/usr/bin/nohup "$0" >log 2>&1', true],
+    ['"$0"', false],
+    ['"$0" >log 2>&1', false],
+    ['"$0" >log </dev/null', false],
+  ] as const
+) {
+  Deno.test(`in a terminal, ${line} ${isIgnored ? "ignores" : "does not ignore"} SIGHUP`, {
+    ignore: Deno.build.os === "windows" || lacks("python"),
+  }, async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const launcher = await install(cleanup, {
+      ...FILES,
+      "dist/bundle/launch.json": JSON.stringify(["run", "-A", "--no-config", "{bundle}/main.js"]),
+      "dist/bundle/main.js":
+        'Deno.writeTextFileSync("answer", String(Deno.env.has("SLEAP_RTC_NOHUP")));',
+    });
+    const cwd = dirname(launcher);
+    const inTerminal = "import os, subprocess, sys; _, tty = os.openpty(); " +
+      "subprocess.run(sys.argv[1:], stdin=tty, stdout=tty, stderr=tty, check=True)";
+    await new Deno.Command("python3", {
+      args: ["-c", inTerminal, "sh", "-c", line, launcher],
+      cwd,
+      stderr: "inherit",
+    }).output();
+    assert.equal(await Deno.readTextFile(join(cwd, "answer")), String(isIgnored));
   });
 }

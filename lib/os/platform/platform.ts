@@ -59,7 +59,7 @@ const LINUX: Platform = {
   deliversSignals: true,
   forksTrainers: true,
   hasProc: true,
-  // A listener for SIGHUP would undo `nohup`.
+  // A closed terminal ends a worker at once. Its trainers continue, and it reattaches to them.
   closeSignals: [],
   anyAddress: "::",
   executableSuffix: "",
