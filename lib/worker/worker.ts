@@ -339,8 +339,12 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   };
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
-  insistence.addEventListener("abort", () => over.resolve(), { once: true });
-  if (insistence.aborted) over.resolve();
+  const force = () => {
+    log.write("info", "The worker was asked again, and is exiting now", { event: "stop_forced" });
+    over.resolve();
+  };
+  insistence.addEventListener("abort", force, { once: true });
+  if (insistence.aborted) force();
   try {
     await over.promise;
   } finally {

@@ -169,7 +169,10 @@ Deno.test("e2e: a second SIGTERM makes a draining worker end its job and tell th
       async () => (await discover(stage)).workers.find(({ status }) => status === "draining"),
       10_000,
     );
-    worker.program.signal("SIGTERM");
+    // Repeated, because a signal that follows the first too closely is taken for its duplicate.
+    const repeat = setInterval(() => worker.program.signal("SIGTERM"), 100);
+    await worker.program.line(({ event }) => event === "stop_forced", "its reaction", PATIENCE_MS)
+      .finally(() => clearInterval(repeat));
     const { message } = failed(await endsWith(client, 1, PATIENCE_MS));
     assert.match(message, /was lost: The worker was stopped/);
     await endsWith(worker.program, 0);

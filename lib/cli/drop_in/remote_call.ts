@@ -31,7 +31,8 @@ import { predictCall } from "../../drop_in/predict_call.ts";
 import { trainCall } from "../../drop_in/train_call.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
-import { type EndSignal, SignalTrap } from "../terminal/signal_trap.ts";
+import { SignalTrap } from "../terminal/signal_trap.ts";
+import type { EndSignal } from "../terminal/stop_requests.ts";
 import { RemoteTrainer } from "./remote_trainer.ts";
 
 const OPTIONS_VARIABLE = "SLEAP_RTC_OPTIONS";

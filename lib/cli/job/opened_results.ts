@@ -25,16 +25,21 @@ export async function fetchAndOpen(
 ): Promise<number> {
   const jobId = await resolveJobId(flags, io);
   // Ctrl-C reaches both processes. Trap it here, and let the child print the next steps.
-  io.interruption();
+  const interruption = io.interruption();
   const { executable, leading } = selfCommand();
   // Name the job explicitly, since a newer one may be submitted meanwhile.
   const named = flags.job === undefined ? [jobId] : [];
-  const { code } = await new Deno.Command(executable, {
+  const child = new Deno.Command(executable, {
     args: [...leading, ...Deno.args.filter((arg) => arg !== "--open"), ...named],
     stdin: "inherit",
     stdout: "inherit",
     stderr: "inherit",
-  }).spawn().status;
+  }).spawn();
+  // SIGTERM may have been sent to this process alone.
+  const forwardSignal = () => interruption.reason === "SIGTERM" && child.kill("SIGTERM");
+  interruption.addEventListener("abort", forwardSignal);
+  const { code } = await child.status;
+  interruption.removeEventListener("abort", forwardSignal);
   if (code !== EXIT.ok) return code;
   const { folder, files: downloaded } = await new LocalJobs(
     jobsFolderIn(installationFolder(io.env)),

@@ -7,6 +7,7 @@ import { readTextStream } from "../../os/disk/text_file.ts";
 import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { leaveStartFolder } from "../../os/start_folder.ts";
+import { onStopRequest } from "./stop_requests.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
 /** A command's output streams. */
@@ -75,7 +76,8 @@ export interface Io extends Writers {
   readonly rows: number;
   /**
    * Returns a signal that is aborted on the first SIGINT or SIGTERM, with its name as the reason. A
-   * second one exits the process. Until this is first called, both have their default effect.
+   * second one exits the process, unless it is a duplicate (see `stop_requests.ts`). Until this is
+   * first called, both have their default effect.
    */
   interruption(): AbortSignal;
   /**
@@ -168,14 +170,11 @@ function readStdin(): Promise<string> {
 
 function listen(insistence: () => AbortController | undefined): AbortController {
   const controller = new AbortController();
-  const onSignal = (name: "SIGINT" | "SIGTERM") => () => {
+  onStopRequest((name) => {
     if (!controller.signal.aborted) return controller.abort(name);
     const second = insistence();
     if (second === undefined || second.signal.aborted) Deno.exit(name === "SIGINT" ? 130 : 143);
     second.abort(name);
-  };
-  Deno.addSignalListener("SIGINT", onSignal("SIGINT"));
-  // On Windows this means logging off or shutting down.
-  Deno.addSignalListener("SIGTERM", onSignal("SIGTERM"));
+  });
   return controller;
 }

@@ -6,25 +6,20 @@
 import { constants } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { SECOND_MS } from "../../base/time.ts";
+import { LIBC } from "../../os/platform/hangup.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
-
-const LIBC = Deno.build.os === "darwin" ? "libSystem.B.dylib" : "libc.so.6";
-const SIGNALS: readonly EndSignal[] = ["SIGINT", "SIGTERM"];
-
-/** A signal that asks a process to end. */
-export type EndSignal = "SIGINT" | "SIGTERM";
+import { type EndSignal, onStopRequest } from "./stop_requests.ts";
 
 /** Catches both signals until disposed of. Create it before the process drops its permissions. */
 export class SignalTrap implements Disposable {
-  readonly #listeners: (readonly [EndSignal, () => void])[];
+  readonly #stopListening: () => void;
   // `Deno.kill` needs the permission to run programs, even for the current process.
   readonly #libc = PLATFORM.deliversSignals
     ? Deno.dlopen(LIBC, { raise: { parameters: ["i32"], result: "i32" } })
     : undefined;
 
   constructor(onSignal: (signal: EndSignal) => void) {
-    this.#listeners = SIGNALS.map((signal) => [signal, () => onSignal(signal)]);
-    for (const listener of this.#listeners) Deno.addSignalListener(...listener);
+    this.#stopListening = onStopRequest(onSignal);
   }
 
   /**
@@ -39,9 +34,5 @@ export class SignalTrap implements Disposable {
   [Symbol.dispose](): void {
     this.#stopListening();
     this.#libc?.close();
-  }
-
-  #stopListening(): void {
-    for (const listener of this.#listeners.splice(0)) Deno.removeSignalListener(...listener);
   }
 }
