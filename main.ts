@@ -3,13 +3,11 @@
 import process from "node:process";
 import { enter, standInName } from "./lib/cli/dispatch.ts";
 import { systemIo } from "./lib/cli/terminal/io.ts";
-import { keepHangupIgnored } from "./lib/os/platform/hangup.ts";
 
 /** The shell's exit status for SIGPIPE, used when the reader of our output has closed it. */
 const EXIT_BROKEN_PIPE = 141;
 
 if (import.meta.main) {
-  keepHangupIgnored();
   // Deno reads this before its first TLS connection, and otherwise trusts only its built-in list.
   if (!Deno.env.get("DENO_TLS_CA_STORE")) Deno.env.set("DENO_TLS_CA_STORE", "mozilla,system");
   try {

@@ -5,6 +5,7 @@ import type { JobHandOver } from "../../api/submit/hand_over.ts";
 import type { JobId } from "../../base/id.ts";
 import { readTextStream } from "../../os/disk/text_file.ts";
 import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
+import { keepHangupIgnored } from "../../os/platform/hangup.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { leaveStartFolder } from "../../os/start_folder.ts";
 import { onStopRequest } from "./stop_requests.ts";
@@ -101,8 +102,9 @@ const STDIN_BYTES_MAX = 1024 * 1024;
 const COLUMNS_DEFAULT = 80;
 const ROWS_DEFAULT = 24;
 
-/** Returns the {@linkcode Io} of the current process. */
+/** Returns the {@linkcode Io} of the current process. Call it before anything listens for signals. */
 export function systemIo(): Io {
+  keepHangupIgnored();
   const hasSize = terminalSize().columns > 0;
   const isTerminal = Deno.stdout.isTerminal() && hasSize;
   const noColor = Deno.env.get("NO_COLOR") ?? "";
