@@ -212,6 +212,8 @@ export class TaskIntake {
       const paths = manifest.files.map(({ path }) => path);
       if (!sendToPeer(link, { type: "task_wanted", job_id, paths })) this.leave(link);
       await within(transfer.offered.promise, ANSWER_MS, "The client did not start the upload");
+      // The link may have closed right behind the offer, when `leave` had no receiver to end.
+      if (link.hello === undefined) throw new Error("The connection closed");
       const receiver = transfer.receiver = new FileReceiver(link, {
         jobId: job_id,
         purpose: "copy",

@@ -22,7 +22,7 @@ import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
 import type { PartFile } from "./part_file.ts";
 import { ReceivedFiles } from "./received_files.ts";
-import { StallWatch } from "./stall_watch.ts";
+import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** The interval between keep-alive messages while local files are read. */
 const BEAT_EVERY_MS = SECOND_MS;
@@ -90,8 +90,7 @@ export class FileReceiver {
     this.#reuse = new ChunkReuse(options.manifest, this.#state, source);
     this.#watch = new StallWatch(
       () => this.#credit(true),
-      // The link's owner sees it close, and may retry over a new one.
-      (reason) => link.close(reason),
+      (reason) => endStalled(link, this, reason),
       options.checkIntervalMs,
     );
     this.#work = this.#guarded(() => this.#begin());

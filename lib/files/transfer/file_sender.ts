@@ -19,7 +19,7 @@ import { CreditWindow } from "../core/credit_window.ts";
 import { BLOCK_TRIES_MAX } from "../core/receive_state.ts";
 import { listChunks } from "./chunk_list.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
-import { StallWatch } from "./stall_watch.ts";
+import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** Bytes that the link may buffer. Higher: more memory. Lower: the link idles between pieces. */
 const BUFFERED_BYTES = 1024 * 1024;
@@ -75,8 +75,7 @@ export class FileSender {
     this.#bytesMax = manifest.files.reduce((sum, { bytes }) => sum + bytes, 0);
     this.#watch = new StallWatch(
       () => {},
-      // The link's owner sees it close, and may retry over a new one.
-      (reason) => link.close(reason),
+      (reason) => endStalled(link, this, reason),
       options.checkIntervalMs,
     );
     const fresh = isFresh === true ? { is_fresh: true } : {};

@@ -1,6 +1,7 @@
 /** Detects a transfer that has stopped making progress. */
 
 import { SECOND_MS } from "../../base/time.ts";
+import type { PeerLink } from "../../net/link/peer_link.ts";
 import { stayAwake } from "../../os/wake_lock.ts";
 
 /** The interval between checks. */
@@ -11,6 +12,19 @@ const CHECK_INTERVAL_MS = 5 * SECOND_MS;
  * sleep.
  */
 const IDLE_CHECKS_MAX = 3;
+
+/**
+ * Closes the link of a stalled transfer. The link's owner then ends the transfer, and may retry over a
+ * new link. A link reports its closing only once, so a transfer that has outlived it is ended here.
+ */
+export function endStalled(
+  link: Pick<PeerLink, "hello" | "close">,
+  transfer: { end(reason: Error): void },
+  reason: string,
+): void {
+  if (link.hello === undefined) transfer.end(new Error(reason));
+  else link.close(reason);
+}
 
 /** Watches one transfer, and keeps the computer awake for it, until it stalls or is disposed of. */
 export class StallWatch implements Disposable {

@@ -112,3 +112,19 @@ Deno.test("receiver: waiting for another transfer of the same file is no stall",
     await receiver.kept;
     client.link.close("The test is over");
   }));
+
+Deno.test("receiver: a transfer that began on a closed link ends as stalled", () =>
+  withFolder(async (folder) => {
+    await write(join(folder, "from"), { "a.bin": noise(2_000) });
+    const { worker } = await linkedPeers();
+    worker.link.close("The client has left");
+    const receiver = new FileReceiver(worker.link, {
+      ...TRANSFER,
+      manifest: await describeFolder(join(folder, "from")),
+      folder: join(folder, "files"),
+      partsFolder: join(folder, "parts"),
+      checkIntervalMs: 1,
+    });
+    await rejects(receiver.done, /made no progress/);
+    await receiver.kept;
+  }));

@@ -87,3 +87,10 @@ Deno.test("transfer: a sender on an already closed link fails without throwing",
     sender.end(new Error("The connection closed"));
     await rejects(sender.done, /The connection closed/);
   }));
+
+Deno.test("sender: a transfer that began on a closed link ends as stalled", async () => {
+  const { client } = await linkedPeers();
+  client.link.close("The worker has left");
+  const options = { ...TRANSFER, manifest: { files: [] }, pathOf: () => "", checkIntervalMs: 1 };
+  await rejects(new FileSender(client.link, options).done, /made no progress/);
+});
