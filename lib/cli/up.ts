@@ -61,11 +61,9 @@ export const upCommand = defineCommand({
     const { hostRoom, lockUpFolder } = await import("./room/hosted_room.ts");
     const layer = { ...rtcLayer(flags.rtc), ...workerLayer(flags) };
     const config = await loadConfig(layer, io.env, io.err);
-    // Disposed after the worker, which needs the server to leave the room.
-    await using held = new AsyncDisposableStack();
-    held.use(await lockUpFolder(installationFolder(io.env)));
+    using _lock = await lockUpFolder(installationFolder(io.env));
     const lifetime = { idleTimeoutMs: Infinity, timeLimitMs: Infinity, startedBy: undefined };
-    return await serveRoom({ ...flags, ...lifetime }, config, io, async (log) => {
+    return await serveRoom({ ...flags, ...lifetime }, config, io, async (log, _worker, atExit) => {
       // The server logs every connection, which would scroll the invite off the screen.
       const isQuiet = io.isErrTerminal && !flags.verbose && flags.logLevel === undefined;
       const serverLog: Log = {
@@ -78,7 +76,8 @@ export const upCommand = defineCommand({
           { ...place, store: "sqlite", stunPort: place.port },
           serverLog,
         );
-        held.defer(() => server.stop());
+        // The worker needs the server to leave the room.
+        atExit("the signaling server to stop", () => server.stop());
         return server.url;
       });
       const user_invite = flags.noInvite ? null : await hosted.invite("user");

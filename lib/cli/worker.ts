@@ -20,6 +20,7 @@ import { USER_CANNOT_WORK } from "../protocol/member/invite_role.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
 import type { ShutdownPolicy } from "../worker/jobs/shutdown_policy.ts";
+import type { AtExit } from "../worker/shutdown_waits.ts";
 import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { secondsValue } from "./option/duration_value.ts";
@@ -154,6 +155,7 @@ export async function serveRoom(
   openRoom: (
     log: Log,
     worker: PeerId,
+    atExit: AtExit,
   ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>,
 ): Promise<number> {
   const { installationFolder } = await import("../settings/config.ts");
@@ -174,6 +176,7 @@ export async function serveRoom(
   const { smallAllocationWarning } = await import("../pool/slurm/resource_request.ts");
   const { enableWakeLock } = await import("../os/wake_lock.ts");
   const { keepNativeHeapTrimmed } = await import("../os/native_heap.ts");
+  const { ShutdownWaits } = await import("../worker/shutdown_waits.ts");
   const { runWorker } = await import("../worker/worker.ts");
   const { withReportedVersion } = await import("../worker/trainer/version_query.ts");
   const { trainerLimitWarning } = await import("../worker/trainer/trainer_limits.ts");
@@ -196,44 +199,54 @@ export async function serveRoom(
       secrets,
     });
     const signal = io.interruption();
-    const executables = await withReportedVersion(setup.executables, { log, signal });
-    const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
-    if (limits !== undefined) log.write("warning", limits);
-    const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
-    const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name));
-    await runWorker({
-      room,
-      identity,
-      rtc: config.get("rtc")?.value ?? "auto",
-      name,
-      folder,
-      home,
-      sandbox,
-      slots: gpus.slots,
-      tags: config.get("worker.tags")?.value ?? [],
-      runners: setup.runners,
-      executables: { ...executables, hidesGpus },
-      keepDays: config.get("worker.keep_results_days")?.value,
-      // A pool posts the webhook for its workers, which read the same settings.
-      webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
-      isTrainerTried: !flags.untried,
-      keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
-      mounts,
-      maps: config.get("maps")?.value ?? [],
-      iceServers: config.get("ice_servers")?.value ?? [],
-      ...(flags.cacheMax === undefined ? {} : { cacheBytesMax: flags.cacheMax }),
-      inputsBytesMax: flags.inputsMax,
-      leaving,
-      manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
-      directPort: flags.noDirect ? undefined : flags.directPort,
-      ready: (ready: ReadyInfo) => {
-        onReady?.();
-        printReady({ ...ready, ...info }, name, flags.json, io);
-      },
-      log,
-      signal,
-      insistence: io.insistence(),
-    });
+    const waits = new ShutdownWaits(systemClock, log);
+    const serve = async () => {
+      await using services = new AsyncDisposableStack();
+      const atExit: AtExit = (subject, stop, limitMs) =>
+        services.defer(() => waits.step(subject, stop(), limitMs));
+      const executables = await withReportedVersion(setup.executables, { log, signal });
+      const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
+      if (limits !== undefined) log.write("warning", limits);
+      const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
+      const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name), atExit);
+      // A hung driver must not keep the process alive. Disposing of the GPUs again does nothing.
+      atExit("the GPU driver to close", () => gpus[Symbol.asyncDispose]());
+      await runWorker({
+        room,
+        identity,
+        rtc: config.get("rtc")?.value ?? "auto",
+        name,
+        folder,
+        home,
+        sandbox,
+        slots: gpus.slots,
+        tags: config.get("worker.tags")?.value ?? [],
+        runners: setup.runners,
+        executables: { ...executables, hidesGpus },
+        keepDays: config.get("worker.keep_results_days")?.value,
+        // A pool posts the webhook for its workers, which read the same settings.
+        webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
+        isTrainerTried: !flags.untried,
+        keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
+        mounts,
+        maps: config.get("maps")?.value ?? [],
+        iceServers: config.get("ice_servers")?.value ?? [],
+        ...(flags.cacheMax === undefined ? {} : { cacheBytesMax: flags.cacheMax }),
+        inputsBytesMax: flags.inputsMax,
+        leaving,
+        manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
+        directPort: flags.noDirect ? undefined : flags.directPort,
+        ready: (ready: ReadyInfo) => {
+          onReady?.();
+          printReady({ ...ready, ...info }, name, flags.json, io);
+        },
+        log,
+        signal,
+        insistence: io.insistence(),
+        waits,
+      });
+    };
+    await waits.guard(serve(), signal);
     return EXIT.ok;
   } finally {
     stop();

@@ -32,7 +32,7 @@ const RECONNECT = { baseMs: SECOND_MS, capMs: 10 * SECOND_MS, floorMs: 500 };
 /** The protocol has no acknowledgement, and old clients stay connected until they are stopped. */
 const LINGER_MS = 10 * MINUTE_MS;
 /** Time for results to reach their clients after the worker has stopped. */
-const STOPPING_MS = MINUTE_MS;
+export const STOPPING_MS = MINUTE_MS;
 /** A package is on disk as a ZIP file, unpacked, and as the job's inputs. */
 const PACKAGE_COPIES = 3;
 

@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import type { PeerId, RoomId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
+import { MINUTE_MS } from "../base/time.ts";
 import { recordClock } from "../files/jobs/clock_file.ts";
 import { DiskProbe } from "../files/mounts/disk_probe.ts";
 import type { BackendName, IceServer } from "../net/link/lifecycle/link.ts";
@@ -36,6 +37,8 @@ import { shutdownMessage, shutdownNotice, type ShutdownPolicy } from "./jobs/shu
 import { MaintenanceNote } from "./maintenance_note.ts";
 import { Management } from "./management.ts";
 import { WorkerAccounting } from "./record/worker_accounting.ts";
+import { type ShutdownWaits, STEP_MS } from "./shutdown_waits.ts";
+import { KILL_AFTER_MS } from "./trainer/stop_timing.ts";
 import { SUPERVISOR_PROGRAM } from "./trainer/supervisor_process.ts";
 import { tryTrainer } from "./trainer/trainer_trial.ts";
 import { TrainerWatch } from "./trainer/trainer_watch.ts";
@@ -43,6 +46,9 @@ import { WorkerDeparture } from "./worker_departure.ts";
 import { describeWorker, type WorkerDynamicInfo, type WorkerInfo } from "./worker_description.ts";
 import { adoptOldFolder, holdWorkerFolder } from "./worker_folder.ts";
 import { WorkerSlots } from "./worker_slots.ts";
+
+/** Only a pool's manager has work left at the end, and each Slurm command may take a minute. */
+const MANAGER_END_MS = 2 * MINUTE_MS;
 
 /** A worker's startup settings. */
 export interface WorkerOptions extends WorkerInfo {
@@ -79,6 +85,8 @@ export interface WorkerOptions extends WorkerInfo {
   readonly signal: AbortSignal;
   /** Forces the shutdown: running jobs are ended at once, and their clients are told. */
   readonly insistence: AbortSignal;
+  /** Limits and logs the waits of the shutdown. The caller runs the worker under its `guard`. */
+  readonly waits: ShutdownWaits;
 }
 
 /** A worker that has joined its room. */
@@ -96,7 +104,7 @@ export interface WorkerReady {
  * @throws {Failure} If the server refuses it, or another worker is using its folder.
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
-  const { room, identity, signal } = options;
+  const { room, identity, signal, waits } = options;
   const upgradeNotice = await watchInstallation(selfFiles());
   using folder = await holdWorkerFolder(options.folder, systemClock.wallMs());
   const clockRecord = await recordClock(folder.path, systemClock.wallMs(), options.log);
@@ -226,13 +234,15 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const left = new AbortController();
   const departure = new WorkerDeparture({
     failover,
+    jobService,
     folder: options.folder,
     log,
-    isBusy: () => slots.jobIds.length > 0,
+    waits,
+    signal,
+    jobIds: () => slots.jobIds,
   });
   const shutDown = (notice: string, policy: ShutdownPolicy) => {
-    const drained = jobService.drain(notice, policy.job === "ends" ? policy.drainMs : 0);
-    departure.shutDown(policy, drained, left.signal).then(over.resolve, over.reject);
+    departure.shutDown(notice, policy, left.signal).then(over.resolve, over.reject);
   };
   // Recover before joining the room, so that no recovered job's slot is leased to another.
   await jobService.recover();
@@ -281,7 +291,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         Promise.resolve(known).then(() => options.ready(info));
       },
       // A running job and its client need no server, so let them finish first.
-      failed: (failure) => jobService.drain(REFUSED_NOTICE).then(() => over.reject(failure)),
+      failed: (failure) => departure.drain(REFUSED_NOTICE).then(() => over.reject(failure)),
       clientCame: (client, link) => jobService.onConnect(client, link),
       clientSaid: (client, message, link) => {
         if (failover.admits(client, link, message)) jobService.onMessage(client, message);
@@ -350,16 +360,17 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   } finally {
     signal.removeEventListener("abort", stop);
     left.abort();
-    await watching;
-    await reporting;
-    await departure.end();
+    const reported = Promise.all([watching, reporting]).then(() => departure.end());
+    await waits.step("the list of what only this worker has", reported);
     // Stop the jobs before leaving, so that their clients get the verdicts.
     const stays = leaving.job === "stays" && !insistence.aborted;
-    await jobService.stop(stays ? "leave_job" : "end_job");
-    await failover.stop();
+    const jobsLimitMs = STEP_MS + (slots.jobIds.length > 0 ? KILL_AFTER_MS : 0);
+    const jobsStopped = jobService.stop(stays ? "leave_job" : "end_job");
+    await waits.step("its trainers and transfers to end", jobsStopped, jobsLimitMs);
+    await waits.step("its stored jobs to be saved", failover.stop());
     publisher.close();
-    await peer.leave();
-    await management.end();
+    await waits.step("its connections to close", peer.leave());
+    await waits.step("Slurm to cancel the pending workers", management.end(), MANAGER_END_MS);
   }
 }
 

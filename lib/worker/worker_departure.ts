@@ -1,8 +1,9 @@
 /** Runs the handover of a worker that is drained or shutting down, and reports what only it has. */
 
 import { errorMessage } from "../base/error_message.ts";
+import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { addMs, formatDuration, msBetween, SECOND_MS } from "../base/time.ts";
+import { addMs, msBetween, SECOND_MS } from "../base/time.ts";
 import type { Departure } from "../keeper/core/handover.ts";
 import { groupCopies, taskCopy } from "../keeper/core/single_copy.ts";
 import { isClosedTask } from "../keeper/core/task_record.ts";
@@ -10,23 +11,27 @@ import { systemClock } from "../os/clock.ts";
 import { pause } from "../os/pause.ts";
 import type { FailoverService } from "./failover_service.ts";
 import { HANDED_OVER, HandoverFile, type HandoverReport, lossWarning } from "./handover_report.ts";
-import { handoverLimits, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
+import type { JobService } from "./jobs/job_service.ts";
+import { drainSubject, handoverLimits, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
+import type { ShutdownWaits } from "./shutdown_waits.ts";
 
 /** Between two reports of a drained worker. */
 const REPORT_MS = SECOND_MS / 2;
 /** Between two checks at shutdown. Higher: every restart takes longer. */
 const POLL_MS = 50;
-/** A wait at shutdown is explained once it has lasted this long. */
-const QUIET_MS = SECOND_MS;
 
 /** What a departure works with. */
 export interface DepartureParts {
   readonly failover: Pick<FailoverService, "leave" | "keeper">;
+  readonly jobService: Pick<JobService, "drain" | "drainStatus">;
   /** The worker's folder. */
   readonly folder: string;
   readonly log: Log;
-  /** Returns whether a job is running. */
-  isBusy(): boolean;
+  readonly waits: ShutdownWaits;
+  /** Aborted by the first Ctrl-C or SIGTERM. */
+  readonly signal: AbortSignal;
+  /** Returns the jobs that hold a slot. */
+  jobIds(): readonly JobId[];
 }
 
 export class WorkerDeparture {
@@ -63,39 +68,38 @@ export class WorkerDeparture {
     }
   }
 
-  /**
-   * Hands over while the worker's jobs end, and then for as long as `policy` allows.
-   *
-   * @param drained Resolves when the worker no longer waits for its jobs and their clients.
-   */
-  async shutDown(
-    policy: ShutdownPolicy,
-    drained: Promise<void>,
-    ended: AbortSignal,
-  ): Promise<void> {
-    const { failover, log, isBusy } = this.#parts;
+  /** Stops accepting jobs, and waits up to `limitMs` for the running ones and their clients. */
+  drain(notice: string, limitMs = Infinity): Promise<void> {
+    const { jobService, waits, jobIds } = this.#parts;
+    return waits.wait(jobService.drain(notice, limitMs), () => {
+      const { downloaders, until } = jobService.drainStatus;
+      return { subject: drainSubject(jobIds(), downloaders), until, hint: this.#hint };
+    });
+  }
+
+  /** Hands over while the worker's jobs end, and then for as long as `policy` allows. */
+  async shutDown(notice: string, policy: ShutdownPolicy, ended: AbortSignal): Promise<void> {
+    const { failover, waits, jobIds } = this.#parts;
     const startedAt = systemClock.now();
+    const drained = this.drain(notice, policy.job === "ends" ? policy.drainMs : 0);
     this.#shutdown = policy.job === "stays" ? "restart" : "retirement";
     this.#announce();
     await drained;
-    const drainedAt = systemClock.now();
-    const limits = handoverLimits(policy, {
-      drainedMs: msBetween(startedAt, drainedAt),
-      isBusy: isBusy(),
-    });
-    for (let isExplained = false; !ended.aborted; await pause(POLL_MS, ended)) {
-      const pending = (await failover.keeper.handovers()).filter(({ isPending }) => isPending);
-      const limitMs = pending.some(({ isLastCopy }) => isLastCopy) ? limits.lastMs : limits.spareMs;
-      const now = systemClock.now();
-      if (pending.length === 0 || now >= addMs(startedAt, limitMs)) return;
-      if (isExplained || now < addMs(drainedAt, QUIET_MS)) continue;
-      isExplained = true;
-      const message = "Copying models, jobs and results to other workers for up to " +
-        `${
-          formatDuration(msBetween(now, addMs(startedAt, limitMs)))
-        }. Press Ctrl-C again to exit now.`;
-      log.write("info", message, { event: "handing_over" });
-    }
+    const drainedMs = msBetween(startedAt, systemClock.now());
+    const limits = handoverLimits(policy, { drainedMs, isBusy: jobIds().length > 0 });
+    let limitMs = limits.lastMs;
+    const handOver = async () => {
+      for (; !ended.aborted; await pause(POLL_MS, ended)) {
+        const pending = (await failover.keeper.handovers()).filter(({ isPending }) => isPending);
+        if (pending.length === 0) return;
+        limitMs = pending.some(({ isLastCopy }) => isLastCopy) ? limits.lastMs : limits.spareMs;
+      }
+    };
+    const subject = "other workers to copy its models, jobs and results";
+    await waits.wait(
+      handOver(),
+      () => ({ subject, until: addMs(startedAt, limitMs), hint: this.#hint }),
+    );
   }
 
   /** Logs what only this worker has, also if a second signal has ended the handover. */
@@ -104,6 +108,10 @@ export class WorkerDeparture {
     const report = await this.#report();
     this.#lastMessage = "";
     if (report.only_here.length > 0) this.#logOutcome(report);
+  }
+
+  get #hint(): string | undefined {
+    return this.#parts.signal.aborted ? "Press Ctrl-C again to exit now." : undefined;
   }
 
   #announce(): void {

@@ -240,7 +240,9 @@ Deno.test("binary: server, room, workers, train, follow, a dead admin, track, to
 
     for (const [id, worker] of workers) {
       worker.signal("SIGTERM");
-      if (id !== admin) await endsWith(worker, 0);
+      if (id === admin) continue;
+      // A worker that gives up on a hung step also exits with code 0.
+      assert.doesNotMatch((await endsWith(worker, 0)).stderr, /shutdown_wait_expired/);
     }
     restarted.signal("SIGTERM");
     await endsWith(restarted, 0);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
-import type { Program } from "../../lib/demo/lab/program.ts";
+import type { Line, Program } from "../../lib/demo/lab/program.ts";
 import { eventually } from "./harness/condition.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
@@ -169,6 +169,9 @@ Deno.test("e2e: a second SIGTERM makes a draining worker end its job and tell th
       async () => (await discover(stage)).workers.find(({ status }) => status === "draining"),
       10_000,
     );
+    const isWaiting = ({ event }: Line) => event === "shutdown_waiting";
+    const waiting = await worker.program.line(isWaiting, "what it waits for", PATIENCE_MS);
+    assert.match(String(waiting["message"]), /^Waiting for job-\w+ to finish, for up to .*Ctrl-C/);
     // Repeated, because a signal that follows the first too closely is taken for its duplicate.
     const repeat = setInterval(() => worker.program.signal("SIGTERM"), 100);
     await worker.program.line(({ event }) => event === "stop_forced", "its reaction", PATIENCE_MS)

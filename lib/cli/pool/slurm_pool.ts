@@ -24,6 +24,7 @@ import { installationFolder, loadConfig, roomAccessOf } from "../../settings/con
 import { localSettingsFile } from "../../settings/config_file.ts";
 import { loadIdentity } from "../../settings/credentials.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
+import { ShutdownWaits } from "../../worker/shutdown_waits.ts";
 import { runWorker, type WorkerReady } from "../../worker/worker.ts";
 import { openLog } from "../option/log_option.ts";
 import { roomLayer } from "../option/room_option.ts";
@@ -86,7 +87,9 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
       "The sbatch options do not request a GPU. Most clusters need `-- --gres gpu:1`.",
     );
   }
-  await runWorker({
+  const signal = io.interruption();
+  const waits = new ShutdownWaits(systemClock, log);
+  const life = runWorker({
     room,
     identity,
     name,
@@ -121,9 +124,11 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
     }),
     ready: (info) => io.out(readyLine({ ...info, logs: folder.logs }, flags)),
     log,
-    signal: io.interruption(),
+    signal,
     insistence: io.insistence(),
+    waits,
   });
+  await waits.guard(life, signal);
   return EXIT.ok;
 }
 

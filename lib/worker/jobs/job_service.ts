@@ -24,6 +24,7 @@ import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
 import type { CurrentJob, SlotWork } from "../../protocol/worker/worker.ts";
+import type { DrainStatus } from "../core/jobs/drain.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import type { JobInquiry, PendingRequest } from "../core/jobs/pending_request.ts";
@@ -261,6 +262,11 @@ export class JobService {
   async drain(notice: string, limitMs = Infinity): Promise<void> {
     this.#push({ type: "draining", notice, limitMs });
     await this.#drained.promise;
+  }
+
+  /** What {@linkcode JobService.drain} is waiting for. */
+  get drainStatus(): DrainStatus {
+    return this.#jobs.drainStatus;
   }
 
   /**

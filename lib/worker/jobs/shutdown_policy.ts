@@ -2,6 +2,8 @@
 
 import type { JobId } from "../../base/id.ts";
 import { formatDuration, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import type { JobOwner } from "../../files/core/job_record.ts";
+import { ownerName } from "../../protocol/name/peer_name.ts";
 
 /** Every handover may take this long. With `JOB_END_MS`, it fits into Slurm's 30 s before SIGKILL. */
 const HANDOVER_MS = 15 * SECOND_MS;
@@ -35,6 +37,13 @@ export function handoverLimits(
     lastMs: Math.min(allowedMs, drainedMs + HANDOVER_MS_MAX),
     spareMs: Math.min(allowedMs, drainedMs + HANDOVER_MS),
   };
+}
+
+/** Names what a draining worker waits for: its jobs, and then their clients. */
+export function drainSubject(jobIds: readonly JobId[], downloaders: readonly JobOwner[]): string {
+  if (jobIds.length > 0) return `${jobIds.join(", ")} to finish`;
+  const names = new Set(downloaders.map((client) => ownerName(client)));
+  return names.size > 0 ? `${[...names].join(", ")} to download results` : "its jobs to finish";
 }
 
 /** Returns the notice for the job's followers. */

@@ -1,7 +1,9 @@
 /** Tests which clients a real, draining job service waits for, and for how long. */
 
-import { equal } from "node:assert/strict";
+import { equal, ok } from "node:assert/strict";
 import { join } from "node:path";
+import { FAR_FUTURE } from "../../../lib/base/time.ts";
+import { drainSubject } from "../../../lib/worker/jobs/shutdown_policy.ts";
 import { until } from "../../support/condition.ts";
 import { jobServiceTests, ONE, OTHER, WAITS, WRITES } from "./job_service_scene.ts";
 
@@ -27,6 +29,9 @@ test(
     await client.next("job_done");
     await client.fetch(ONE, join(lab.folder, "home"));
     equal(isDrained, false);
+    const { downloaders, until: deadline } = lab.service.drainStatus;
+    equal(drainSubject([], downloaders), "laptop to download results");
+    ok(deadline < FAR_FUTURE);
     client.end.link.close("The client is done");
     await drained;
   },

@@ -41,9 +41,11 @@ export class ClientTable {
     this.#emit = emit;
   }
 
-  /** Whether a connected client has fetched results, or follows a job and may want them. */
-  get mayWantResults(): boolean {
-    return [...this.#clients.values()].some(mayWantResults);
+  /** The connected clients that have fetched results, or follow a job and may want them. */
+  get downloaders(): JobOwner[] {
+    return [...this.#clients].flatMap(([id, client]) =>
+      mayWantResults(client) ? [this.asOwner(id)] : []
+    );
   }
 
   /** Registers a client's link and closes its previous one. */

@@ -4,6 +4,7 @@
  */
 
 import { addMs, earliest, FAR_FUTURE, type Instant, MINUTE_MS } from "../../../base/time.ts";
+import type { JobOwner } from "../../../files/core/job_record.ts";
 import type { JobOutbox } from "./job_effect.ts";
 
 /**
@@ -22,11 +23,18 @@ export interface DrainInfo {
   readonly isStopping: boolean;
 }
 
+/** The state of a drain, for the worker's log. */
+export interface DrainStatus {
+  /** The clients that may still want results. */
+  readonly downloaders: readonly JobOwner[];
+  /** The deadline of the current phase. */
+  readonly until: Instant;
+}
+
 export class Drain {
   readonly #emit: JobOutbox;
   readonly #serveMs: number;
   #state: "not begun" | "jobs" | "clients" | "over" = "not begun";
-  /** Deadline of the current phase. */
   #until: Instant = FAR_FUTURE;
   /** The earliest pending timer. */
   #wakeAt: Instant = FAR_FUTURE;
@@ -34,6 +42,11 @@ export class Drain {
   constructor(emit: JobOutbox, serveMs: number) {
     this.#emit = emit;
     this.#serveMs = serveMs;
+  }
+
+  /** The deadline of the current phase. */
+  get until(): Instant {
+    return this.#until;
   }
 
   /** Starts draining, to finish by `until`. If called again, the earlier deadline applies. */

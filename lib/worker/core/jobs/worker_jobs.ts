@@ -19,7 +19,7 @@ import type { JobOwner, JobOwnership } from "../../../files/core/job_record.ts";
 import type { JobEnding } from "../../../protocol/job/run.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { ClientTable } from "./client_table.ts";
-import { Drain, SERVE_MS } from "./drain.ts";
+import { Drain, type DrainStatus, SERVE_MS } from "./drain.ts";
 import type { Offer } from "./eligibility.ts";
 import type { JobEffect } from "./job_effect.ts";
 import { JobHistory } from "./job_history.ts";
@@ -60,6 +60,11 @@ export class WorkerJobs {
   /** When each slot is expected to be free; `undefined` if it is idle or that is unknown. */
   get freeAt(): readonly (Instant | undefined)[] {
     return this.#slots.freeAt;
+  }
+
+  /** The clients for which a drain waits once no job holds a slot, and its current deadline. */
+  get drainStatus(): DrainStatus {
+    return { downloaders: this.#clients.downloaders, until: this.#drain.until };
   }
 
   /** Applies one input and returns the effects to perform, in order. */
@@ -247,7 +252,7 @@ export class WorkerJobs {
     this.#slots.moveToCpu(now);
     this.#drain.reconcile({
       isBusy: this.#slots.isBusy,
-      mayWantResults: this.#clients.mayWantResults,
+      mayWantResults: this.#clients.downloaders.length > 0,
       isStopping: this.#isStopping,
     }, now);
   }
