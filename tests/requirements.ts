@@ -28,6 +28,7 @@ const REQUIREMENTS = {
     advice: "enable IPv6 on the loopback interface",
     isMet: () => Deno.networkInterfaces().some(({ address }) => address === "::1"),
   },
+  jq: program("jq"),
   movement: variable("MOVEMENT_PYTHON", "a Python that has the movement package"),
   network: {
     advice: "connect to an IPv4 network",

@@ -12,7 +12,7 @@ import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
 import { GRAMMAR as TRAIN } from "../../lib/drop_in/train_call.ts";
-import { type Page, parsePage, shellCommands } from "./markdown.ts";
+import { consoleExamples, type Page, parsePage, shellCommands } from "./markdown.ts";
 import { PAGES } from "./pages.ts";
 
 const PARSERS = new Map(
@@ -57,10 +57,12 @@ function checkCommand([program = "", ...args]: readonly string[]): void {
   }
 }
 
-function problemsIn({ blocks, spans }: Page): string[] {
+function problemsIn(page: Page): string[] {
+  const { blocks, spans } = page;
   const scripts = blocks.filter(({ language }) => language === "sh").map(({ text }) => text);
   const inline = spans.filter((span) => span.includes(" "));
-  return [...scripts, ...inline].flatMap(shellCommands).flatMap((words) => {
+  const examples = consoleExamples(page).map(({ command }) => command);
+  return [...scripts, ...examples, ...inline].flatMap(shellCommands).flatMap((words) => {
     try {
       checkCommand(words);
       return [];
@@ -74,9 +76,9 @@ Deno.test("docs: every documented command line parses", () => {
   deepEqual([...PAGES].flatMap(([path, page]) => problemsIn(page).map((p) => `${path}: ${p}`)), []);
 });
 
-Deno.test("docs: shell examples are marked `sh`, so none escapes the check", () => {
+Deno.test("docs: shell examples are marked `sh` or `console`, so none escapes the check", () => {
   for (const [path, { blocks }] of PAGES) {
-    const others = blocks.filter(({ language }) => language !== "sh");
+    const others = blocks.filter(({ language }) => language !== "sh" && language !== "console");
     deepEqual(others.filter(({ text }) => /^(\$ )?sleap-rtc /m.test(text)), [], path);
   }
 });
@@ -88,6 +90,7 @@ Deno.test("docs: the command check finds mistakes", () => {
       "`train --no-such-option`",
       "`sleap-rtc service install worker --no-such-option`",
       "`npx -y deno task none`",
+      "```console\n$ sleap-rtc usage --days 1\nsleap-rtc prints this\n```",
       "`sleap-rtc sleap-nn predict --no-such-option`",
       "```sh\ncd mice && sudo sleap-rtc train # no labels\n```",
       "1. Run:\n\n   ```sh\n   A=1 sleap-rtc train a.slp \\\n   --epochs many | cat\n   ```",

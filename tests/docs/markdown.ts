@@ -50,13 +50,37 @@ export function shellCommands(script: string): string[][] {
   return commands.filter((words) => words.length > 0);
 }
 
+/** One command of a `console` block, without its `$`, and the output below it. */
+export interface ConsoleExample {
+  readonly command: string;
+  readonly output: string;
+}
+
+/** Returns the commands of a page's `console` blocks, in order. */
+export function consoleExamples({ blocks }: Page): ConsoleExample[] {
+  return blocks.filter(({ language }) => language === "console")
+    .flatMap(({ text }) => text.split(/^\$ /m).slice(1))
+    .map((example) => {
+      const [command = "", ...output] = example.trimEnd().split("\n");
+      return { command, output: output.join("\n") };
+    });
+}
+
 /** Reads the commands under one heading of a page, given its path from the repository root. */
 export function sectionCommands(path: string, heading: string): string[][] {
+  return sectionBlocks(path, heading, "sh").flatMap(shellCommands);
+}
+
+/** Reads the `text` blocks under one heading of a page, which show a program's output. */
+export function sectionOutput(path: string, heading: string): string {
+  return sectionBlocks(path, heading, "text").join("\n");
+}
+
+function sectionBlocks(path: string, heading: string, wanted: string): string[] {
   const { blocks } = parsePage(Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url)));
-  const commands = blocks.filter(({ language, section }) =>
-    language === "sh" && section === heading
-  )
-    .flatMap(({ text }) => shellCommands(text));
-  if (commands.length === 0) throw new Error(`${path} has no commands under "${heading}".`);
-  return commands;
+  const found = blocks.filter(({ language, section }) =>
+    language === wanted && section === heading
+  );
+  if (found.length === 0) throw new Error(`${path} has no ${wanted} block under "${heading}".`);
+  return found.map(({ text }) => text);
 }

@@ -2,57 +2,13 @@
 
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
-import { join } from "node:path";
-import { Program } from "../../lib/demo/lab/program.ts";
 import { startFakeCognito } from "../cli/fake_cognito.ts";
 import { sectionCommands } from "../docs/markdown.ts";
-import { eventually, HANG_MS } from "./harness/condition.ts";
-import { endsWith } from "./harness/stage.ts";
-import { BIN } from "./harness/tested_program.ts";
+import { printed, PRIVATE_ADDRESS, Terminals } from "./harness/terminals.ts";
 
 const HOUR_MS = 3_600_000;
-/** Keeps a server off the network and off the default port. */
-const PRIVATE_ADDRESS = ["--host", "127.0.0.1", "--port", "0"];
 /** Where `signal` listens without {@linkcode PRIVATE_ADDRESS}. */
 const DEFAULT_SERVER = "http://127.0.0.1:8080";
-
-/** A reader's terminals, in one empty folder and home. */
-class Terminals implements AsyncDisposable {
-  readonly #stack = new AsyncDisposableStack();
-  /** Results go to a project in the parent folder, so that must not be the shared temporary folder. */
-  readonly cwd = Deno.makeTempDirSync({
-    dir: this.#stack.adopt(
-      Deno.makeTempDirSync({ prefix: "sleap-rtc-e2e-" }),
-      (folder) => Deno.remove(folder, { recursive: true }),
-    ),
-  });
-
-  /** Starts a command that keeps running. */
-  start([name, ...args]: readonly string[], env: Readonly<Record<string, string>> = {}): Program {
-    assert.equal(name, "sleap-rtc");
-    const { cwd } = this;
-    const home = { HOME: cwd, SLEAP_RTC_HOME: join(cwd, "home") };
-    const program = new Program({ bin: BIN, args, env: { ...home, ...env }, cwd });
-    return this.#stack.adopt(program, async () => void await program.end());
-  }
-
-  /** Runs a command that must succeed, and returns its standard output. */
-  async run(words: readonly string[], env?: Readonly<Record<string, string>>): Promise<string> {
-    const program = this.start(words, env);
-    await endsWith(program, 0);
-    return program.text.stdout;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#stack.disposeAsync();
-  }
-}
-
-/** Waits until a running command prints a match of `pattern`, and returns the match. */
-function printed(program: Program, pattern: RegExp): Promise<string> {
-  const find = () => pattern.exec(program.text.stdout + program.text.stderr)?.[0];
-  return eventually(`output that matches ${pattern}`, find, HANG_MS);
-}
 
 Deno.test("e2e: the README's five commands run a room and clean a user pool", async () => {
   const commands = sectionCommands("README.md", "Run a room");

@@ -1,0 +1,35 @@
+/**
+ * Compares the output that the manual shows with what a program printed. In the manual, `…` stands
+ * for any text within a line, or on a line of its own for any number of lines.
+ */
+
+/** Values that differ between runs, and what both sides are reduced to. Order matters. */
+const VARYING: readonly (readonly [RegExp, string])[] = [
+  [/\bhttps?:\/\/[\w.-]+:\d+/g, "URL"],
+  [/\b([\da-f]{64}|[a-z2-7]{20}|[a-z2-7]{12})\b/g, "ID"],
+  [/\b\d{4}-\d\d-\d\d([ T]\d\d:\d\d(:[\d.]+Z)?)?|\b\d{6}_\d{6}/g, "DATE"],
+  [/\b[\d.]+ ?m?s\b|(?<=_ms": ?)[\d.]+/g, "TIME"],
+  // The last digits of a loss depend on the processor.
+  [/(?<=\d\.\d{4})\d+/g, ""],
+  // A table's columns are as wide as its values.
+  [/ +/g, " "],
+];
+
+/** Whether `shown` is all of `printed`, apart from omissions, times, IDs and addresses. */
+export function isShown(shown: string, printed: string): boolean {
+  const pattern = reducedLines(shown).map((line) =>
+    line === "…" ? "(?:.*\\n)*?" : `${line.split("…").map(RegExp.escape).join(".*")}\\n`
+  );
+  return new RegExp(`^${pattern.join("")}$`).test(`${reducedLines(printed).join("\n")}\n`);
+}
+
+/** @throws {Error} With both texts, unless {@linkcode isShown} holds. */
+export function assertShown(shown: string, printed: string): void {
+  if (isShown(shown, printed)) return;
+  throw new Error(`The manual shows:\n${shown}\n\nThe program printed:\n${printed}`);
+}
+
+function reducedLines(text: string): string[] {
+  const reduced = VARYING.reduce((rest, [value, mark]) => rest.replace(value, mark), text);
+  return reduced.trim().split("\n").map((line) => line.trim());
+}
