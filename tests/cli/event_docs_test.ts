@@ -51,7 +51,7 @@ const COMMANDS = [
 
 Deno.test("docs/scripting.md names every event", async () => {
   const text = await Deno.readTextFile(new URL("../../docs/scripting.md", import.meta.url));
-  const [, section = ""] = /\n## Job events\n([^]*?)\n## /.exec(text) ?? [];
+  const [, section = ""] = /\n### All events\n([^]*?)\n##/.exec(text) ?? [];
   const named = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name);
   deepEqual(named, [...Object.keys(SUBMISSION), ...Object.keys(BATCH), ...COMMANDS]);
 });

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { sectionOutput } from "../docs/markdown.ts";
+import { assertShown } from "../docs/shown_output.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -26,12 +28,25 @@ Deno.test("e2e: the documented example runs, and a second program controls jobs"
 
     const { stdout, stderr } = await run("example.ts", file, "a.pkg.slp", "b.pkg.slp");
     assert.equal(stderr, "");
-    const [safe, ...lines] = stdout.trimEnd().split("\n");
-    assert.equal(safe, "2 of 2 predictions will finish without this computer");
-    assert.equal(lines.filter((line) => /^Epoch \d: loss \d/.test(line)).length, 3);
-    assert.equal(lines.length, 5);
-    for (const path of lines.slice(3)) assert.ok((await Deno.stat(path)).size > 0);
+    assertShown(sectionOutput("docs/scripting.md", "TypeScript API"), stdout);
+    assert.equal(stdout.match(/^Epoch \d: loss \d/gm)?.length, 3);
+    for (const path of stdout.trimEnd().split("\n").slice(-2)) {
+      assert.ok((await Deno.stat(path)).size > 0);
+    }
 
     const program = fileURLToPath(new URL("harness/api_program.ts", import.meta.url));
     assert.deepEqual(await run(program), { stdout: "", stderr: "" });
+  }));
+
+Deno.test("e2e: the examples in the API's doc comments run", () =>
+  onStage("auto", async (stage) => {
+    await stage.worker("gpu");
+    await stage.package(6);
+    const at = (path: string) => fileURLToPath(new URL(path, ROOT));
+    const files = ["mod.ts", "lib/api/public/contract.ts"].map(at);
+    const args = ["test", "--doc", "-A", "--config", at("deno.json"), ...files];
+    const program = stage.lab.start(args, {}, undefined, Deno.execPath());
+    const { stdout } = await endsWith(program, 0, 3 * SCRIPT_MS);
+    const examples = files.flatMap((file) => Deno.readTextFileSync(file).match(/```ts/g) ?? []);
+    assert.match(stdout, new RegExp(`\\b${examples.length} passed`));
   }));

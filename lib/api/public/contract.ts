@@ -29,6 +29,18 @@ export interface PublicRoom extends AsyncDisposable {
    *
    * @throws {UsageError} If an option or input cannot be used.
    * @throws {Failure} If no worker would run it.
+   *
+   * @example Print the loss of each epoch
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * const job = await room.train({ file: "animal.pkg.slp", epochs: 2, runner: "demo" });
+   * for await (const event of job.events()) {
+   *   if (event.type === "epoch") console.log(`Epoch ${event.epoch}: ${event.valLoss}`);
+   *   if (event.type === "saved") console.log(`Saved ${event.files.join(", ")}`);
+   * }
+   * ```
    */
   train(options: TrainOptions): Promise<SubmittedJob>;
   /**
@@ -36,23 +48,80 @@ export interface PublicRoom extends AsyncDisposable {
    *
    * @throws {UsageError} If an option or input cannot be used, or the batch was already submitted.
    * @throws {Failure} If no worker would run it.
+   *
+   * @example Predict with the newest model of the project
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * const job = await room.track({ files: ["animal.pkg.slp"], models: ["latest"], runner: "demo" });
+   * const { predictions } = await job.download();
+   * for (const { file, frames } of predictions) console.log(`${file}: animals in ${frames} frames`);
+   * ```
    */
   track(options: TrackOptions): Promise<SubmittedJob>;
   /**
    * Returns a job by its ID, an ID prefix or its run name.
    *
    * @throws {UsageError} If no job matches, or several do.
+   *
+   * @example Submit a training, and find it again by its run name
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * await room.train({ file: "animal.pkg.slp", epochs: 2, runner: "demo", runName: "overnight" });
+   *
+   * // This can be another program, on the next day.
+   * const job = await room.job("overnight");
+   * const { folder } = await job.download();
+   * console.log(`The model is in ${folder}`);
+   * ```
    */
   job(id: string): Promise<PublicJob>;
-  /** Lists running, queued and finished jobs, in that order. A batch is one job. */
+  /**
+   * Lists running, queued and finished jobs, in that order. A batch is one job.
+   *
+   * @example List your own jobs
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * for (const { id, state, runName } of await room.jobs({ mine: true })) {
+   *   console.log(id, state, runName);
+   * }
+   * ```
+   */
   jobs(filter?: PublicJobFilter): Promise<JobStatus[]>;
-  /** Lists the models on this computer and the published ones, newest first. A pair is one model. */
+  /**
+   * Lists the models on this computer and the published ones, newest first. A pair is one model.
+   *
+   * @example List the project's models
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * for (const { name, type, folders } of await room.models({ project: "." })) {
+   *   console.log(name, type, folders);
+   * }
+   * ```
+   */
   models(filter?: PublicModelFilter): Promise<PublicModel[]>;
   /**
    * Shares a model with the room: `latest`, a run name, a job, or the folders of a model or pair.
    *
    * @throws {UsageError} If the model is incomplete or not on this computer, or the name is taken.
    * @throws {Failure} If no worker takes it.
+   *
+   * @example Publish a model, download a copy, and withdraw it
+   * ```ts
+   * import { connect } from "../../../mod.ts";
+   *
+   * await using room = await connect();
+   * await room.publishModel("latest", { as: "animal-v1" });
+   * await room.getModel("animal-v1", { output: "animal-v1" });
+   * await room.withdrawModel("animal-v1");
+   * ```
    */
   publishModel(model: string | readonly string[], options: PublishOptions): Promise<PublicModel>;
   /**
