@@ -41,10 +41,13 @@ Deno.test("e2e: the documented example runs, and a second program controls jobs"
 Deno.test("e2e: the examples in the API's doc comments run", () =>
   onStage("auto", async (stage) => {
     await stage.worker("gpu");
-    await stage.package(6);
+    // Some examples need a model, whatever the order in which they run.
+    const training = ["train", await stage.package(6), "--runner", "demo", "--epochs", "1"];
+    await endsWith(stage.lab.start(training), 0);
     const at = (path: string) => fileURLToPath(new URL(path, ROOT));
     const files = ["mod.ts", "lib/api/public/contract.ts"].map(at);
-    const args = ["test", "--doc", "-A", "--config", at("deno.json"), ...files];
+    // Deno adds imports to each example, which the type check would refuse as unused.
+    const args = ["test", "--doc", "--no-check", "-A", "--config", at("deno.json"), ...files];
     const program = stage.lab.start(args, {}, undefined, Deno.execPath());
     const { stdout } = await endsWith(program, 0, 3 * SCRIPT_MS);
     const examples = files.flatMap((file) => Deno.readTextFileSync(file).match(/```ts/g) ?? []);
