@@ -15,8 +15,9 @@
  *   after: training.id,
  *   runner: "demo",
  * });
+ * const { folder } = await training.download();
  * const { files } = await tracking.download();
- * console.log(`The predictions are in ${files[0]}`);
+ * console.log(`The model is in ${folder}, and the predictions in ${files[0]}`);
  * ```
  *
  * @example Tell the kinds of error apart

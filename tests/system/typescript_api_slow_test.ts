@@ -38,18 +38,25 @@ Deno.test("e2e: the documented example runs, and a second program controls jobs"
     assert.deepEqual(await run(program), { stdout: "", stderr: "" });
   }));
 
-Deno.test("e2e: the examples in the API's doc comments run", () =>
+// `deno test --doc` would run them all in one process, in which Deno 2.9.6 panics.
+Deno.test("e2e: the examples in the API's doc comments type-check and run", () =>
   onStage("auto", async (stage) => {
     await stage.worker("gpu");
-    // Some examples need a model, whatever the order in which they run.
-    const training = ["train", await stage.package(6), "--runner", "demo", "--epochs", "1"];
-    await endsWith(stage.lab.start(training), 0);
-    const at = (path: string) => fileURLToPath(new URL(path, ROOT));
-    const files = ["mod.ts", "lib/api/public/contract.ts"].map(at);
-    // Deno adds imports to each example, which the type check would refuse as unused.
-    const args = ["test", "--doc", "--no-check", "-A", "--config", at("deno.json"), ...files];
-    const program = stage.lab.start(args, {}, undefined, Deno.execPath());
-    const { stdout } = await endsWith(program, 0, 3 * SCRIPT_MS);
-    const examples = files.flatMap((file) => Deno.readTextFileSync(file).match(/```ts/g) ?? []);
-    assert.match(stdout, new RegExp(`\\b${examples.length} passed`));
+    await stage.package(6);
+    const scripts = ["mod.ts", "lib/api/public/contract.ts"]
+      .map((path) => Deno.readTextFileSync(new URL(path, ROOT)).replace(/^ *\* ?/gm, ""))
+      .flatMap((text) => text.match(/(?<=```ts\n).*?(?=```)/gs) ?? [])
+      .map((example, index) => {
+        const path = join(stage.folder, `example_${index}.ts`);
+        Deno.writeTextFileSync(path, example.replace(/[./]+(?=mod\.ts)/, ROOT.href));
+        return path;
+      });
+    assert.ok(scripts.length >= 8, `Found only ${scripts.length} examples`);
+    const deno = (command: string, ...args: string[]) => {
+      const words = [command, "--config", fileURLToPath(new URL("deno.json", ROOT)), ...args];
+      return endsWith(stage.lab.start(words, {}, undefined, Deno.execPath()), 0, SCRIPT_MS);
+    };
+    await deno("check", ...scripts);
+    // Later examples use the model that the first one trains.
+    for (const script of scripts) await deno("run", "-A", script);
   }));
