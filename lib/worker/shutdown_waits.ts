@@ -31,6 +31,8 @@ export interface Wait {
   readonly until: Instant;
   /** Tells the user how to end the wait. */
   readonly hint?: string | undefined;
+  /** The name of its log event, if it has one of its own. */
+  readonly event?: string;
 }
 
 /** Registers a {@linkcode ShutdownWaits.step} that stops a service after the worker has left. */
@@ -127,14 +129,14 @@ export class ShutdownWaits {
     }
   }
 
-  #explain({ subject, until, hint }: Wait, leftMs: number): void {
+  #explain({ subject, until, hint, event = "shutdown_waiting" }: Wait, leftMs: number): void {
     const key = `${subject} ${until}`;
     if (this.#logged.has(key)) return;
     this.#logged.add(key);
     const isLimited = leftMs < Infinity;
     const limit = isLimited ? `for up to ${formatDuration(leftMs)}` : "with no time limit";
     this.#log.write("info", `Waiting for ${subject}, ${limit}${hint ? `. ${hint}` : ""}`, {
-      event: "shutdown_waiting",
+      event,
       ...(isLimited && { until: new Date(this.#clock.wallMs() + leftMs).toISOString() }),
     });
   }

@@ -98,7 +98,12 @@ export class WorkerDeparture {
     const subject = "other workers to copy its models, jobs and results";
     await waits.wait(
       handOver(),
-      () => ({ subject, until: addMs(startedAt, limitMs), hint: this.#hint }),
+      () => ({
+        subject,
+        until: addMs(startedAt, limitMs),
+        hint: this.#hint,
+        event: "handing_over",
+      }),
     );
   }
 
