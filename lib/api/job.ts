@@ -5,7 +5,7 @@ import type { JobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
-import { type JobEnding, jobOfRunId } from "../protocol/job/run.ts";
+import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
@@ -51,7 +51,7 @@ import { findTasks, knownTasks, subscribeToJobs, taskIds } from "./tasks/job_tas
 import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
 import { RunPeek } from "./tasks/run_peek.ts";
-import type { JobEnd, JobResults } from "./view/job_end.ts";
+import type { FollowResult, JobResults } from "./view/follow_result.ts";
 import type { ObservedEvent } from "./view/job_event.ts";
 import type { Submission } from "./view/submission_record.ts";
 import type { JobView } from "./view/task_view.ts";
@@ -157,7 +157,7 @@ export class Job implements PublicJob {
    * @throws {Failure} If it has no usable results. A batch reports that for each video instead.
    * @throws The signal's reason, if it is aborted. A new job that has not started is then withdrawn.
    */
-  async follow(options: FollowOptions): Promise<JobEnd> {
+  async follow(options: FollowOptions): Promise<FollowResult> {
     const submitter = this.#takeSubmitter();
     try {
       if (submitter !== undefined) return await submitAndFollow(submitter, this.#room, options);
@@ -264,7 +264,7 @@ export class Job implements PublicJob {
    * @throws {UsageError} If `options.model` names no model of the job.
    * @throws {Failure} If it has already ended or has no results to keep, or no worker is reachable.
    */
-  async end(how: JobEnding, options: EndOptions = {}): Promise<EndReport> {
+  async end(how: EndRequest, options: EndOptions = {}): Promise<EndReport> {
     return await endJob(jobOfRunId(this.id), how, await this.#subscribe(), options);
   }
 

@@ -9,7 +9,7 @@ import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { DryRun } from "../client/job/dry_run.ts";
 import type { ProgressWatcher } from "../client/job/event.ts";
-import type { JobResult } from "../client/job/following.ts";
+import type { FinishedRun } from "../client/job/following.ts";
 import type { JobRequest } from "../client/job/job_request.ts";
 import type { LiveEvent } from "../client/job/live_event.ts";
 import type { Session } from "../client/room/session.ts";
@@ -51,7 +51,7 @@ import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
 import { watchedJobs } from "./tasks/job_watch.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
-import { resultOf } from "./view/job_end.ts";
+import { resultOf } from "./view/follow_result.ts";
 import { onlyProgress } from "./view/job_event.ts";
 import type { JobView } from "./view/task_view.ts";
 import type { FolderWatchOptions } from "./watch/folder_watch.ts";
@@ -261,7 +261,7 @@ export class Room implements PublicRoom {
   async run(
     request: JobRequest,
     { watch, signal }: { watch: ProgressWatcher; readonly signal?: AbortSignal },
-  ): Promise<JobResult> {
+  ): Promise<FinishedRun> {
     const job = this.newJob(planOfRequest(request));
     return resultOf(await job.follow({ watch: onlyProgress(watch), signal }));
   }

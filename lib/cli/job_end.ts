@@ -12,7 +12,7 @@ import type { EndedBatch, Ending, EndReport } from "../api/tasks/job_ending.ts";
 import { type MissingModels, missingText } from "../api/view/job_models.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { count } from "../base/text/amount.ts";
-import type { JobEnding } from "../protocol/job/run.ts";
+import type { EndRequest } from "../protocol/job/run.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
@@ -41,7 +41,7 @@ const modelOption = optional(option("--model", string({ metavar: "NAME" }), {
 const EXITS: readonly ExitName[] = ["jobFailed", ...WORKER_EXITS];
 
 const WAITING_NOTE_MS = 2_000;
-const WAITING: Readonly<Record<JobEnding, string>> = {
+const WAITING: Readonly<Record<EndRequest, string>> = {
   stop: "Waiting for the trainer to save its results and exit. This can take a few minutes.",
   cancel: "Waiting for the worker to end the job.",
 };
@@ -66,7 +66,7 @@ export const stopCommand = defineCommand({
 });
 
 async function end(
-  how: JobEnding,
+  how: EndRequest,
   flags: JobSessionFlags & { job: string; json: boolean; model?: string | undefined },
   io: Io,
 ): Promise<number> {

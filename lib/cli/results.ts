@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { count } from "../base/text/amount.ts";
-import type { JobResult } from "../client/job/following.ts";
+import type { FinishedRun } from "../client/job/following.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { foundJson, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
@@ -67,7 +67,7 @@ export const resultsCommand = defineCommand({
 /** Describes results that were downloaded, now or earlier, and their folder. */
 export function fetchedReport(
   { jobId, worker, folder, files, metrics, missing, warnings, quality }:
-    & Pick<JobResult, "jobId" | "worker" | "folder" | "files">
+    & Pick<FinishedRun, "jobId" | "worker" | "folder" | "files">
     & Measured,
   isJson: boolean,
   { found, isHomeAlready = false }: {

@@ -3,7 +3,7 @@
 import type { PreparedJob } from "../api/requests/input_option.ts";
 import type { ResultPlace } from "../api/requests/result_place.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
-import type { JobEnding } from "../protocol/job/run.ts";
+import type { EndRequest } from "../protocol/job/run.ts";
 import type { ViewerPorts } from "./loss_viewer.ts";
 
 /** One invocation of sleap-nn. */
@@ -17,7 +17,7 @@ export interface TrainerCall {
   /** Maps result names to the names that sleap-nn would use, where they differ. */
   renames?(names: readonly string[]): ReadonlyMap<string, string>;
   /** What Ctrl-C does to the job. */
-  readonly ending: JobEnding;
+  readonly ending: EndRequest;
   readonly viewer: ViewerPorts;
   /** Whether the caller looks for preview images in the run folder. */
   readonly hasPreviews?: boolean;

@@ -14,7 +14,7 @@ import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { keepTrainer } from "../client/job/trainer_preference.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
 import { type ProvenJob, TaskRefused, type WorkerClient } from "../client/room/worker_client.ts";
-import type { JobVerdict } from "../files/core/job_record.ts";
+import type { VerdictEvent } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { UNKEPT } from "../protocol/compat/sentences.ts";
 import { mandateProof } from "../protocol/job/mandate.ts";
@@ -432,7 +432,7 @@ export class RunningOperation {
     run: Run,
     source: PeerId,
     onEvent?: (event: JobEvent) => void,
-  ): Promise<JobVerdict> {
+  ): Promise<VerdictEvent> {
     const request = { type: "job_follow", job_id: this.#runId(run), after_sequence: 0 } as const;
     const answer = await link.follow({ ...request, ...this.#proof }, onEvent);
     if (answer.type !== "job_refused") {

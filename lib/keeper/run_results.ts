@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId, RoomId } from "../base/id.ts";
-import type { JobVerdict } from "../files/core/job_record.ts";
+import type { VerdictEvent } from "../files/core/job_record.ts";
 import { JobArchive, type JobFinder } from "../files/jobs/job_archive.ts";
 import { JobFolder } from "../files/jobs/job_folder.ts";
 import { removeTree } from "../os/folder_content.ts";
@@ -42,7 +42,7 @@ export class RunResults {
   async find(
     runId: JobId,
     { owner }: TaskInfo,
-  ): Promise<{ folder: JobFolder; verdict: JobVerdict } | undefined> {
+  ): Promise<{ folder: JobFolder; verdict: VerdictEvent } | undefined> {
     const record = await this.#archive.record(runId);
     if (record.state !== "found" || record.verdict === undefined) return undefined;
     if (!haveOneKey(record.owner.client_id, owner.client_id)) return undefined;

@@ -2,7 +2,7 @@
 
 import type { RoomId, Sha256 } from "../base/id.ts";
 import { needsOf } from "../client/job/worker_choice.ts";
-import type { JobVerdict } from "../files/core/job_record.ts";
+import type { VerdictEvent } from "../files/core/job_record.ts";
 import { sha256OfBytes } from "../files/transfer/file_digest.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { Manifest } from "../protocol/job/manifest.ts";
@@ -66,7 +66,7 @@ export function taskTermsOf(
 }
 
 /** Returns how a run ended, from its worker's verdict. */
-export function runEndOf(verdict: JobVerdict, at_ms: number): RunOutcome {
+export function runEndOf(verdict: VerdictEvent, at_ms: number): RunOutcome {
   switch (verdict.type) {
     case "job_done": {
       const digest = resultsDigest(verdict.results);

@@ -15,8 +15,9 @@ export const NOTICE_AFTER_MS = 5 * SECOND_MS;
 export function noticeWait(log: Log, subject: string, limitMs: number): Disposable {
   const leftMs = limitMs - NOTICE_AFTER_MS;
   const message = `Waiting for ${subject}, for up to ${formatDuration(Math.max(0, leftMs))} more`;
-  const timer = leftMs < SECOND_MS
-    ? undefined
-    : setTimeout(() => log.write("warning", message, { event: "command_waiting" }), NOTICE_AFTER_MS);
+  const timer = leftMs < SECOND_MS ? undefined : setTimeout(
+    () => log.write("warning", message, { event: "command_waiting" }),
+    NOTICE_AFTER_MS,
+  );
   return { [Symbol.dispose]: () => clearTimeout(timer) };
 }

@@ -20,7 +20,7 @@ import { VideoPlace } from "../local/video_place.ts";
 import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
-import type { JobEnd } from "../view/job_end.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
@@ -209,7 +209,7 @@ export class BatchDelivery implements Delivery {
     return this.#growing === undefined;
   }
 
-  async conclude(): Promise<JobEnd> {
+  async conclude(): Promise<FollowResult> {
     if (this.#videos.length === 0) return { type: "downloaded", folder: undefined };
     const videos: BatchVideoView[] = [];
     for (const [index, video] of this.#videos.entries()) {

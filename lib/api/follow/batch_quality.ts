@@ -21,7 +21,7 @@ import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/vi
 import { type Study, trackAdvice } from "../requests/study.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
-import type { BatchQuality } from "../view/job_end.ts";
+import type { BatchQuality } from "../view/follow_result.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;

@@ -4,7 +4,7 @@
  */
 
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { JobEnd } from "../view/job_end.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskDriver } from "./task_driver.ts";
@@ -33,5 +33,5 @@ export interface Delivery extends AsyncDisposable {
    *
    * @throws {Failure} If it has no usable results.
    */
-  conclude(): Promise<JobEnd>;
+  conclude(): Promise<FollowResult>;
 }

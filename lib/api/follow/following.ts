@@ -8,7 +8,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { awaitFailureReports, findTasks, isBatch, isShard } from "../tasks/job_tasks.ts";
-import type { JobEnd } from "../view/job_end.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
 import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
@@ -70,7 +70,7 @@ export class Following implements AsyncDisposable {
    * @param isSubmitted Returns whether this command has finished submitting tasks.
    * @throws {Failure} If the job has no usable results.
    */
-  async end(isSubmitted = (): boolean => true): Promise<JobEnd> {
+  async end(isSubmitted = (): boolean => true): Promise<FollowResult> {
     await this.#follower.run(async () => await this.delivery.step() && isSubmitted());
     await this.#reportFailures();
     return await this.delivery.conclude();
@@ -91,7 +91,7 @@ export async function followJob(
   id: JobId,
   context: JobContext,
   options: FollowOptions,
-): Promise<JobEnd> {
+): Promise<FollowResult> {
   const tasks = await findTasks(id, context, (event) => options.watch({ event }));
   if (tasks.length === 0) throw stillQueued(id);
   const { taskIds: chosen, output, skipsDownloaded } = options;

@@ -7,7 +7,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure, TrainerFailure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { RequestInfo } from "../../client/job/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
@@ -26,7 +26,7 @@ import { withdrawTasks } from "../tasks/job_ending.ts";
 import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../tasks/job_tasks.ts";
 import { findMissingModels } from "../tasks/missing_models.ts";
 import { recordedInfo } from "../tasks/run_record.ts";
-import type { JobEnd } from "../view/job_end.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
 import { type JobModel, jobModels, type MissingModels, missingText } from "../view/job_models.ts";
 import { ModelTracker } from "../view/model_tracker.ts";
@@ -148,7 +148,7 @@ export class JoinedDelivery implements Delivery {
     return true;
   }
 
-  async conclude(): Promise<JobEnd> {
+  async conclude(): Promise<FollowResult> {
     const outcomes = [...this.#outcomes].map(([id, outcome]) => ({
       id,
       result: outcome?.result,
@@ -312,8 +312,8 @@ export class JoinedDelivery implements Delivery {
   }
 
   async #rank(
-    outcomes: readonly { id: JobId; result: JobResult | undefined; error: unknown }[],
-  ): Promise<JobResult> {
+    outcomes: readonly { id: JobId; result: FinishedRun | undefined; error: unknown }[],
+  ): Promise<FinishedRun> {
     const runs = outcomes.map(({ id, result, error }) => ({
       setting: this.#models.find(({ taskId }) => taskId === id)?.name ?? id,
       job_id: id,
@@ -328,7 +328,7 @@ export class JoinedDelivery implements Delivery {
     );
     this.#emit({ type: "ranked", rows });
     // The job reports the losses of its last model, so put the best one last.
-    const isBest = ({ folder }: JobResult) => Number(folder === rows[0]?.folder);
+    const isBest = ({ folder }: FinishedRun) => Number(folder === rows[0]?.folder);
     const results = runs.flatMap(({ results }) => results ?? []);
     return joinResults(
       this.#id,
@@ -347,7 +347,7 @@ function isCancellation(error: unknown): boolean {
  */
 function withIncomplete(
   error: unknown,
-  results: readonly JobResult[],
+  results: readonly FinishedRun[],
   missing: MissingModels | undefined,
 ): unknown {
   if (!(error instanceof Failure)) return error;

@@ -6,7 +6,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
 import type { SweepRow } from "../../client/job/sweep_row.ts";
@@ -39,9 +39,9 @@ export function partTarget(
 /** Returns the results of all parts as those of job `id`, with the outcome of the last model. */
 export function joinResults(
   id: JobId,
-  parts: readonly JobResult[],
+  parts: readonly FinishedRun[],
   ...more: readonly SavedResults[]
-): JobResult {
+): FinishedRun {
   const last = parts.findLast(({ epochs }) => epochs > 0) ?? parts.at(-1);
   if (last === undefined) throw new Error(`${id} has no results`);
   const all = [...parts, ...more];

@@ -7,7 +7,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { JobState, recordedOutcome, type TrainingOutcome } from "../../client/core/job_state.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import { followToEnd, type JobResult } from "../../client/job/following.ts";
+import { type FinishedRun, followToEnd } from "../../client/job/following.ts";
 import type { DrivenJob } from "../../client/job/job_driver.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
 import { eligibleWorkers, queueStatusOf, waitingJob } from "../../client/job/queue_status.ts";
@@ -46,7 +46,7 @@ import { VideoFolder } from "./video_folder.ts";
 /** The events of the run itself, which are suppressed if only a download is wanted. */
 const RUN_EVENTS: readonly SubmissionEvent["type"][] = ["started", "epoch", "output", "trained"];
 /** The events of a link that the follower must know of. */
-const LINK_INPUTS: Partial<Record<SubmissionEvent["type"], FollowerInput<JobResult>>> = {
+const LINK_INPUTS: Partial<Record<SubmissionEvent["type"], FollowerInput<FinishedRun>>> = {
   linked: { type: "link_up" },
   worker_lost: { type: "link_down" },
   started: { type: "run_started" },
@@ -80,7 +80,7 @@ export interface FollowedTask {
 }
 
 /** A task's downloaded results, or the error that prevented them. */
-export type TaskOutcome = FollowOutcome<JobResult>;
+export type TaskOutcome = FollowOutcome<FinishedRun>;
 
 type Effect<Type> = Extract<FollowerEffect, { type: Type }>;
 
@@ -88,7 +88,7 @@ export class TaskDriver {
   readonly #task: FollowedTask;
   readonly #context: JobContext;
   readonly #settings: FollowSettings;
-  readonly #follower: TaskFollower<JobResult>;
+  readonly #follower: TaskFollower<FinishedRun>;
   readonly #records: JobRecords;
   /** Aborts the current attempt. */
   #left = new AbortController();
@@ -160,7 +160,7 @@ export class TaskDriver {
   }
 
   /** Performs the effects that take no time, and returns the others. */
-  #step(input: FollowerInput<JobResult>): Effect<"attach" | "moving">[] {
+  #step(input: FollowerInput<FinishedRun>): Effect<"attach" | "moving">[] {
     const { keeper, options: { log } } = this.#context;
     const now = { at: systemClock.now(), wallMs: systemClock.wallMs() };
     return this.#follower.step(input, now).flatMap((effect) => {
@@ -190,7 +190,7 @@ export class TaskDriver {
   }
 
   /** Tells the follower how `work` ends. A task without a record is still the submitter's concern. */
-  async #attempt(work: () => Promise<JobResult | Rejection>): Promise<Rejection | undefined> {
+  async #attempt(work: () => Promise<FinishedRun | Rejection>): Promise<Rejection | undefined> {
     const { keeper } = this.#context;
     const fail = (error: unknown, isRejection: boolean) => {
       const last = this.#followed &&
@@ -215,7 +215,7 @@ export class TaskDriver {
     }
   }
 
-  async #attach({ source, aim }: Effect<"attach">): Promise<JobResult | Rejection> {
+  async #attach({ source, aim }: Effect<"attach">): Promise<FinishedRun | Rejection> {
     const { keeper } = this.#context;
     const { run, worker } = source;
     const jobId = keeper.store.runId(this.#task.id, run);
@@ -245,7 +245,7 @@ export class TaskDriver {
     source: RunSource,
     job: Omit<DrivenJob, "state">,
     isSalvage: boolean,
-  ): Promise<JobResult | Rejection> {
+  ): Promise<FinishedRun | Rejection> {
     const { keeper, options: { log } } = this.#context;
     const { id, target } = this.#task;
     const { run, worker } = source;

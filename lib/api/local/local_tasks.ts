@@ -14,7 +14,7 @@ import {
   type RecordedStatus,
   type TrainingOutcome,
 } from "../../client/core/job_state.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
@@ -146,7 +146,7 @@ export class LocalTasks {
     id: JobId,
     target?: ResultTarget,
     { hasSucceeded = false } = {},
-  ): Promise<JobResult | undefined> {
+  ): Promise<FinishedRun | undefined> {
     const { run, download } = await this.read(id);
     if (run?.saved === undefined || download === "due") return undefined;
     const { job_id: jobId, worker, heard, saved, outcome } = run;

@@ -16,7 +16,7 @@ import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isPredictionsFile, listedFiles } from "../../sleap/runner/result_files.ts";
 import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
 import { requireBatchExports, requireExports } from "../view/export_failure.ts";
-import { type JobEnd, resultOf } from "../view/job_end.ts";
+import { type FollowResult, resultOf } from "../view/follow_result.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
 import type {
   JobStatus,
@@ -108,7 +108,7 @@ export async function* streamEvents(
  * @throws {Failure} If some videos of a batch have no predictions, or an export has failed.
  */
 export async function publicResults(
-  end: JobEnd,
+  end: FollowResult,
   emit: ((event: PublicJobEvent) => void) | undefined,
   log: Log,
 ): Promise<Results> {

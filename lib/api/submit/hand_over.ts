@@ -48,7 +48,8 @@ export async function awaitKeeper(
   const isUploading = () =>
     !scheduler.isHeldBack(id) &&
     scheduler.operationsOf(id).some(({ type }) => type === "replicate");
-  const isDecided = () => scheduler.presence.isWatching || scheduler.get(id)?.record.runs.length !== 0;
+  const isDecided = () =>
+    scheduler.presence.isWatching || scheduler.get(id)?.record.runs.length !== 0;
   for (;;) {
     while (isUploading()) await keeper.next(signal);
     const limitMs = OUTAGE_MS_MAX - keeper.outageMs;

@@ -12,7 +12,7 @@ import { Following, type FollowOptions } from "../follow/following.ts";
 import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
-import type { JobEnd } from "../view/job_end.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import { awaitHandOver, type JobHandOver } from "./hand_over.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
@@ -42,7 +42,7 @@ export async function submitAndFollow(
   submitter: JobSubmitter,
   connection: RoomConnection,
   options: FollowOptions,
-): Promise<JobEnd> {
+): Promise<FollowResult> {
   const videos = finishedBatch(submitter, options);
   if (videos !== undefined) {
     const places = submitter.plan.videos?.map(({ place }) => place) ?? [];

@@ -20,7 +20,7 @@ import {
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
-import { type JobEnding, jobOfRunId } from "../../protocol/job/run.ts";
+import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
@@ -95,7 +95,7 @@ export interface EndOptions extends Pick<Observer, "signal"> {
  */
 export async function endJob(
   id: JobId,
-  how: JobEnding,
+  how: EndRequest,
   context: JobContext,
   options: EndOptions,
 ): Promise<EndReport> {
@@ -126,7 +126,7 @@ export async function endJob(
 async function endParts(
   id: JobId,
   tasks: readonly Task[],
-  how: JobEnding,
+  how: EndRequest,
   context: JobContext,
   options: EndOptions,
 ): Promise<EndedTask> {
@@ -193,7 +193,7 @@ async function stopModel(
 /** Ends one task, and waits until its worker or keeper has confirmed that. */
 async function endTask(
   task: Task,
-  how: JobEnding,
+  how: EndRequest,
   context: JobContext,
   { waits, ...observer }: EndOptions,
 ): Promise<EndedTask> {
@@ -240,7 +240,7 @@ async function endTask(
 async function endRun(
   id: JobId,
   { run, worker }: RunSource,
-  how: JobEnding,
+  how: EndRequest,
   { keeper, store }: JobContext,
   signal: AbortSignal,
 ): Promise<EndedTask> {
@@ -297,7 +297,7 @@ async function stopResumed(
 /** A batch may have many running tasks, so their keepers end them. */
 async function endBatch(
   jobId: JobId,
-  how: JobEnding,
+  how: EndRequest,
   context: JobContext,
   observer: Pick<Observer, "signal">,
 ): Promise<EndedBatch> {

@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, msBetween, SECOND_MS } from "../../base/time.ts";
 import { ANSWER_MS } from "../../client/core/client_timing.ts";
-import type { JobVerdict } from "../../files/core/job_record.ts";
+import type { VerdictEvent } from "../../files/core/job_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { JobEvent } from "../../protocol/link/job_message.ts";
@@ -38,7 +38,7 @@ export interface RunLogOptions {
 /**
  * Why reading ended. `paused`: the end is inferred from a pause. `full`: `take` has no more space.
  */
-export type RunLogEnd = JobVerdict | { readonly type: "caught_up" | "paused" | "full" };
+export type RunLogEnd = VerdictEvent | { readonly type: "caught_up" | "paused" | "full" };
 
 /**
  * Passes the lines after `cursor` to `take`, and advances it.

@@ -2,7 +2,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 
@@ -53,7 +53,7 @@ export type VideoEvent =
   /** Its predictions are in place. */
   | {
     readonly type: "predicted";
-    readonly result: JobResult;
+    readonly result: FinishedRun;
     readonly found: PredictionCount;
     readonly warnings: readonly string[];
   }

@@ -35,7 +35,7 @@ import { submitAndFollow } from "../submit/submission.ts";
 import { FATAL_FOR_BATCH, JobSubmitter } from "../submit/submitter.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
-import type { BatchQuality, JobEnd } from "../view/job_end.ts";
+import type { BatchQuality, FollowResult } from "../view/follow_result.ts";
 import { VideoArrivals } from "./core/video_arrivals.ts";
 import { FolderScanner } from "./folder_scanner.ts";
 import { SavedRecordings } from "./saved_recordings.ts";
@@ -239,7 +239,7 @@ export class FolderWatch {
   /** However a batch ends, its videos are looked up again later. */
   #start(
     videos: readonly PlacedVideo[],
-    work: (connection: RoomConnection, following: FollowOptions) => Promise<JobEnd>,
+    work: (connection: RoomConnection, following: FollowOptions) => Promise<FollowResult>,
   ): void {
     for (const { file } of videos) this.#unsaved.add(file);
     const files = new Map(videos.map(({ place, file }) => [place.predictions, file]));

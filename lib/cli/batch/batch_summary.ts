@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
-import type { BatchQuality } from "../../api/view/job_end.ts";
+import type { BatchQuality } from "../../api/view/follow_result.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";

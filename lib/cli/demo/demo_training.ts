@@ -3,13 +3,13 @@
 import { basename, join, resolve } from "node:path";
 import type { RoomOptions } from "../../api/connection/job_context.ts";
 import { Room } from "../../api/room.ts";
-import { resultOf } from "../../api/view/job_end.ts";
+import { resultOf } from "../../api/view/follow_result.ts";
 import { onlyProgress } from "../../api/view/job_event.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { count, formatBytes } from "../../base/text/amount.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { Lab } from "../../demo/lab/lab.ts";
 import type { BackendName } from "../../net/link/lifecycle/link.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -67,7 +67,7 @@ export class DemoTraining {
    * @throws {Error} If the job produces no results.
    * @throws The signal's reason, if it is aborted.
    */
-  async show(): Promise<{ result: JobResult; rtc: BackendName }> {
+  async show(): Promise<{ result: FinishedRun; rtc: BackendName }> {
     const outputFolder = resolve(`sleap-rtc-demo-${timestamp()}`);
     const jobId = await this.#trainAndDetach(outputFolder);
     this.#parts.narrator.step("Reattach to the job from another client");

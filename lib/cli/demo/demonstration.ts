@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { SILENT_LOG } from "../../base/log.ts";
 import { count, formatBytes, formatLoss } from "../../base/text/amount.ts";
 import { msBetween } from "../../base/time.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import { discoverWorkers } from "../../client/room/discovery.ts";
 import type { Discovery } from "../../client/room/session.ts";
 import { Lab, type LabWorker } from "../../demo/lab/lab.ts";
@@ -191,7 +191,7 @@ class Demonstration {
   }
 
   /** Rereads the results from disk and verifies their checksums. */
-  async #checkResults({ folder, files }: JobResult): Promise<void> {
+  async #checkResults({ folder, files }: FinishedRun): Promise<void> {
     this.#narrator.step("Verify the downloaded results");
     for (const { path, bytes, sha256 } of files) {
       const found = await digestFile(join(folder, path));
@@ -263,7 +263,7 @@ async function newAdmin(program: LabWorker["program"], former: LabWorker): Promi
  *
  * @throws {Error} If the loss did not decrease.
  */
-function lossesOf({ firstLoss, lastLoss }: JobResult) {
+function lossesOf({ firstLoss, lastLoss }: FinishedRun) {
   if (firstLoss === undefined || lastLoss === undefined) {
     throw new Error("The trainer did not report a loss");
   }

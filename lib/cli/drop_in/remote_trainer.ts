@@ -7,11 +7,11 @@ import type { ResultPlace } from "../../api/requests/result_place.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
-import { resultOf } from "../../api/view/job_end.ts";
+import { resultOf } from "../../api/view/follow_result.ts";
 import { onlyProgress } from "../../api/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import {
   moveProvenance,
   PROVENANCE_NAME,
@@ -21,7 +21,7 @@ import {
 import { placeOfResult } from "../../client/job/result_layout.ts";
 import { systemClock } from "../../os/clock.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import type { JobEnding } from "../../protocol/job/run.ts";
+import type { EndRequest } from "../../protocol/job/run.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";
@@ -48,10 +48,10 @@ export class RemoteTrainer {
   readonly #detachment = new Detachment();
   readonly #leaving = new AbortController();
   #view: JobProgress = EMPTY_JOB_PROGRESS;
-  #requestedEnding: JobEnding | undefined;
+  #requestedEnding: EndRequest | undefined;
   #isFinished = false;
   /** Until the trainer has started, leaving the queue is enough to end the job. */
-  #end: (how: JobEnding | undefined) => void = () => this.leave();
+  #end: (how: EndRequest | undefined) => void = () => this.leave();
 
   constructor(io: Io) {
     const streams = { out: ignoreBrokenPipe(io.out), err: ignoreBrokenPipe(io.err) };
@@ -72,7 +72,7 @@ export class RemoteTrainer {
   }
 
   /** Ends the job early. By default, a training still downloads its model. */
-  end(how?: JobEnding): void {
+  end(how?: EndRequest): void {
     if (this.#requestedEnding === undefined || (how === "cancel" && !this.isCancelled)) {
       this.#requestedEnding = how ?? "stop";
       this.#end(how);
@@ -138,7 +138,7 @@ export class RemoteTrainer {
   }
 
   /** Asks the worker to end the job. `run` receives the outcome. */
-  #askToEnd(ending: JobEnding, room: Room): void {
+  #askToEnd(ending: EndRequest, room: Room): void {
     const { jobId } = this.#view;
     if (jobId === undefined) return this.leave();
     this.io.err(
@@ -189,7 +189,7 @@ function ignoreBrokenPipe(write: Writers["out"]): Writers["out"] {
  * Overwrites older files as sleap-nn would. The download has put the job's ID in the name of any
  * result that collided with one.
  */
-async function overwrite({ jobId, folder, files }: JobResult, call: TrainerCall): Promise<void> {
+async function overwrite({ jobId, folder, files }: FinishedRun, call: TrainerCall): Promise<void> {
   // Another training has finished in this folder meanwhile, and the files there describe its model.
   if (files.some(({ path }) => path === `best.${jobId}.ckpt`)) return;
   const originalName = (path: string) => path.replace(`.${jobId}`, "");

@@ -5,7 +5,7 @@ import { type Study, studyOf, trackAdvice } from "../../api/requests/study.ts";
 import { SWEEP_TABLE } from "../../api/requests/sweep_table.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { failedExports } from "../../protocol/compat/sentences.ts";
@@ -36,7 +36,7 @@ export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
 
 /** Returns the last line for results. `found` counts their predictions. */
 export type ResultsReport = (
-  result: JobResult & Measured,
+  result: FinishedRun & Measured,
   found: PredictionCount | undefined,
 ) => string;
 

@@ -3,7 +3,7 @@
 import type { FollowOptions } from "../../api/follow/following.ts";
 import type { Job } from "../../api/job.ts";
 import { requireBatchExports } from "../../api/view/export_failure.ts";
-import type { JobEnd } from "../../api/view/job_end.ts";
+import type { FollowResult } from "../../api/view/follow_result.ts";
 import type { JobId } from "../../base/id.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
@@ -70,7 +70,7 @@ export async function showJob(
  */
 export async function printJobEnd(
   id: JobId,
-  end: JobEnd,
+  end: FollowResult,
   { json, report }: { readonly json: boolean; readonly report?: ResultsReport | undefined },
   io: Io,
 ): Promise<number> {

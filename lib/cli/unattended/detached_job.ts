@@ -3,7 +3,7 @@
 import type { Job } from "../../api/job.ts";
 import type { Room } from "../../api/room.ts";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
-import type { JobEnd } from "../../api/view/job_end.ts";
+import type { FollowResult } from "../../api/view/follow_result.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
@@ -32,7 +32,7 @@ export async function detachJob(
 ): Promise<number> {
   const isNew = work.follow === undefined;
   const screens = new JobScreens(detacher.screens, flags, isNew ? new Detachment() : undefined);
-  let end: JobEnd;
+  let end: FollowResult;
   try {
     const { jobId, handOver, batch } = await job.detach(screens).finally(() => screens.close());
     const { videos = [], taskIds } = batch ?? {};

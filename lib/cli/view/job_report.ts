@@ -2,7 +2,7 @@
 
 import type { MissingModels } from "../../api/view/job_models.ts";
 import { count, formatLoss } from "../../base/text/amount.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
@@ -44,7 +44,7 @@ export function missingJson(
  * @param found The counts of its predictions, if it made any.
  */
 export function jobReport(
-  result: JobResult & Measured,
+  result: FinishedRun & Measured,
   isJson: boolean,
   found: PredictionCount | undefined,
 ): string {
@@ -96,7 +96,7 @@ export function trainingLine({ model, config, curve }: TrainingRecord): string {
 }
 
 /** Prefers the validation loss, which says more about a model than the training loss. */
-function lossTexts({ valLosses, firstLoss, lastLoss, isDiverged }: JobResult): string[] {
+function lossTexts({ valLosses, firstLoss, lastLoss, isDiverged }: FinishedRun): string[] {
   if (isDiverged === true) return ["diverged"];
   return valLosses ? lossRange("val_loss", valLosses) : lossRange("loss", [firstLoss, lastLoss]);
 }

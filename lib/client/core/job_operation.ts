@@ -2,7 +2,7 @@
 
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../protocol/job/run.ts";
+import type { EndRequest } from "../../protocol/job/run.ts";
 
 /** The operation to perform on one worker. */
 export type JobOperation =
@@ -17,7 +17,7 @@ export type JobOperation =
   /** Follow an existing job and download its results. */
   | { readonly type: "follow" }
   /** Cancel or stop the job, and wait for its final event. */
-  | { readonly type: "end"; readonly how: JobEnding }
+  | { readonly type: "end"; readonly how: EndRequest }
   /** Download the results. */
   | { readonly type: "fetch" }
   /** Ask whether the worker would run the job. */

@@ -49,8 +49,8 @@ export const NO_PROGRESS: SavedProgress = {
   last_loss: null,
 };
 
-/** The summary of a finished job. */
-export interface JobOutcome {
+/** The epochs and losses of a finished run. */
+export interface RunSummary {
   /** Finished epochs of the last model. */
   readonly epochs: number;
   /** Training loss of its first epoch that has one. */
@@ -109,7 +109,7 @@ export class JobState {
     return this.#device;
   }
 
-  get outcome(): JobOutcome {
+  get outcome(): RunSummary {
     return outcomeOf(this.#heard);
   }
 
@@ -156,7 +156,7 @@ export class JobState {
 /** Summarizes a job after its last event. */
 export function outcomeOf(
   { epochs, first_loss, last_loss, val_losses: valLosses, is_diverged, done }: SavedProgress,
-): JobOutcome {
+): RunSummary {
   return {
     epochs,
     firstLoss: first_loss ?? undefined,

@@ -5,7 +5,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
-import { type JobOutcome, recordedOutcome, type TrainingOutcome } from "../core/job_state.ts";
+import { recordedOutcome, type RunSummary, type TrainingOutcome } from "../core/job_state.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
@@ -15,8 +15,8 @@ import { RecordWriter } from "./record_writer.ts";
 import { type Rejection, rejectionBy } from "./rejection.ts";
 import type { SavedResults } from "./result_folder.ts";
 
-/** A successful job and its results. */
-export interface JobResult extends SavedResults, JobOutcome {
+/** A successful run and its saved results. */
+export interface FinishedRun extends SavedResults, RunSummary {
   readonly jobId: JobRecord["job_id"];
   readonly worker: PeerId;
 }
@@ -44,7 +44,7 @@ export interface FollowedJob extends DrivenJob {
 export async function followToEnd(
   worker: PeerId,
   job: FollowedJob,
-): Promise<JobResult | Rejection> {
+): Promise<FinishedRun | Rejection> {
   const { jobId, log, options, record, records, state } = job;
   const recordWriter = new RecordWriter(records, state, { record, log });
   let isOurs = false;

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { isVerdict, type JobVerdict } from "../../files/core/job_record.ts";
+import { isVerdict, type VerdictEvent } from "../../files/core/job_record.ts";
 import { FileReceiver, type ReceiveOptions } from "../../files/transfer/file_receiver.ts";
 import { FileSender, type SendOptions } from "../../files/transfer/file_sender.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
@@ -314,7 +314,7 @@ export class WorkerClient implements AsyncDisposable {
     request: Unsent<Extract<JobFromClient, { type: "job_follow" | "job_stop" | "job_cancel" }>>,
     onEvent?: (event: JobEvent) => void,
     onFollowing?: (answer: Extract<FromWorker, { type: "job_following" }>) => void,
-  ): Promise<JobVerdict | JobRefusedAnswer> {
+  ): Promise<VerdictEvent | JobRefusedAnswer> {
     let isFollowing = false;
     return this.#exchange({ ...request, request_id: newRequestId() }, ANSWER_MS, (message) => {
       if (message.type === "job_refused") return message;
@@ -361,7 +361,7 @@ export class WorkerClient implements AsyncDisposable {
    */
   async fetchResults(
     job: ProvenJob,
-    verdict: JobVerdict,
+    verdict: VerdictEvent,
     target: Pick<ReceiveOptions, "folder" | "partsFolder">,
   ): Promise<void> {
     const offer = await this.#exchange(

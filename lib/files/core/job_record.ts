@@ -29,9 +29,9 @@ export function mandatedOwner({ run }: JobSpec): JobOwner | undefined {
 }
 
 /** A job's verdict: its final event. */
-export type JobVerdict = Extract<JobEvent, { duration_ms: number }>;
+export type VerdictEvent = Extract<JobEvent, { duration_ms: number }>;
 
-export function isVerdict(event: JobEvent): event is JobVerdict {
+export function isVerdict(event: JobEvent): event is VerdictEvent {
   return "duration_ms" in event;
 }
 
@@ -81,7 +81,7 @@ export type RecordedJob =
   | JobOwnership & {
     readonly state: "found";
     /** `undefined` if the job has not finished. */
-    readonly verdict: JobVerdict | undefined;
+    readonly verdict: VerdictEvent | undefined;
   }
   /** Its results were removed before they were downloaded. */
   | JobOwnership & { readonly state: "removed"; readonly why: string }

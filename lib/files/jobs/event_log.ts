@@ -11,9 +11,9 @@ import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.t
 import { decodeJson } from "../../protocol/name/decode.ts";
 import {
   isVerdict,
-  type JobVerdict,
   type LogPosition,
   type ReportedOutput,
+  type VerdictEvent,
 } from "../core/job_record.ts";
 
 /** The event log's name in a job's folder. */
@@ -43,7 +43,7 @@ export class EventLog {
   /** Events that could not be written yet, in order. The supervisor limits how many arrive. */
   #unwritten: PendingEvent[] = [];
   /** The verdict, until it is written to its own file. */
-  #verdict: JobVerdict | undefined;
+  #verdict: VerdictEvent | undefined;
 
   /** @param folder The job's folder, which need not exist yet. */
   constructor(folder: string) {
@@ -89,7 +89,7 @@ export class EventLog {
    *
    * @throws {Error} If it is damaged.
    */
-  async verdict(): Promise<JobVerdict | undefined> {
+  async verdict(): Promise<VerdictEvent | undefined> {
     const path = join(this.#folder, VERDICT_NAME);
     const event = await Promise.try(() =>
       readJsonFileSync(path, jobEventSchema, `the worker file ${path}`)
@@ -104,7 +104,7 @@ export class EventLog {
    *
    * @throws {Error} If the log cannot be read or written, or is damaged beyond that.
    */
-  async recover(): Promise<LogPosition & { readonly verdict: JobVerdict | undefined }> {
+  async recover(): Promise<LogPosition & { readonly verdict: VerdictEvent | undefined }> {
     const { line, ...last } = this.#recoverLastEvent();
     const decoded = decodeJson(line, jobEventSchema);
     const logged = decoded.ok && isVerdict(decoded.value) ? decoded.value : undefined;
@@ -132,7 +132,7 @@ export class EventLog {
   /**
    * An unreadable verdict was cut off by a crash, under a version that did not write it atomically.
    */
-  async #verdictIfReadable(): Promise<JobVerdict | undefined> {
+  async #verdictIfReadable(): Promise<VerdictEvent | undefined> {
     try {
       return await this.verdict();
     } catch {
@@ -153,7 +153,7 @@ export class EventLog {
     }
   }
 
-  #writeVerdict(verdict: JobVerdict): void {
+  #writeVerdict(verdict: VerdictEvent): void {
     writeWholeSync(join(this.#folder, VERDICT_NAME), `${JSON.stringify(verdict)}\n`);
   }
 

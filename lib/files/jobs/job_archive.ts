@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { isJobId, type JobId, type RoomId } from "../../base/id.ts";
 import { CLIENTS_MAX } from "../../base/limits.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import type { JobOwnership, JobVerdict, RecordedJob } from "../core/job_record.ts";
+import type { JobOwnership, RecordedJob, VerdictEvent } from "../core/job_record.ts";
 import { setAside } from "../transfer/file_destination.ts";
 import { JobFolder, type Submitter } from "./job_folder.ts";
 import { WorkerStorage } from "./worker_storage.ts";
@@ -59,7 +59,7 @@ export class JobArchive {
    */
   async record(
     jobId: JobId,
-    lateVerdict: () => JobVerdict | undefined = () => undefined,
+    lateVerdict: () => VerdictEvent | undefined = () => undefined,
   ): Promise<RecordedJob> {
     let ownership: JobOwnership | undefined;
     try {

@@ -168,4 +168,4 @@ export function runNumberOf(runId: JobId): number {
 }
 
 /** How to end a job: `cancel` discards its results, and `stop` keeps the model so far. */
-export type JobEnding = "cancel" | "stop";
+export type EndRequest = "cancel" | "stop";

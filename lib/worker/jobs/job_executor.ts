@@ -17,7 +17,7 @@ import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { stayAwake } from "../../os/wake_lock.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
-import { type JobEnding, jobOfRunId } from "../../protocol/job/run.ts";
+import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
@@ -173,7 +173,7 @@ export class JobExecutor {
   }
 
   /** Stops or cancels a job. */
-  end(jobId: JobId, how: JobEnding): void {
+  end(jobId: JobId, how: EndRequest): void {
     this.#runs.get(jobId)?.end(how);
     if (how === "cancel") this.#reviews.get(jobId)?.({ type: "cancelled" });
   }

@@ -10,7 +10,7 @@ import type { ProcessIdentity } from "../../os/process_identity.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
-import type { JobEnding } from "../../protocol/job/run.ts";
+import type { EndRequest } from "../../protocol/job/run.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import { type ForeignLabels, ReaderCrashed } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsUnreadable } from "../../sleap/labels/training_package/refusal.ts";
@@ -117,7 +117,7 @@ export class JobRun {
    * Ends the trainer: `cancel` terminates it, `stop` asks it to finish, and `quit` means that the
    * worker is shutting down. `verdict` resolves afterwards.
    */
-  end(how: JobEnding | "quit"): void {
+  end(how: EndRequest | "quit"): void {
     if (this.#stopRequest !== "cancel") this.#stopRequest = how;
     this.#aborted.abort();
     this.#forwardStop();

@@ -7,7 +7,7 @@ import type { VideoProgress } from "../../../lib/cli/batch/batch_progress.ts";
 import { BatchScreen } from "../../../lib/cli/batch/batch_screen.ts";
 import { EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
-import type { JobResult } from "../../../lib/client/job/following.ts";
+import type { FinishedRun } from "../../../lib/client/job/following.ts";
 import { view } from "../../client/job/waiting_room.ts";
 import { peer } from "../../mesh/peers.ts";
 import { type FakeIo, fakeIo, type FakeIoOptions } from "../fake_io.ts";
@@ -18,7 +18,7 @@ export const TWO_FLIES = {
   ...{ animals: 200, frames: 100, perFrame: 2, perFrameMax: 2, untrackedMax: 0, tracks: 2 },
   ...{ missingParts: [], hasOnlyCentroids: false },
 };
-const RESULT: JobResult = {
+const RESULT: FinishedRun = {
   jobId: JOB,
   worker: peer("gpu-a"),
   folder: "out/fly1.predictions",

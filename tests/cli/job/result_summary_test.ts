@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { printResults } from "../../../lib/cli/job/result_summary.ts";
 import { fetchedReport } from "../../../lib/cli/results.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
-import type { JobResult } from "../../../lib/client/job/following.ts";
+import type { FinishedRun } from "../../../lib/client/job/following.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { writeTables } from "../../sleap/labels/label_tables.ts";
 import { withFolder } from "../../support/condition.ts";
 import { fakeIo } from "../fake_io.ts";
 
 const fileOf = (path: string) => ({ path, bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) });
-const resultOf = (folder: string, given: Partial<JobResult>): JobResult => ({
+const resultOf = (folder: string, given: Partial<FinishedRun>): FinishedRun => ({
   jobId: jobIdSchema.parse("job-12345678"),
   worker: peerIdSchema.parse("gpu"),
   folder,
@@ -26,7 +26,7 @@ const resultOf = (folder: string, given: Partial<JobResult>): JobResult => ({
 
 /** Returns the report for `given`. Its predictions have one animal for each entry of `frames`. */
 async function told(
-  given: Partial<JobResult>,
+  given: Partial<FinishedRun>,
   { isJson = false, frames, text }: {
     readonly isJson?: boolean;
     readonly frames?: readonly number[];
@@ -53,7 +53,7 @@ async function told(
   return io;
 }
 
-const losses: [string, Partial<JobResult>, string][] = [
+const losses: [string, Partial<FinishedRun>, string][] = [
   ["one epoch", { epochs: 1, valLosses: [0.5, 0.5] }, "1 epoch, val_loss 0.5000"],
   [
     "two epochs",

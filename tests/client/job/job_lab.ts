@@ -5,12 +5,12 @@ import type { RoomOptions } from "../../../lib/api/connection/job_context.ts";
 import type { FollowOptions } from "../../../lib/api/follow/following.ts";
 import { Room } from "../../../lib/api/room.ts";
 import type { EndedTask } from "../../../lib/api/tasks/job_ending.ts";
-import { resultOf } from "../../../lib/api/view/job_end.ts";
+import { resultOf } from "../../../lib/api/view/follow_result.ts";
 import { onlyProgress } from "../../../lib/api/view/job_event.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../../lib/client/job/event.ts";
-import type { JobResult } from "../../../lib/client/job/following.ts";
+import type { FinishedRun } from "../../../lib/client/job/following.ts";
 import { JobRecords } from "../../../lib/client/job/job_records.ts";
 import type { JobRequest } from "../../../lib/client/job/job_request.ts";
 import { FOR_EVERYONE, RoomOwner } from "../../../lib/client/room/room_owner.ts";
@@ -22,7 +22,7 @@ import { MeshPeer } from "../../../lib/net/room/mesh_peer.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
-import type { JobEnding } from "../../../lib/protocol/job/run.ts";
+import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { JobService } from "../../../lib/worker/jobs/job_service.ts";
@@ -188,7 +188,7 @@ export function recordsOf({ folder }: Pick<LabRequest, "folder">): JobRecords {
 }
 
 /** Runs a job to completion, and saves its results under `request.folder`. */
-export async function submit(signaling: SignalingLab, request: LabRequest): Promise<JobResult> {
+export async function submit(signaling: SignalingLab, request: LabRequest): Promise<FinishedRun> {
   const { folder, packagePath, others = [], spec } = request;
   const { identity = temporaryIdentity(), reattachMs = 0, isFresh = false } = request;
   const { mounts = MountTable.none, mayWait = false } = request;
@@ -235,7 +235,7 @@ export async function followJob(
     outputFolder: string;
   },
   { watch, ...options }: AttachOptions,
-): Promise<JobResult> {
+): Promise<FinishedRun> {
   await using room = new Room(options);
   return resultOf(
     await room.jobWithId(jobId).follow({ ...request, output, watch: onlyProgress(watch) }),
@@ -247,14 +247,14 @@ export function fetchResults(
   jobId: JobId,
   outputFolder: string,
   options: AttachOptions,
-): Promise<JobResult> {
+): Promise<FinishedRun> {
   return followJob({ jobId, outputFolder, isFetchOnly: true }, options);
 }
 
 /** Ends a job of one task as a new command would. */
 export async function endJob(
   jobId: JobId,
-  how: JobEnding,
+  how: EndRequest,
   options: AttachOptions,
 ): Promise<EndedTask> {
   await using room = new Room(options);

@@ -1,7 +1,7 @@
 /** Provides a server, a worker with a shell script as its trainer, and a job to submit. */
 
 import { join } from "node:path";
-import type { JobResult } from "../../../lib/client/job/following.ts";
+import type { FinishedRun } from "../../../lib/client/job/following.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -53,7 +53,7 @@ export function test(what: string, script: string, body: (scene: Scene) => Promi
 }
 
 /** Returns a submission's result, error or abort reason, without throwing. */
-export async function endOf(submission: Promise<JobResult>): Promise<unknown> {
+export async function endOf(submission: Promise<FinishedRun>): Promise<unknown> {
   try {
     return await submission;
   } catch (error) {

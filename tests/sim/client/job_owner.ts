@@ -9,7 +9,7 @@ import { type Instant, msBetween } from "../../../lib/base/time.ts";
 import type { ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
 import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
 import { JobState } from "../../../lib/client/core/job_state.ts";
-import type { JobEnding } from "../../../lib/protocol/job/run.ts";
+import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { GpuNeeds } from "../../../lib/protocol/worker/gpu_fit.ts";
 import {
   type ErrandLine,
@@ -102,7 +102,7 @@ export class JobOwner {
   }
 
   /** Stops or cancels the job from another terminal. */
-  end(how: JobEnding): void {
+  end(how: EndRequest): void {
     const { jobId, terminalLine: line } = this.#options;
     if (this.#worker === undefined || this.#terminal !== undefined) return;
     const job = {

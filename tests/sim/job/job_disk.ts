@@ -5,10 +5,10 @@ import type { Instant } from "../../../lib/base/time.ts";
 import {
   isVerdict,
   type JobOwner,
-  type JobVerdict,
   type RecordedJob,
   type RecoveredJob,
   type ReportedOutput,
+  type VerdictEvent,
 } from "../../../lib/files/core/job_record.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import type { JobEvent } from "../../../lib/protocol/link/job_message.ts";
@@ -35,7 +35,7 @@ export class JobFolder {
   }
 
   /** The job's final event, or `undefined` if it has not ended. */
-  get verdict(): JobVerdict | undefined {
+  get verdict(): VerdictEvent | undefined {
     const last = this.events.at(-1);
     return last !== undefined && isVerdict(last) ? last : undefined;
   }

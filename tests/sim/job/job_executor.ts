@@ -8,7 +8,7 @@ import { below, type Random } from "../../../lib/base/random.ts";
 import type { ReportedOutput } from "../../../lib/files/core/job_record.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
-import type { JobEnding } from "../../../lib/protocol/job/run.ts";
+import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import {
   type TrainerEnd,
@@ -45,7 +45,7 @@ export function resultsOf(jobId: JobId): Manifest {
 export class JobExecutor {
   readonly #options: JobExecutorOptions;
   #folder: JobFolder | undefined;
-  #stopRequest: JobEnding | undefined;
+  #stopRequest: EndRequest | undefined;
   #told: ReportedOutput = { outputBytes: 0, rows: 0 };
 
   constructor(options: JobExecutorOptions) {
@@ -70,7 +70,7 @@ export class JobExecutor {
   }
 
   /** Stops or cancels the job. */
-  end(how: JobEnding): void {
+  end(how: EndRequest): void {
     this.#stopRequest = how;
     this.#folder?.trainer?.end(how);
   }

@@ -5,7 +5,7 @@
 
 import type { JobId } from "../../../lib/base/id.ts";
 import { below, type Random } from "../../../lib/base/random.ts";
-import type { JobEnding } from "../../../lib/protocol/job/run.ts";
+import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { Timeline } from "../base/timeline.ts";
 
 /** One item of a trainer's output: a row of its log, or a printed line. */
@@ -30,7 +30,7 @@ export class JobTrainer {
   readonly #words: TrainerWord[] = [];
   readonly #epochs: number;
   #state: TrainerState = "runs";
-  #stopRequest: JobEnding | undefined;
+  #stopRequest: EndRequest | undefined;
   #changed = () => {};
 
   constructor(jobId: JobId, timeline: Timeline, random: Random) {
@@ -51,7 +51,7 @@ export class JobTrainer {
   }
 
   /** The owner's request to end. It is stored, so a restarted worker reads it too. */
-  get stopRequest(): JobEnding | undefined {
+  get stopRequest(): EndRequest | undefined {
     return this.#stopRequest;
   }
 
@@ -61,7 +61,7 @@ export class JobTrainer {
   }
 
   /** Asks the trainer to end. Some trainers ignore `stop`, but all obey `cancel`. */
-  end(how: JobEnding): void {
+  end(how: EndRequest): void {
     if (this.#stopRequest === "cancel") return;
     this.#stopRequest = how;
     const isHeeded = how === "cancel" || this.#random.next() < 0.8;

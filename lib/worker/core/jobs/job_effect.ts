@@ -3,10 +3,10 @@
 import type { JobId, LinkId, PeerId } from "../../../base/id.ts";
 import type { LogFields, LogLevel } from "../../../base/log.ts";
 import type { Instant } from "../../../base/time.ts";
-import type { JobOwner, JobVerdict, ReportedOutput } from "../../../files/core/job_record.ts";
+import type { JobOwner, ReportedOutput, VerdictEvent } from "../../../files/core/job_record.ts";
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type {
   JobEvent,
   JobMessage,
@@ -34,7 +34,7 @@ export type JobEffect =
   | {
     readonly type: "list_results";
     readonly asked: PendingFetch;
-    readonly verdict: JobVerdict["type"];
+    readonly verdict: VerdictEvent["type"];
   }
   /** Send the job's results on a link. */
   | {
@@ -109,7 +109,7 @@ export type JobEffect =
     readonly reported: ReportedOutput | undefined;
   }
   /** Stop or cancel the trainer. One `ended` must follow, even if this is repeated. */
-  | { readonly type: "end"; readonly jobId: JobId; readonly how: JobEnding }
+  | { readonly type: "end"; readonly jobId: JobId; readonly how: EndRequest }
   /** The job has its verdict: release its inputs and keep its results. */
   | { readonly type: "release"; readonly jobId: JobId }
   /** Remove a job that had not started before the restart, but keep its complete uploads. */

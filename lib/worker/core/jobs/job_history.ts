@@ -4,7 +4,7 @@
  */
 
 import type { JobId, PeerId } from "../../../base/id.ts";
-import type { JobOwnership, JobVerdict, RecordedJob } from "../../../files/core/job_record.ts";
+import type { JobOwnership, RecordedJob, VerdictEvent } from "../../../files/core/job_record.ts";
 import { NOT_STARTED } from "../../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
@@ -17,14 +17,14 @@ import type { JobLookup, JobPresence, PendingFetch, PendingLookup } from "./pend
 /** Maximum length of a refusal's reason. */
 const REASON_LENGTH_MAX = 1_000;
 
-const ENDED: Readonly<Record<JobVerdict["type"], string>> = {
+const ENDED: Readonly<Record<VerdictEvent["type"], string>> = {
   job_done: "has already finished",
   job_failed: "has already failed",
   job_cancelled: "was already cancelled",
   job_lost: "was lost",
 };
 
-type Found = { readonly verdict: JobVerdict | undefined; readonly grant: JobGrant };
+type Found = { readonly verdict: VerdictEvent | undefined; readonly grant: JobGrant };
 type Permit = (client: PeerId, request: JobLookup, job: JobOwnership) => JobGrant | Refused;
 type Lookup<Type extends JobLookup["type"]> = Extract<JobLookup, { type: Type }>;
 
@@ -86,7 +86,7 @@ export class JobHistory {
   }
 
   /** Sends the files of a failed or lost job, which may still include a usable model. */
-  answerWith(asked: PendingFetch, verdict: JobVerdict["type"], results: Manifest): void {
+  answerWith(asked: PendingFetch, verdict: VerdictEvent["type"], results: Manifest): void {
     if (this.#clients.linkOf(asked.client) !== asked.linkId) return;
     if (results.files.length > 0) return this.#send(asked, results);
     this.#withhold(asked, `The job ${ENDED[verdict]}, and its trainer wrote no files`);

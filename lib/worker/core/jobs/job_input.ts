@@ -3,10 +3,10 @@
 import type { JobId, LinkId, PeerId } from "../../../base/id.ts";
 import type {
   JobOwner,
-  JobVerdict,
   RecordedJob,
   RecoveredJob,
   ReportedOutput,
+  VerdictEvent,
 } from "../../../files/core/job_record.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import type { Epoch, JobMessage } from "../../../protocol/link/job_message.ts";
@@ -59,7 +59,7 @@ export type JobInput =
   | {
     readonly type: "results_listed";
     readonly asked: PendingFetch;
-    readonly verdict: JobVerdict["type"];
+    readonly verdict: VerdictEvent["type"];
     readonly results: Manifest;
   }
   /** The replay to a client has reached the end of the event log. */

@@ -1,7 +1,7 @@
 /** Derives a job's verdict from its trainer's exit, any request to end it, and its results. */
 
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type { Verdict } from "../slot/slot_input.ts";
 
 /** Maximum length of the reason in `job_failed`. */
@@ -41,7 +41,7 @@ export function failed(exitCode: number | null, reason: string): Verdict & { typ
  */
 export function verdictByEnd(
   end: TrainerEnd,
-  request: JobEnding | "quit" | undefined,
+  request: EndRequest | "quit" | undefined,
 ): Verdict | Finished {
   if (request === "cancel") return { type: "cancelled" };
   if (request === "quit") return failed(null, "The worker was stopped");

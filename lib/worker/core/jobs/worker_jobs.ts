@@ -16,7 +16,7 @@
 import type { PeerId } from "../../../base/id.ts";
 import { addMs, type Instant } from "../../../base/time.ts";
 import type { JobOwner, JobOwnership } from "../../../files/core/job_record.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { ClientTable } from "./client_table.ts";
 import { Drain, type DrainStatus, SERVE_MS } from "./drain.ts";
@@ -203,7 +203,7 @@ export class WorkerJobs {
   /** Stops or cancels a running job. For any other job, its record explains the refusal. */
   #end(
     client: PeerId,
-    how: JobEnding,
+    how: EndRequest,
     request: Extract<JobLookup, { type: "job_cancel" | "job_stop" }>,
     now: Instant,
   ): void {

@@ -18,7 +18,7 @@
 import type { JobId, PeerId } from "../../../base/id.ts";
 import { addMs, type Instant, msBetween } from "../../../base/time.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type { JobEvent } from "../../../protocol/link/job_message.ts";
 import type { CurrentJob, WorkerStatus } from "../../../protocol/worker/worker.ts";
 import { runnerJobOf } from "../../../sleap/runner/registry.ts";
@@ -233,7 +233,7 @@ export class JobSlot {
     this.#endAs(how);
   }
 
-  #endAs(how: JobEnding): void {
+  #endAs(how: EndRequest): void {
     if (this.#state.name !== "running" || this.#state.ending === "cancel") return;
     this.#state = { ...this.#state, ending: how };
     this.#effects.push({ type: "end", jobId: this.#state.jobId, how });

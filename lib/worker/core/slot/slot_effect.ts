@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../../../base/id.ts";
 import type { Instant } from "../../../base/time.ts";
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type { JobEvent, JobMessage } from "../../../protocol/link/job_message.ts";
 import type { CurrentJob, WorkerStatus } from "../../../protocol/worker/worker.ts";
 
@@ -26,7 +26,7 @@ export type SlotEffect =
   /** Start the process. `ended` must follow. */
   | { readonly type: "run"; readonly jobId: JobId; readonly spec: JobSpec }
   /** Stop or cancel the process. One `ended` must follow, even if this is repeated. */
-  | { readonly type: "end"; readonly jobId: JobId; readonly how: JobEnding }
+  | { readonly type: "end"; readonly jobId: JobId; readonly how: EndRequest }
   /** The job will not run: remove what was prepared. */
   | { readonly type: "discard"; readonly jobId: JobId }
   /** Publish the slot's status to the room. */

@@ -4,7 +4,7 @@ import type { JobId, PeerId, RequestId } from "../../../base/id.ts";
 import type { Instant } from "../../../base/time.ts";
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type { Epoch } from "../../../protocol/link/job_message.ts";
 
 /** Identifies a client's request. */
@@ -46,7 +46,7 @@ export type SlotInput =
   | { readonly type: "release"; readonly client: PeerId; readonly jobId: JobId }
   /** An authorised client asks to end the running job. `notice` goes into the job's log. */
   | (
-    & { readonly type: "end"; readonly how: JobEnding; readonly notice?: string | undefined }
+    & { readonly type: "end"; readonly how: EndRequest; readonly notice?: string | undefined }
     & Request
   )
   /** Evicts the job: its lease is released, or its run is cancelled. */

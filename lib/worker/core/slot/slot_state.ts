@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../../../base/id.ts";
 import type { Instant } from "../../../base/time.ts";
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
-import type { JobEnding } from "../../../protocol/job/run.ts";
+import type { EndRequest } from "../../../protocol/job/run.ts";
 import type { Pace } from "../output/pace.ts";
 
 /** The job that holds a slot. */
@@ -34,7 +34,7 @@ export interface Running extends Held {
   /** Set once an epoch has been reported. */
   readonly pace?: Pace;
   /** Set once a stop or cancellation has been requested. */
-  readonly ending?: JobEnding;
+  readonly ending?: EndRequest;
   /** If set, a cancellation is reported as a lost run with this reason. */
   readonly lostFor?: string;
 }

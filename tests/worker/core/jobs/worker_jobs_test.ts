@@ -4,7 +4,7 @@
  */
 
 import { deepEqual, equal } from "node:assert/strict";
-import type { JobVerdict, RecordedJob } from "../../../../lib/files/core/job_record.ts";
+import type { RecordedJob, VerdictEvent } from "../../../../lib/files/core/job_record.ts";
 import { publicKeySchema } from "../../../../lib/protocol/member/pass.ts";
 import type { JobInput } from "../../../../lib/worker/core/jobs/job_input.ts";
 import { ADA, ADA_AGAIN, ASK, BOB, INPUTS, ONE, SPEC, TWO } from "../slot/slot_scene.ts";
@@ -28,7 +28,7 @@ function printed(text: string): JobInput {
 }
 
 /** Builds the stored record of Ada's job, with a verdict of `type`. */
-function recordOf(type?: JobVerdict["type"]): RecordedJob {
+function recordOf(type?: VerdictEvent["type"]): RecordedJob {
   const stamp = { job_id: ONE, attempt: 1, sequence: 4, duration_ms: 1 };
   const verdicts = {
     job_done: { type: "job_done", ...stamp, results: INPUTS, stopped_early: false },

@@ -1,7 +1,7 @@
 /** Defines the outcome of following a job. */
 
 import type { JobId } from "../../base/id.ts";
-import type { JobResult } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../client/job/following.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { BatchVideoView } from "./job_event.ts";
 import type { MissingModels } from "./job_models.ts";
@@ -9,7 +9,7 @@ import type { MissingModels } from "./job_models.ts";
 /** The results of all tasks of a job, as those of one run. */
 export interface JobResults {
   readonly type: "results";
-  readonly result: JobResult;
+  readonly result: FinishedRun;
   readonly missing: MissingModels | undefined;
   /** Set if an earlier command has downloaded them without showing the run. */
   readonly isFetchedOnly?: boolean;
@@ -26,8 +26,8 @@ export interface BatchQuality {
   readonly advice?: string | undefined;
 }
 
-/** The end of a job that has usable results, or of any batch. */
-export type JobEnd =
+/** What following returns for a job that has usable results, and for any batch. */
+export type FollowResult =
   | JobResults
   /** The outcome of each video. `jobId` is absent if the batch has no task of its own. */
   | {
@@ -41,7 +41,7 @@ export type JobEnd =
   | { readonly type: "downloaded"; readonly folder: string | undefined };
 
 /** Returns the results of a job that is not a batch, and that this command has downloaded. */
-export function resultOf(end: JobEnd): JobResult {
+export function resultOf(end: FollowResult): FinishedRun {
   if (end.type === "results") return end.result;
   throw new Error(`The job has ended with ${end.type} instead of results`);
 }
