@@ -84,7 +84,9 @@ Deno.test("e2e: on a room's only worker, a broken GPU loses no job, and a job ca
     const faults = async () =>
       (await discover(stage)).workers[0]?.slots?.map(({ properties }) => "gpu_fault" in properties);
 
-    match(failed(await train("liar", 1)).message, /ECC.*worker passed its self-test/);
+    const liar = await train("liar", 1);
+    match(failed(liar).message, /ECC.*worker passed its self-test/);
+    match(liar.stdout, /"is_queued":false}\n$/);
     equal(runsOn(worker), 2);
     // GPU 0 may still be in its self-test, which must not see the next fault.
     await eventually("both GPUs in service", async () => {
@@ -97,7 +99,9 @@ Deno.test("e2e: on a room's only worker, a broken GPU loses no job, and a job ca
     trained(await train("moved", 0));
 
     await Deno.writeTextFile(join(folder, "box", "broken-GPU-one"), ECC);
-    match(failed(await train("kept", 6)).message, /ECC.*No other worker can run the job/);
+    const kept = await train("kept", 1);
+    match(failed(kept).message, /ECC.*No other worker can run the job/);
+    match(kept.stdout, /"exit_code":1,"job_id":"job-\w+","is_queued":true}\n$/);
     match(await printed(stage, "why"), /is queued.* box failed its sleap-nn self-test: .*ECC/);
     await Deno.remove(join(folder, "box", "broken-GPU-one"));
     const isRepaired = async () => (await faults())?.join() === "true,false" || undefined;
