@@ -73,7 +73,9 @@ Deno.test("e2e: detached jobs run, queue, download their results and notify", ()
     deepEqual([second.tasks, second.safe, second.replicated, second.reason], [1, 1, 0, null]);
     await listed(second.job_id, "waiting");
     deepEqual(backgroundPids(stage), [second.pid]);
-    equal(await said("completion", "bash", "cancel", "job-"), `${first}\n${second.job_id}`);
+    // After 2 s without the room's answer, the names come from the local records, in another order.
+    const completions = await said("completion", "bash", "cancel", "job-");
+    deepEqual(completions.split("\n").sort(), [first, second.job_id].sort());
     equal(await said("completion", "bash", "train", "--worker", "g"), "gpu-box");
 
     const third = await detach("unwanted");
