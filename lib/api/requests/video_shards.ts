@@ -10,7 +10,7 @@ import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../../sleap/labels/model_metrics.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { WARNINGS_NAME } from "../../sleap/runner/result_files.ts";
-import { SHARD_RECORD, SHARD_SCORES, shardFolders } from "../../sleap/runner/shard_command.ts";
+import { SHARD_RECORD, shardFolders } from "../../sleap/runner/shard_command.ts";
 import { trackingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import { TRACKING_OPTIONS } from "../../sleap/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
@@ -90,12 +90,10 @@ export async function requireShardable(job: ShardedJob): Promise<void> {
 export function shardParts(spec: JobSpec, count: number): JobPart[] {
   const { export: _exports, ...predicting } = spec;
   // A shard predicts without tracking, where sleap-nn refuses `tracker` and `link_tracklets`.
-  const { tracking, tracker = "classic", link_tracklets: _linking, ...others } =
+  const { tracking: _tracking, tracker: _tracker, link_tracklets: _linking, ...options } =
     trackingSchema.parse(spec).options ?? {};
-  // Only the classic tracker can use the scores that a shard computes afterwards.
-  const options = { ...tracking && tracker === "classic" && { tracking }, ...others };
   const folders = shardFolders(count);
-  const files = [PREDICTIONS_NAME, SHARD_RECORD, SHARD_SCORES, WARNINGS_NAME];
+  const files = [PREDICTIONS_NAME, SHARD_RECORD, WARNINGS_NAME];
   return [
     ...folders.map((_, shard): JobPart => ({
       role: "shard",
