@@ -27,8 +27,8 @@ if TYPE_CHECKING:
         replace_reader,
         run_sleap_nn,
     )
+    from frame_scores import score_frames_at_once  # noqa: TC004
     from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from match_scores import reuse_scores  # noqa: TC004
     from memory_request import LABELS_COST, admit_stage  # noqa: TC004
     from pose_tables import TABLES, append_tables, open_for_appending  # noqa: TC004
     from prediction_spool import Spool  # noqa: TC004
@@ -130,6 +130,7 @@ def track_loaded(shards: list[dict[str, Any]], video: str, merged: str, args: li
     admit_stage(merged, LABELS_COST)
     if exact := open_for_tracker(video, shards[-1]["stop"], args):
         replace_reader(exact, compares=False)
+    score_frames_at_once()
     run_sleap_nn(args)
 
 
@@ -157,7 +158,7 @@ def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: l
 
     create_without_frames(shards, video, merged)
     import_for_forks()
-    reuse_scores([shard["scores"] for shard in shards])
+    score_frames_at_once()
     track_beside(fill, args)
 
 
@@ -181,12 +182,13 @@ def main(text: str, video: str, output: str, parent: str, *options: str) -> None
     for folder in folders:
         with open(os.path.join(folder, order["record"])) as file:
             path = os.path.join(folder, os.path.basename(output))
-            scores = os.path.join(folder, order["scores"])
-            shards.append({**json.load(file), "path": path, "scores": scores})
+            shards.append({**json.load(file), "path": path})
     doubt = doubt_about(shards)
     if doubt is not None:
         print(order["notice"], doubt, flush=True)
         require_gpus()
+        if order["tracking"] is not None:
+            score_frames_at_once()
         predict_exactly(["predict", "--data_path", video, "-o", output, *options])
         return
     give_up_gpu()

@@ -1,15 +1,13 @@
 """Predicts one of several equal ranges of a video. Arguments: JSON VIDEO OUTPUT OPTION...
 
 The record of the shard identifies its first frame and the one after its last, so that the merge can
-check that the shards join. If the video is to be tracked, the shard then frees its GPU, and computes
-the tracker's scores.
+check that the shards join.
 """
 
 import hashlib
 import json
 import os
 import sys
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -22,16 +20,8 @@ if TYPE_CHECKING:
         replace_reader,
         run_sleap_nn,
     )
-    from fork_safety import is_cuda_initialized, postpone_cuda  # noqa: TC004
-    from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from match_scores import record_scores  # noqa: TC004
-    from memory_request import spare_predictions  # noqa: TC004
-    from prediction_spool import unpack_frames  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
-    from shard_frames import create_without_frames, packed_blocks  # noqa: TC004
-    from spool_tracker import keep_one_tracker  # noqa: TC004
-    from tracking_forks import exit_code_of, exit_like, import_for_forks, start_fork  # noqa: TC004
 
 
 def frame_range(order: dict[str, Any], claimed: int) -> tuple[int, int]:
@@ -76,7 +66,8 @@ def predict(video: ExactVideo, order: dict[str, Any], args: list[str]) -> dict[s
     return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes}
 
 
-def save_shard(order: dict[str, Any], path: str, output: str, *options: str) -> None:
+def main(text: str, path: str, output: str, *options: str) -> None:
+    order = json.loads(text)
     require_gpus()
     video = open_exactly(path)
     record = {"length": 0, "start": 0, "stop": 0, "first": [], "next": []}
@@ -84,45 +75,6 @@ def save_shard(order: dict[str, Any], path: str, output: str, *options: str) -> 
         record = predict(video, order, ["predict", "--data_path", path, "-o", output, *options])
     with open(os.path.join(os.path.dirname(output), order["record"]), "w") as file:
         json.dump(record, file)
-
-
-def save_scores(order: dict[str, Any], path: str, output: str, empty: str) -> None:
-    """sleap-nn sets up its tracker for the file `empty`. The tracks are discarded."""
-    from sleap_nn.inference import predictor
-
-    plain_track = predictor.apply_tracking
-
-    def track(labels: Any, config: Any, _progress: Any) -> None:
-        with Path(output).with_name(order["scores"]).open("w", encoding="utf-8") as file:
-            record_scores(file)
-            for frames in packed_blocks(output):
-                plain_track(unpack_frames(frames, labels), config, None)
-        sys.exit(0)
-
-    spare_predictions()
-    keep_one_tracker()
-    predictor.apply_tracking = track
-    create_without_frames([{"path": output}], path, empty)
-    run_sleap_nn(["predict", "--data_path", empty, "-o", f"{empty}.slp", *order["tracking"]])
-
-
-def main(text: str, path: str, output: str, *options: str) -> None:
-    order = json.loads(text)
-    is_scored = order["tracking"] is not None and sys.platform == "linux"
-    if is_scored:
-        postpone_cuda()
-        import_for_forks()
-    if not is_scored or is_cuda_initialized():
-        save_shard(order, path, output, *options)
-        return
-    code = exit_code_of(start_fork(lambda: save_shard(order, path, output, *options)))
-    if code != 0 or not os.path.exists(output):
-        exit_like(code)
-    give_up_gpu()
-    empty = Path(output).with_name("empty.slp")
-    if exit_code_of(start_fork(lambda: save_scores(order, path, output, str(empty)))) != 0:
-        print("The shard's tracker has failed. The merge computes the remaining scores.")
-    empty.unlink(missing_ok=True)
 
 
 run_and_exit(lambda: main(*sys.argv[1:]))

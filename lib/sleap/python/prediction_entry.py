@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
+    from frame_scores import score_frames_at_once  # noqa: TC004
     from memory_request import LABELS_COST, admit_stage  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
 
@@ -33,12 +34,14 @@ def predict_here(args: list[str]) -> None:
 
 
 def main(predict: Callable[[list[str]], object]) -> None:
+    args = sys.argv[1:]
     # The imports create a million lasting objects. Searching them for garbage takes seconds.
     gc.disable()
     importlib.import_module("sleap_nn.cli")
+    if "--tracking" in args:
+        score_frames_at_once()
     gc.freeze()
     gc.enable()
-    args = sys.argv[1:]
     frames = value_of(args, "--frames") or ""
     if frames.startswith("@"):
         args = with_frames(args, read_frames_file(frames[1:]))

@@ -3,6 +3,7 @@
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
 import FRAME_CACHE from "../python/frame_cache.py" with { type: "text" };
+import FRAME_SCORES from "../python/frame_scores.py" with { type: "text" };
 import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import LIVE_PROGRESS from "../python/live_progress.py" with { type: "text" };
@@ -29,14 +30,14 @@ export const SLEAP_NN_ENTRY = IGNORE_CWD + QUICK_EXIT + RESUMABLE_FIT + LIVE_PRO
   FRAME_CACHE + ORDERED_VIDEOS + REQUIRED_GPUS + ENTRY;
 
 /** The start of each program that runs a prediction of sleap-nn. */
-const PREDICTION_PRELUDE = IGNORE_CWD + REQUIRED_GPUS + EXACT_FRAMES;
+export const PREDICTION_PRELUDE = IGNORE_CWD + REQUIRED_GPUS + EXACT_FRAMES + QUICK_EXIT;
 
 /** The program for `python -c` that predicts. The arguments of sleap-nn follow it. */
-export const PREDICTION_ENTRY = PREDICTION_PRELUDE + QUICK_EXIT + MEMORY_REQUEST + PREDICTION +
+export const PREDICTION_ENTRY = PREDICTION_PRELUDE + FRAME_SCORES + MEMORY_REQUEST + PREDICTION +
   "run_and_exit(lambda: main(predict_here))\n";
 
 /** The start of each program that tracks frames as they arrive. */
-export const TRACKING_PRELUDE = PREDICTION_PRELUDE + QUICK_EXIT + GIVE_UP_GPU + MEMORY_REQUEST +
+export const TRACKING_PRELUDE = PREDICTION_PRELUDE + FRAME_SCORES + GIVE_UP_GPU + MEMORY_REQUEST +
   POSE_TABLES + SPOOL + SPOOL_WRITER + SPOOL_TRACKER + TRACKING_FORKS;
 
 /** A program that is a file of the job, because it would not fit in a command line on Windows. */

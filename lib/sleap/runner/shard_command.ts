@@ -2,38 +2,37 @@
 
 import { frameRanges } from "../../base/frames.ts";
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
-import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
-import MATCH_SCORES from "../python/match_scores.py" with { type: "text" };
 import MERGE_SHARDS from "../python/merge_shards.py" with { type: "text" };
 import PREDICT_SHARD from "../python/predict_shard.py" with { type: "text" };
 import SHARD_FRAMES from "../python/shard_frames.py" with { type: "text" };
-import { programArgs, type ProgramFile, TRACKING_PRELUDE } from "./python_entry.ts";
+import {
+  PREDICTION_PRELUDE,
+  programArgs,
+  type ProgramFile,
+  TRACKING_PRELUDE,
+} from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sleap_nn_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
-import { type TrackerSettings, trackingOptionArgs } from "./tracking_option.ts";
+import { trackingOptionArgs } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** The file in which a shard records the frames that it has read. */
 export const SHARD_RECORD = "shard.json";
-/** The file in which a shard saves the tracker's scores for the merge. */
-export const SHARD_SCORES = "match_scores.jsonl";
-
-const PRELUDE = TRACKING_PRELUDE + SHARD_FRAMES + MATCH_SCORES;
 
 /** The program that predicts a shard. */
 export const SHARD_PROGRAM: ProgramFile = {
   name: "predict_shard.py",
-  text: PRELUDE + FORK_SAFETY + PREDICT_SHARD,
+  text: PREDICTION_PRELUDE + PREDICT_SHARD,
 };
 
 /** The program that merges. */
 export const MERGE_PROGRAM: ProgramFile = {
   name: "merge_shards.py",
-  text: PRELUDE + MERGE_SHARDS,
+  text: TRACKING_PRELUDE + SHARD_FRAMES + MERGE_SHARDS,
 };
 
 /** The folder with a numbered folder for each shard, among the inputs of the merge. */
@@ -42,13 +41,6 @@ const SHARDS_FOLDER = "shards";
 /** Returns the folder of each shard's results among the inputs of the merge. */
 export function shardFolders(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${SHARDS_FOLDER}/${index + 1}`);
-}
-
-/** Returns whether a job tracks by scores that depend only on the last few poses. */
-function hasPoseScores(options: TrackerSettings): boolean {
-  const { tracking, features = "keypoints", use_flow, use_kalman, appearance_weight } = options;
-  return tracking === true && !use_flow && !use_kalman && !appearance_weight &&
-    ["keypoints", "centroids", "bboxes"].includes(String(features));
 }
 
 /** Returns the stage for the shard that `spec` names, or for the merge if it names none. */
@@ -68,7 +60,7 @@ export function shardStage(
   const command = (program: ProgramFile, order: object, rest: readonly string[]) =>
     pythonCommand(python, [
       ...programArgs(program, texts),
-      JSON.stringify({ ...order, record: SHARD_RECORD, scores: SHARD_SCORES }),
+      JSON.stringify({ ...order, record: SHARD_RECORD }),
       inputOf(spec.package),
       `${output}/${PREDICTIONS_NAME}`,
       ...rest,
@@ -97,7 +89,6 @@ export function shardStage(
     count,
     batch_size: spec.batch_size ?? DEFAULT_BATCH_SIZE,
     frames: range === undefined ? null : [range.from, range.to],
-    tracking: spec.isSpooled && hasPoseScores(options) ? trackingOptionArgs(options) : null,
   };
   const rest = [
     ...models,

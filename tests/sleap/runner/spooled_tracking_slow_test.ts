@@ -1,6 +1,6 @@
 /** Compares tracking beside the prediction, and that of shards, with direct runs of sleap-nn. */
 
-import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
@@ -11,7 +11,6 @@ import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
-import { SHARD_SCORES } from "../../../lib/sleap/runner/shard_command.ts";
 import {
   type TrackerSettings,
   trackingOptionArgs,
@@ -27,7 +26,7 @@ import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
 const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
-const REUSED = /computed (\d+) of the tracker's (\d+) scores/;
+const FAST = /^Scoring whole frames/m;
 const BATCH_SIZE = 25;
 const answerSchema = z.object({ code: z.int(), output: z.string() });
 
@@ -37,17 +36,15 @@ interface Case {
   readonly isWhole?: true;
   readonly model?: "classes";
   readonly shards?: number;
-  /** Whether the merge takes most of its scores from the shards. */
-  readonly isScored?: true;
 }
 
 const SHORT: readonly Case[] = [
-  { options: {}, shards: 2, isScored: true },
+  { options: {}, shards: 2 },
   { options: { max_tracks: 2, no_empty_frames: true, use_flow: true } },
   { options: { tracker: "bytetrack", no_empty_frames: true }, isWhole: true },
   { options: { max_tracks: 2 }, model: "classes", isWhole: true },
 ];
-const SCORED: readonly Case[] = [
+const SHARDED: readonly Case[] = [
   { options: { max_tracks: 2, no_empty_frames: true } },
   { options: { features: "bboxes", scoring_method: "iou", track_matching_method: "greedy" } },
   { options: { features: "centroids", scoring_method: "euclidean_dist", min_match_points: 2 } },
@@ -60,7 +57,7 @@ const CASES = sized(SHORT, [
   { options: { use_kalman: true, tracking_target_instance_count: 2 }, shards: 2 },
   { options: { tracking_pre_cull_to_target: 1, tracking_target_instance_count: 2, gui: true } },
   { options: { min_new_track_points: 2, min_match_points: 2, tracking_window_size: 70 } },
-  ...SCORED.map((each): Case => ({ ...each, shards: 3, isScored: true })),
+  ...SHARDED.map((each): Case => ({ ...each, shards: 3 })),
 ]);
 
 Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
@@ -88,7 +85,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       return await forks.run(...stage?.command.args.slice(1) ?? []);
     };
 
-    for (const { options: given, isWhole = false, model = "poses", shards, isScored } of CASES) {
+    for (const { options: given, isWhole = false, model = "poses", shards } of CASES) {
       await test.step(`${model} ${JSON.stringify(given)}`, async () => {
         const options = { tracking: true, ...given } as const;
         const spec = {
@@ -103,6 +100,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
         const compare = async (output: string, ...differing: string[]) => {
           match(output, new RegExp(GPU_UNNEEDED));
           doesNotMatch(output, /has failed/);
+          equal(FAST.test(output), !("tracker" in given), output);
           equal(/needed\n.*Started tracking.*Finished tracking/s.test(output), isWhole, output);
           deepEqual(await namesIn(at("job")), ["predictions.slp"]);
           await forks.run(
@@ -120,13 +118,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
         for (const [index, part] of parts.slice(0, -1).entries()) {
           doesNotMatch(await runJob(part, `shards/${index + 1}`), /has failed/);
         }
-        // As if the first shard's tracker had been killed in the middle of a line.
-        const scores = at("shards/1", SHARD_SCORES);
-        if (isScored) await Deno.truncate(scores, (await Deno.stat(scores)).size - 1_000);
-        const merged = await runJob(parts.at(-1) ?? spec, "job");
-        await compare(merged, "provenance_json");
-        const [, reused = 0, total = 0] = REUSED.exec(merged)?.map(Number) ?? [];
-        ok(isScored ? reused > 0.9 * total : total === 0, `${reused} of ${total} scores`);
+        await compare(await runJob(parts.at(-1) ?? spec, "job"), "provenance_json");
       });
     }
   }));

@@ -82,9 +82,6 @@ class Tracker:
         print("Started the tracker in process", os.getpid(), flush=True)
         return cls()
 
-    def get_scores(self, _current, _candidates):
-        raise NotImplementedError("The stand-in tracks by order")
-
     def track(self, frame):
         del self.open[len(frame) :]
         for order, instance in enumerate(frame):
