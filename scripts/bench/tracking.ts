@@ -12,7 +12,7 @@ import { awaitStandby } from "../../tests/system/harness/batch_comparison.ts";
 import EQUAL_PREDICTIONS from "../../tests/system/harness/equal_predictions.py" with {
   type: "text",
 };
-import { generatedModel, lastFrameMs } from "../../tests/system/harness/generated_poses.ts";
+import { generatedModel, predictionEnd } from "../../tests/system/harness/generated_poses.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
 import { jobFolders } from "../../tests/system/harness/supervised_run.ts";
@@ -21,15 +21,21 @@ import { installBundle } from "./lab/bundles.ts";
 import { MemoryMeter } from "./lab/memory_meter.ts";
 import { openSleapNnLab } from "./lab/sleap_nn_options.ts";
 
-const ANIMALS = { parts: 13, is_patchy: false };
+const POSES = { parts: 13, is_patchy: false };
 const UNPACED = 1e9;
 const SAVE_CSV = "import sys, sleap_io as s; s.save_csv(s.load_slp(sys.argv[1]), sys.argv[2])";
 const countSchema = z.coerce.number().int().min(1);
 
 interface Figures {
-  /** From the last predicted frame to the last file. */
+  /** Up to the last file: from the last predicted frame, or else from the start of the command. */
   readonly ms: number;
   readonly peakMb: number;
+}
+
+/** A video with the folder of its model, or existing predictions without one. */
+interface Input {
+  readonly path: string;
+  readonly model?: string;
 }
 
 /**
@@ -43,8 +49,13 @@ export const bench: Bench = {
   options: {
     "sleap-nn": { value: "PATH", summary: "A real sleap-nn (default: SLEAP_NN)" },
     bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
-    frames: { value: "N", summary: "Frames, with two animals of 13 body parts (default: 20000)" },
-    rate: { value: "N", summary: "Frames that the job predicts per second (default: 100)" },
+    frames: { value: "N", summary: "Frames (default: 20000)" },
+    animals: { value: "N", summary: "Animals of 13 body parts in each frame (default: 2)" },
+    input: {
+      value: "video|predictions",
+      summary: "Existing predictions are timed with start-up, and not exported (default: video)",
+    },
+    rate: { value: "N", summary: "Frames that the job predicts per second (default: 800)" },
     baseline: {
       value: "before|beside",
       summary:
@@ -53,29 +64,43 @@ export const bench: Bench = {
   },
   async *run({ options }) {
     const frames = countSchema.parse(options.get("frames") ?? "20000");
-    const rate = countSchema.parse(options.get("rate") ?? "100");
+    const rate = countSchema.parse(options.get("rate") ?? "800");
+    const animals = countSchema.parse(options.get("animals") ?? "2");
+    const input = z.enum(["video", "predictions"]).parse(options.get("input") ?? "video");
     const order = z.enum(["before", "beside"]).parse(options.get("baseline") ?? "before");
     await using stack = new AsyncDisposableStack();
     const bin = options.get("bin") ?? await installBundle(stack);
     const lab = stack.use(await openSleapNnLab(new Map([...options, ["bin", bin]])));
     const [video = ""] = await lab.videos(1, frames);
     await lab.useGeneratedPoses();
+    const modelAt = (rate: number, name: string) =>
+      generatedModel(lab.path(name), { ...POSES, animals, rate });
+    const [paced, unpaced] = [await modelAt(rate, "paced"), await modelAt(UNPACED, "unpaced")];
+    const untracked = lab.path("untracked.slp");
+    if (input === "predictions") {
+      await lab.direct("predict", "--data_path", video, "--model_paths", unpaced, "-o", untracked);
+    }
+    const inputFor = (model: string): Input =>
+      input === "video" ? { path: video, model } : { path: untracked };
     await awaitStandby(await lab.addWorkerWithStandby(), 1);
-    const direct = runBaseline(lab, video);
+    const direct = runBaseline(lab, inputFor(unpaced));
     if (order === "before") await direct;
-    const [baseline, job] = await Promise.all([direct, runJob(lab, video, rate)]);
+    const [baseline, job] = await Promise.all([direct, runJob(lab, inputFor(paced))]);
     const both = (name: string) => ["job", "baseline"].map((folder) => lab.path(folder, name));
     // These have paths, which the worker rewrites.
     const differing = ["provenance_json", "videos_json"];
     await lab.runPython("-c", EQUAL_PREDICTIONS, ...both("predictions.slp"), ...differing);
-    const [ours, theirs] = await Promise.all(
-      both("predictions.csv").map((path) => digestFile(path)),
-    );
-    equal(ours?.sha256, theirs?.sha256, "The tables differ");
+    if (input === "video") {
+      const [ours, theirs] = await Promise.all(
+        both("predictions.csv").map((path) => digestFile(path)),
+      );
+      equal(ours?.sha256, theirs?.sha256, "The tables differ");
+    }
     ok(existsSync(lab.path("job", QUALITY_NAME)), "The quality was not measured");
     yield {
       frames,
-      rate,
+      animals,
+      ...job.rate !== undefined && { rate, reached_rate: job.rate },
       baseline_ms: rounded(baseline.ms),
       job_ms: rounded(job.ms),
       speedup: rounded(baseline.ms / job.ms),
@@ -85,27 +110,30 @@ export const bench: Bench = {
   },
 };
 
-async function runBaseline(lab: SleapNnLab, video: string): Promise<Figures> {
+async function runBaseline(lab: SleapNnLab, { path, model }: Input): Promise<Figures> {
   const folder = lab.path("baseline");
   await Deno.mkdir(folder);
-  const model = await generatedModel(lab.path("unpaced"), { ...ANIMALS, rate: UNPACED });
   const predictions = join(folder, "predictions.slp");
   using meter = new MemoryMeter(predictions);
-  const options = ["--data_path", video, "--model_paths", model, "--tracking", "-o", predictions];
-  const output = await pythonOutput(lab.sleapNn, "predict", ...options);
+  const args = ["predict", "--data_path", path, "--tracking", "-o", predictions];
+  if (model === undefined) return { ms: await lab.direct(...args), peakMb: meter.peakMb };
+  const output = await pythonOutput(lab.sleapNn, ...args, "--model_paths", model);
   await lab.runPython("-c", SAVE_CSV, predictions, join(folder, "predictions.csv"));
-  return { ms: Date.now() - lastFrameMs(output), peakMb: meter.peakMb };
+  return { ms: Date.now() - predictionEnd(output).ms, peakMb: meter.peakMb };
 }
 
 /** The memory is that of the job's processes on the worker, including its warm Python. */
-async function runJob(lab: SleapNnLab, video: string, rate: number): Promise<Figures> {
-  const model = await generatedModel(lab.path("paced"), { ...ANIMALS, rate });
+async function runJob(
+  lab: SleapNnLab,
+  { path, model }: Input,
+): Promise<Figures & { readonly rate?: number }> {
   const workers = lab.path("home", "workers");
   using meter = new MemoryMeter(workers);
-  const options = ["--model", model, "--tracking", "--export", "csv", "--shards", "off"];
-  await lab.remote("track", video, ...options, "--output", lab.path("job"));
+  const args = ["track", path, "--tracking", "--output", lab.path("job")];
+  if (model === undefined) return { ms: await lab.remote(...args), peakMb: meter.peakMb };
+  await lab.remote(...args, "--model", model, "--export", "csv", "--shards", "off");
   const [endMs, { peakMb }] = [Date.now(), meter];
   const [job = ""] = jobFolders(workers);
-  const output = await Deno.readTextFile(new RunFolder(join(job, "run")).output);
-  return { ms: endMs - lastFrameMs(output), peakMb };
+  const end = predictionEnd(await Deno.readTextFile(new RunFolder(join(job, "run")).output));
+  return { ms: endMs - end.ms, peakMb, rate: end.rate };
 }

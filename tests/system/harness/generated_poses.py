@@ -16,21 +16,24 @@ LAST_FRAME_LINE = "The last frame was predicted at"
 
 
 def poses_of(frame, model):
-    """Two animals circle, and cross. Points are lost, and at times an animal, or a third appears."""
+    """Animals circle, and cross. Points are lost, and at times an animal, or one more appears."""
     import numpy as np
 
     random, parts = np.random.default_rng(frame), model["parts"]
-    angles = frame / np.array([[90], [-140], [900]]) + np.arange(3)[:, None]
+    animals = model.get("animals", 2)
+    periods = [(90, -140)[at % 2] * (1 + at // 2 / 4) for at in range(animals)] + [900]
+    count = len(periods)
+    angles = (frame / np.array(periods) + np.arange(count))[:, None]
     centers = 500 + 300 * np.stack([np.cos(angles), np.sin(angles)], axis=-1)
     body = np.stack([np.linspace(-40, 40, parts), 25 * np.cos(np.arange(parts))], axis=-1)
-    points = centers + body + random.normal(0, 0.5, (3, parts, 2))
-    points[random.random((3, parts)) < 0.03] = np.nan
+    points = centers + body + random.normal(0, 0.5, (count, parts, 2))
+    points[random.random((count, parts)) < 0.03] = np.nan
     if model["is_patchy"]:
         is_shown = [frame % 50 < 42, frame % 37 < 35, frame % 45 == 0]
         points[~(np.array(is_shown) & (frame % 450 > 330))] = np.nan
     else:
-        points[2] = np.nan
-    return points, random.uniform(0.3, 1, (3, parts))
+        points[-1] = np.nan
+    return points, random.uniform(0.3, 1, (count, parts))
 
 
 class Network:
@@ -71,7 +74,8 @@ def replace_network(module):
                 frame_indices=frames,
                 video_indices=batch.video_indices,
             )
-        print(LAST_FRAME_LINE, round(time.time() * 1000), flush=True)
+        rate = round(self.layer.frames / (time.monotonic() - self.layer.since))
+        print(LAST_FRAME_LINE, round(time.time() * 1000), "at a rate of", rate, flush=True)
 
     def classes(self):
         return [sio.Track(name) for name in "abc"] if self.layer.model.get("has_classes") else None

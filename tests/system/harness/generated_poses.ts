@@ -9,6 +9,8 @@ import { layerEnvironment, writeSleapNnProgram } from "./paced_sleap_nn.ts";
 export interface GeneratedModel {
   /** Frames per second. */
   readonly rate: number;
+  /** Default: 2, which a patchy model must keep. */
+  readonly animals?: number;
   /** Body parts of each animal. */
   readonly parts: number;
   /** Whether most frames are empty, and the others have one to three animals instead of two. */
@@ -42,9 +44,10 @@ export async function generatedModel(folder: string, model: GeneratedModel): Pro
   return folder;
 }
 
-/** Returns the time at which the prediction with this output has predicted its last frame. */
-export function lastFrameMs(output: string): number {
-  const time = /The last frame was predicted at (\d+)/.exec(output)?.[1];
-  if (time === undefined) throw new Error(`The prediction has not ended:\n${output}`);
-  return Number(time);
+/** Reads when a prediction ended, and the frames per second that it reached, from its output. */
+export function predictionEnd(output: string): { readonly ms: number; readonly rate: number } {
+  const [, ms, rate] = /The last frame was predicted at (\d+) at a rate of (\d+)/.exec(output) ??
+    [];
+  if (ms === undefined) throw new Error(`The prediction has not ended:\n${output}`);
+  return { ms: Number(ms), rate: Number(rate) };
 }
