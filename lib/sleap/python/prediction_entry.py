@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
     from frame_scores import score_frames_at_once  # noqa: TC004
-    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
+    from memory_request import LABELS_COST, admit_stage, collect_garbage_rarely  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
 
 
@@ -30,6 +30,7 @@ def predict_here(args: list[str]) -> None:
         require_gpus()
     else:
         admit_stage(value_of(args, "--data_path") or "", LABELS_COST)
+        collect_garbage_rarely()
     predict_exactly(args)
 
 

@@ -19,7 +19,12 @@ if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import value_of  # noqa: TC004
     from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from memory_request import LABELS_COST, reserve_memory, spare_predictions  # noqa: TC004
+    from memory_request import (  # noqa: TC004
+        LABELS_COST,
+        collect_garbage_rarely,
+        reserve_memory,
+        spare_predictions,
+    )
     from prediction_spool import Spool  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
     from spool_tracker import (  # noqa: TC004
@@ -111,6 +116,7 @@ class Tracking:
     def _start(self, work: Callable[[], None]) -> int:
         def track() -> None:
             spare_predictions()
+            collect_garbage_rarely()
             try:
                 work()
             except MemoryError:
