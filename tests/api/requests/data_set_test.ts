@@ -156,6 +156,16 @@ test("a file's only frame is trained on, and another file provides the validatio
   match((await scene.train(files.slice(1))).told, /validated on its training frames/);
 });
 
+test("if each file has one frame, the last file provides the validation", async (scene) => {
+  const files = [
+    await scene.labels("a.slp", { frames: [3] }),
+    await scene.labels("b.slp", { frames: [9] }),
+  ];
+  const { sent, told } = await scene.train(files);
+  deepEqual(sent, { "a.slp": [3], "validation/1/b.slp": [9] });
+  doesNotMatch(told, /validated on its training frames/);
+});
+
 test("defaults and checks use every file, in any order", async (scene) => {
   await scene.write("new.mp4", "colour");
   const plain = await scene.labels("plain.slp");

@@ -49,14 +49,15 @@ export function isAgreed({ earlier, later }: Repeat): boolean {
 
 /**
  * Returns the frames to validate on instead of sleap-nn's split, which puts a file's only frame into
- * both parts. They are evenly spaced in the largest file. None if no file has that problem, or if
- * none has a frame to spare.
+ * both parts. They are evenly spaced in the largest file. If each file has one frame, it is the last
+ * file's. None if no file has that problem, or if there is only one frame in all.
  */
 export function holdOut(frames: readonly DataFrame[], fraction: number): DataFrame[] {
   const files = [...Map.groupBy(frames, ({ file }) => file).values()]
     .toSorted((one, other) => other.length - one.length);
   const [largest = []] = files;
   if (files.at(-1)?.length !== 1) return [];
+  if (largest.length === 1) return frames.slice(1).slice(-1);
   const wanted = Math.min(largest.length - 1, Math.max(1, Math.round(frames.length * fraction)));
   return Array.from({ length: wanted }, (_, at) => Math.floor((at + 0.5) * largest.length / wanted))
     .flatMap((at) => largest[at] ?? []);
