@@ -140,12 +140,7 @@ export class BatchDelivery implements Delivery {
     // Add placeholders for unknown videos, so that a partial batch does not look complete.
     const size = taskIds === undefined ? tasks[0]?.info.count ?? 0 : 0;
     const start = this.#places.length;
-    const numbers = new Set(all.slice(0, from + listed.length).map(({ id }) => taskNumber(id)));
-    const absent = Array.from({ length: size }, (_, at) => at + 1)
-      .filter((number) => !numbers.has(number))
-      .map((number): BatchVideoView => (
-        { name: `video ${number} of ${size}`, bytes: 0, predictions: "", state: "queued" }
-      ));
+    const absent = placeholderViews(all.slice(0, from + listed.length).map(({ id }) => id), size);
     this.#hasTasks = true;
     this.#growing = mayGrow
       ? { selection, listed: from + listed.length, readAt: systemClock.now() }
@@ -290,4 +285,14 @@ export function plannedView(
   return found === undefined
     ? { ...view, state: "queued" }
     : { ...view, state: "succeeded", found };
+}
+
+/** Returns a view for each video of a batch of `size` whose task is not among `known`. */
+export function placeholderViews(known: readonly JobId[], size: number): BatchVideoView[] {
+  const numbers = new Set(known.map(taskNumber));
+  return Array.from({ length: size }, (_, at) => at + 1)
+    .filter((number) => !numbers.has(number))
+    .map((number) => (
+      { name: `video ${number} of ${size}`, bytes: 0, predictions: "", state: "queued" }
+    ));
 }
