@@ -1,9 +1,12 @@
 /** Tests the public API's results, with an in-process worker whose trainer is a script. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { join } from "node:path";
+import type { FollowOptions } from "../../lib/api/follow/following.ts";
 import { Room } from "../../lib/api/room.ts";
+import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
-import { attachOptionsOf, submit } from "../client/job/job_lab.ts";
+import { attachOptionsOf, fetchResults, submit } from "../client/job/job_lab.ts";
 import { test, WRITES } from "../client/job/submission_scene.ts";
 import { fixture } from "../fixtures/fixture.ts";
 
@@ -23,4 +26,41 @@ test("a download reports the model's metrics", TRAINER, async ({ signaling, requ
     metrics?.weakestParts.map(({ name, errorMedianPx }) => `${name} ${errorMedianPx.toFixed(2)}`),
     ["tail 0.25", "head 0.13"],
   );
+});
+
+const TRACKER = `cp '${fixture("predictions.slp")}' output/predictions.slp`;
+
+test("a review uses results that another command has just saved", TRACKER, async (scene) => {
+  const { signaling, request, request: { folder, packagePath, spec: { package: input } } } = scene;
+  const identity = temporaryIdentity();
+  const spec: JobSpec = {
+    kind: "track",
+    runner: "sleap-nn",
+    package: input,
+    run_name: "flies",
+    models: ["models/1"],
+  };
+  const others = [{ path: "models/1/best.ckpt", local: packagePath }];
+  const { jobId, folder: results } = await submit(signaling, {
+    ...request,
+    identity,
+    spec,
+    others,
+  });
+  const options = attachOptionsOf(signaling, request, identity);
+
+  /** Runs `intrude` after the review has found no results, and before it downloads them. */
+  const reviewAfter = async (intrude: () => Promise<unknown>) => {
+    await Deno.remove(results, { recursive: true });
+    await using room = new Room(options);
+    const job = room.jobWithId(jobId);
+    const follow = job.follow.bind(job);
+    job.follow = (given: FollowOptions) => intrude().then(() => follow(given));
+    return await job.review({ output: join(folder, "review.slp"), frames: 3 });
+  };
+
+  const unrelated = () => Deno.mkdir(join(results, "notes"), { recursive: true });
+  await rejects(reviewAfter(unrelated), { kind: "no_place", message: /is not empty/ });
+  const { frames } = await reviewAfter(() => fetchResults(jobId, results, options));
+  equal(frames.length, 3);
 });
