@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { SILENT_LOG } from "../../lib/base/log.ts";
 import type { Line, Program } from "../../lib/demo/lab/program.ts";
+import { TaskStore } from "../../lib/keeper/task_store.ts";
+import { parentJobId } from "../../lib/protocol/job/task.ts";
+import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { MODEL_BYTES, trackerScene, VIDEO_BYTES } from "./harness/slow_tracker.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 
@@ -108,6 +112,23 @@ Deno.test("e2e: after Ctrl-C, --resume tracks only the missing videos", () =>
       await namesIn(join(stage.folder, "out")),
       trials(5).flatMap(resultNames),
     );
+  }));
+
+Deno.test("e2e: Ctrl-C during the submission tells the keeper the batch's real size", () =>
+  onStage("auto", async (stage) => {
+    const { model, trainer, hold } = await trackerScene(stage, trials(2), 1);
+    await Deno.writeTextFile(hold, "");
+    // This sparse file takes many minutes to hash, so it is never submitted.
+    await Deno.truncate(join(stage.folder, "videos", "trial2.mp4"), 2 ** 40);
+    const { peerId } = await stage.worker("gpu", trainer);
+    const batch = track(stage, join(stage.folder, "videos"), model, ["--detach"]);
+    const held = await batch.line(({ event }) => event === "handed_over", "a handover", BATCH_MS);
+    batch.signal("SIGINT");
+    await endsWith(batch, 130);
+
+    const journal = new TaskStore(join(stage.folder, "home", "workers", peerId), SILENT_LOG);
+    const tasks = journal.read(parentJobId(jobIdSchema.parse(held["job_id"])));
+    assert.deepEqual(tasks.map(({ info, record }) => [info.count, record.job_size]), [[2, 1]]);
   }));
 
 Deno.test("e2e: a colleague's job waits for one video of a batch, not for all", () =>
