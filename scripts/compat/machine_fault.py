@@ -9,18 +9,13 @@ BROKEN_GPU = """
 
 def train(*_):
     sys.exit("torch.AcceleratorError: CUDA error: uncorrectable ECC error encountered")
-
-
-predict = train
 """
 
 
 def machine_fault(room: JobRoom) -> None:
-    """Each job stays queued. Its command must not exit with 6, after which scripts submit it again."""
+    """The first job stays queued, and the second is never submitted. Scripts tell them apart by code."""
     (module,) = room.trainer.program.parent.parent.glob("lib/python*/site-packages/sleap_nn/cli.py")
     module.write_text(module.read_text() + BROKEN_GPU)
     room.workers["b"].stop()
-    for kind in TRAINING, PREDICTION:
-        project = submit(room, kind)
-        record_end(room, project, code=1)
-        room.laptop.ask("cancel", project.job)
+    record_end(room, submit(room, TRAINING), code=1)
+    record_end(room, submit(room, PREDICTION), code=6)
