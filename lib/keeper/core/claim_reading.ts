@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { RunState } from "../../protocol/job/run_claim.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";
-import { lastEventMs } from "./task_expiry.ts";
+import { lastStartMs } from "./task_expiry.ts";
 import { isSameRecord, mergeRecords, runChange, type Task } from "./task_record.ts";
 
 /** An authentic claim of a worker about its own run. */
@@ -39,7 +39,7 @@ function factsOf(
   // A run that died without a trace must not replace the only one that is left.
   if (state === "moved" || (known === undefined && !isOnline)) return undefined;
   // A claim has no date, and one about a run that has ended may be weeks old.
-  const run = known ?? { number, worker, at_ms: state === "running" ? wallMs : lastEventMs(task) };
+  const run = known ?? { number, worker, at_ms: state === "running" ? wallMs : lastStartMs(task) };
   if (state === "lost" && known?.end === undefined) {
     return runChange(run, { end: { state, at_ms: wallMs, reason: "its worker stopped" } });
   }

@@ -66,6 +66,7 @@ import {
 import { earliestExpiryMs, lastEventMs } from "./task_expiry.ts";
 import {
   EMPTY_RECORD,
+  hasRunEnded,
   isClosedTask,
   isEndingConfirmed,
   isFinished,
@@ -573,7 +574,7 @@ export class TaskScheduler {
   ): void {
     const entry = this.#tasks.get(id);
     if (entry === undefined) return;
-    if (run.end === undefined && worker === run.worker) {
+    if (!hasRunEnded(run) && worker === run.worker) {
       this.#giveUpIfForgotten(entry, worker, now, wallMs);
       const end = { state: "lost", at_ms: wallMs, reason: "its worker no longer has it" } as const;
       this.#merge(entry, runChange(run, { end }), now);

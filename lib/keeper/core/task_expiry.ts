@@ -36,13 +36,17 @@ export function taskExpiryMs(task: Task, keepDays?: number): number {
   return sinceMs + Math.max(ENDING_DAYS, keepDays ?? 0) * DAY_MS;
 }
 
+/** Returns from when on a holder of any release may have forgotten a task. */
+export function earliestExpiryMs(task: Task, keepDays?: number): number {
+  return expiryMs({ retention: "spare", sinceMs: lastStartMs(task) }, keepDays);
+}
+
 /**
- * Returns from when on a holder of any release may have forgotten a task. It ignores when runs have
- * ended, because a keeper that learns of an end late records the date on which it did.
+ * Returns when a task was submitted, or its last run started. Unlike the date of an end, this is never
+ * too late: a keeper that learns of an end after weeks records the date on which it did.
  */
-export function earliestExpiryMs({ info, record }: Task, keepDays?: number): number {
-  const sinceMs = Math.max(info.submitted_at_ms, ...record.runs.map(({ at_ms }) => at_ms));
-  return expiryMs({ retention: "spare", sinceMs }, keepDays);
+export function lastStartMs({ info, record }: Task): number {
+  return Math.max(info.submitted_at_ms, ...record.runs.map(({ at_ms }) => at_ms));
 }
 
 /** Returns when a task was submitted, or its last run started or ended. */

@@ -11,6 +11,7 @@ import {
   taskState,
   TEMPORARY_RANK,
 } from "../../../lib/keeper/core/task_record.ts";
+import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import type { TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
@@ -55,6 +56,21 @@ Deno.test("endings: learning late that a run was lost does not make a forgotten 
   const stale = task({ ...KEPT.record, runs: [lost] });
   const bench = new SchedulerBench(undefined, [stale], [A], { day: 30, wiped: [A.peer_id] });
   assert.equal(restarts(bench), false);
+});
+
+Deno.test("endings: neither does the claim of a further run that was lost long ago", () => {
+  const lost = run(1, undefined, { end: { state: "lost", at_ms: 30 * DAY_MS } });
+  const claim = { worker: B.peer_id, number: 2, isOnline: true, canBeAsked: true };
+  const change = claimedChange(task({ runs: [lost] }), { ...claim, state: "lost" }, 30 * DAY_MS);
+  assert.equal(change?.runs?.[0]?.at_ms, lost.at_ms);
+});
+
+Deno.test("endings: a presumed loss is final once the run's worker says that it does not know the run", () => {
+  const presumed = run(1, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
+  const bench = new SchedulerBench(A.peer_id, [task({ runs: [presumed], request: "cancel" })]);
+  assert.equal(bench.scheduler.operationsOf(INFO.id)[0]?.type, "end");
+  bench.step({ type: "run_unknown", id: INFO.id, run: presumed, worker: A.peer_id });
+  assert.deepEqual(bench.scheduler.operationsOf(INFO.id), []);
 });
 
 Deno.test("endings: a laptop replaces an offline keeper until the deadline, and then fails the task", () => {

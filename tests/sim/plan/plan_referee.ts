@@ -157,7 +157,8 @@ export class PlanReferee {
     if (host.role !== "laptop") return;
     const keepers = this.#lastingKeepers(task);
     for (const keeper of keepers) history.keepers.add(keeper);
-    history.isReplicated ||= machinesOf(keepers) > 1;
+    // A task that must not move is lost with its last keeper, even if that one has replaced another.
+    history.isReplicated ||= machinesOf(keepers) > 1 && task.info.runs_max > 1;
   }
 
   /**
