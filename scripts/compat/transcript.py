@@ -119,6 +119,9 @@ def corrected(old: object, new: object) -> object:
     if old.get("tasks") and old.get("waits_for") == [] and old.get("state") == "queued":
         # A job of several tasks never named the tasks that it waited for.
         return {**old, "waits_for": new.get("waits_for") or []}
+    if old.get("state") == "cancelled" and old.get("downloaded") and not new.get("downloaded"):
+        # A worker's claim that a run was closed was taken for a download.
+        return {**old, "downloaded": False, "keepers": [], "expires_at_ms": None}
     return old
 
 
