@@ -5,6 +5,7 @@ the tracker's time. The same functions give the same bits for whole arrays.
 """
 
 import functools
+import gc
 from collections.abc import Callable
 from typing import Any
 
@@ -93,6 +94,11 @@ def has_compared_version() -> bool:
         return False
     origins = (one.read_text("direct_url.json") for one in metadata.distributions(name="sleap-nn"))
     return all(origin is None or "archive_info" in origin for origin in origins)
+
+
+def collect_garbage_rarely() -> None:
+    """Saves a tracker a tenth of its time. A prediction must not do this: garbage may hold tensors."""
+    gc.set_threshold(50_000)
 
 
 def score_frames_at_once() -> None:

@@ -4,7 +4,6 @@
 """
 
 import contextlib
-import gc
 import os
 import time
 from typing import NamedTuple
@@ -50,11 +49,6 @@ def spare_predictions() -> None:
     """If memory runs out, Linux kills this process before one that predicts."""
     with contextlib.suppress(OSError), open("/proc/self/oom_score_adj", "r+") as score:
         score.write("900")
-
-
-def collect_garbage_rarely() -> None:
-    """Saves a tracker a tenth of its time. A prediction must not do this: garbage may hold tensors."""
-    gc.set_threshold(50_000)
 
 
 def reserve_memory(needed: int, is_alone: bool) -> None:

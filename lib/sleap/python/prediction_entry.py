@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
-    from frame_scores import score_frames_at_once  # noqa: TC004
-    from memory_request import LABELS_COST, admit_stage, collect_garbage_rarely  # noqa: TC004
+    from frame_scores import collect_garbage_rarely, score_frames_at_once  # noqa: TC004
+    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
 
 

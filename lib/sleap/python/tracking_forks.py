@@ -18,13 +18,9 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import value_of  # noqa: TC004
+    from frame_scores import collect_garbage_rarely  # noqa: TC004
     from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from memory_request import (  # noqa: TC004
-        LABELS_COST,
-        collect_garbage_rarely,
-        reserve_memory,
-        spare_predictions,
-    )
+    from memory_request import LABELS_COST, reserve_memory, spare_predictions  # noqa: TC004
     from prediction_spool import Spool  # noqa: TC004
     from quick_exit import run_and_exit  # noqa: TC004
     from spool_tracker import (  # noqa: TC004
