@@ -93,22 +93,19 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
 
   #missedDeadline(): Partial<TaskRecord> | undefined {
     const { room, wallMs } = this.context;
-    if (!isHeld(this.task) || isFinished(this.state) || !this.#isOverdue) return undefined;
+    if (!isHeld(this.task) || isFinished(this.state)) return undefined;
+    if (wallMs < room.deadlineMs(this.task)) return undefined;
     const isOver = isAbandoned(nextStep(this.task, room), wallMs);
     return isOver ? { failure: stallReason(this.task) } : undefined;
   }
 
-  get #isOverdue(): boolean {
-    return this.context.wallMs >= this.context.room.deadlineMs(this.task);
-  }
-
   /** Hands a task that has no keeper to a worker, or else starts it. */
   #place(): TaskOperation[] {
-    const { dependencies, isKeptByOldWorker } = this.context;
-    const { info, record, hasInputs } = this.task;
+    const { dependencies, isKeptByOldWorker, room } = this.context;
+    const { info, record } = this.task;
     if (isKeptByOldWorker) return [];
     if (this.#isUnreportedFailure()) return this.offer({ keepers: [], needed: [] });
-    if (!hasInputs || !this.needsRun || this.#isOverdue) return [];
+    if (!this.needsRun || !room.canResubmit(this.task)) return [];
     const keepers = keepersOf(this.task).filter((worker) => !this.isGone(worker));
     const offers = keepers.length === 0 ? this.offer({ keepers, needed: dependencies }) : [];
     if (offers.length > 0) return offers;

@@ -20,7 +20,7 @@ import {
   type Task,
   taskState,
 } from "./task_record.ts";
-import { validResults } from "./task_results.ts";
+import { isCancelledTask, validResults } from "./task_results.ts";
 
 /** What the answer depends on besides the task's record. */
 export interface RoomFacts {
@@ -30,7 +30,7 @@ export interface RoomFacts {
   taskOf(id: JobId): Task | undefined;
   /** Returns the date at which the task fails if nothing of its job has run. */
   deadlineMs(task: Task): number;
-  /** Returns whether this is the computer that submitted the task, and it still has the inputs. */
+  /** Returns whether this is the computer that submitted the task, and it may still start it. */
   canResubmit(task: Task): boolean;
 }
 
@@ -63,12 +63,15 @@ export type NextStep =
 export function nextStep(task: Task, room: RoomFacts): NextStep {
   const { info, record } = task;
   const state = taskState(task);
-  if (state === "failed" || isClosedTask(task) || isForgottenTask(task)) return { actor: "nobody" };
+  const dependencies = info.after.map(room.taskOf);
+  const hasEnded = state === "failed" || isClosedTask(task) || isForgottenTask(task) ||
+    isCancelledTask(task, dependencies);
+  if (hasEnded) return { actor: "nobody" };
   const run = newestRun(record);
   if (state === "running" && run !== undefined && room.isOnline(run.worker)) {
     return { actor: "runner", worker: run.worker };
   }
-  const results = state === "succeeded" ? validResults(task, info.after.map(room.taskOf)) : [];
+  const results = state === "succeeded" ? validResults(task, dependencies) : [];
   const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
   if (results.some((one) => isServed(one, room))) return { actor: "owner", ...expiry };
 

@@ -31,6 +31,8 @@ interface Sync {
   /** The queries that an answer may refer to. Earlier ones predate the current link. */
   readonly firstQuery: number;
   isAnswered: boolean;
+  /** The tasks whose records the worker has sent while its answer was due. */
+  readonly reported: Set<JobId>;
   /** The first query since this keeper began to leave, and whether the worker has answered that it stays. */
   intent?: { readonly query: number; readonly askedAt: Instant; stays?: boolean } | undefined;
 }
@@ -170,7 +172,14 @@ export class RoomPresence {
       return undefined;
     }
     const query = ++this.#queries;
-    const sync = known ?? { firstAskedAt: now, askedAt: now, firstQuery: query, isAnswered: false };
+    const sync: Sync = known ??
+      {
+        firstAskedAt: now,
+        askedAt: now,
+        firstQuery: query,
+        isAnswered: false,
+        reported: new Set(),
+      };
     sync.askedAt = now;
     if (asksIntent) sync.intent = { query, askedAt: now };
     this.#syncs.set(worker, sync);
@@ -198,6 +207,23 @@ export class RoomPresence {
     sync.isAnswered = true;
     this.#everSynced.add(worker);
     return true;
+  }
+
+  /** A worker has sent its record of a task. */
+  reported(worker: PeerId, id: JobId): void {
+    const sync = this.#syncs.get(worker);
+    if (sync?.isAnswered === false) sync.reported.add(id);
+  }
+
+  /**
+   * Returns those of the tasks unknown to a worker's answer that it really lacks. It may have taken one
+   * after it answered, and offers travel on a link of their own.
+   */
+  denied(worker: PeerId, unknown: readonly JobId[]): JobId[] {
+    const reported = this.#syncs.get(worker)?.reported;
+    const denied = unknown.filter((id) => !reported?.has(id));
+    reported?.clear();
+    return denied;
   }
 
   /** Returns whether a worker has sent its records over its current link. */

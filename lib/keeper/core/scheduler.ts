@@ -39,7 +39,13 @@ import {
 } from "../../base/time.ts";
 import { keepDaysOf } from "../../files/core/retention.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import { parentJobId, type Run, type TaskInfo, type TaskRecord } from "../../protocol/job/task.ts";
+import {
+  type Holder,
+  parentJobId,
+  type Run,
+  type TaskInfo,
+  type TaskRecord,
+} from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { Departure, HandoverState } from "./handover.ts";
@@ -232,6 +238,8 @@ export class TaskScheduler {
   #unasked: JobId[] | undefined;
   #keptByOldWorkers: ReadonlySet<JobId> = new Set();
   #steppedAt: Instant | undefined;
+  /** The date of the last step. */
+  #wallMs = 0;
 
   readonly #room: RoomFacts = {
     isOnline: (worker) => this.presence.isAlive(worker),
@@ -241,8 +249,9 @@ export class TaskScheduler {
       const activeAtMs = this.#activeAtMs.get(parentJobId(task.info.id)) ?? lastEventMs(task);
       return deadlineMs(task, this.dependenciesOf(task), activeAtMs);
     },
-    canResubmit: ({ info }) =>
-      this.#self === undefined && this.#tasks.get(info.id)?.hasInputs === true,
+    canResubmit: (task) =>
+      this.#self === undefined && this.#tasks.get(task.info.id)?.hasInputs === true &&
+      this.#wallMs < this.#room.deadlineMs(task),
   };
 
   /** @param self This worker; undefined on a client. */
@@ -327,19 +336,38 @@ export class TaskScheduler {
       this.#resetPresence();
     }
     this.#steppedAt = now;
+    this.#wallMs = wallMs;
     this.#take(input, now, wallMs);
     for (const entry of this.#dirty) {
       this.#dirty.delete(entry);
       this.#reconcile(entry, now, wallMs);
     }
+    const begun = this.#operations.dispatch();
+    for (const effect of begun) if (effect.type === "begin") this.#recordOffer(effect.operation);
     const changed = [...this.#changed];
     this.#changed.clear();
     return [
       ...changed.map(([task]) => ({ type: "save", task: snapshot(task) } as const)),
       ...changed.flatMap(([task, informed]) => this.#tell(task, informed)),
       ...this.#effects.splice(0),
-      ...this.#operations.dispatch(),
+      ...begun,
     ];
+  }
+
+  /**
+   * An offer is in the journal before the inputs leave, because its answer may be lost (invariant 5). No
+   * decision depends on it, so the other holders hear of it only with the next change.
+   */
+  #recordOffer(operation: TaskOperation): void {
+    const entry = this.#tasks.get(operation.task);
+    if (operation.type !== "replicate" || !entry?.hasInputs || isPublicationId(operation.task)) {
+      return;
+    }
+    const record = mergeRecords(entry.record, { offered_to: [operation.to] });
+    if (isSameRecord(record, entry.record)) return;
+    entry.record = record;
+    if (this.#changed.has(entry)) return;
+    this.#changed.set(entry, new Set(record.holders.map(({ worker }) => worker)));
   }
 
   #take(input: SchedulerInput, now: Instant, wallMs: number): void {
@@ -360,7 +388,9 @@ export class TaskScheduler {
         return this.#touch("all");
       case "synced":
         if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
-        for (const id of input.unknown) this.#dropHolder(id, input.worker, now, wallMs);
+        for (const id of this.presence.denied(input.worker, input.unknown)) {
+          this.#dropHolder(id, input.worker, now, wallMs);
+        }
         return this.#touch("all");
       case "leaving":
         return this.#leave(input.departure);
@@ -500,6 +530,7 @@ export class TaskScheduler {
     this.#merge(entry, record, now);
     if (from === undefined) return;
     entry.isHeardOf = true;
+    this.presence.reported(from, id);
     const informed = this.#changed.get(entry);
     const knowsAll = isSameRecord(entry.record, record) ||
       isSameRecord(entry.record, mergeRecords(EMPTY_RECORD, record));
@@ -561,8 +592,7 @@ export class TaskScheduler {
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
     if (entry === undefined || holder === undefined || holder.has === "nothing") return;
-    const dropped = { ...holder, version: holder.version + 1, has: "nothing" } as const;
-    this.#merge(entry, { holders: [dropped] }, now);
+    this.#merge(entry, { holders: [emptied(holder)] }, now);
     this.#giveUpIfForgotten(entry, worker, now, wallMs);
   }
 
@@ -596,6 +626,11 @@ export class TaskScheduler {
     if (seen === undefined || isTemporary(seen)) return;
     if (wallMs < earliestExpiryMs(entry, keepDaysOf(seen))) return;
     this.#release(entry, now);
+    // The temporary workers of that time have left, and will never say so themselves.
+    const departed = entry.record.holders.filter(({ worker, rank, has }) =>
+      has !== "nothing" && rank >= TEMPORARY_RANK && !this.presence.isAlive(worker)
+    );
+    this.#merge(entry, { holders: departed.map(emptied) }, now);
     const isKept = entry.record.holders.some(({ has }) => has === "inputs");
     if (!isKept) this.#merge(entry, { failure: EXPIRED }, now);
   }
@@ -699,7 +734,11 @@ export class TaskScheduler {
   }
 
   #reconcile(entry: Entry, now: Instant, wallMs: number): void {
-    if (entry.committed !== undefined) return;
+    if (entry.committed !== undefined) {
+      // The run may end before its start is reported, so a leaving worker waits for that report.
+      if (this.isLeaving) this.#handovers.set(entry, { isLastCopy: false, isPending: true });
+      return;
+    }
     const { id } = entry.info;
     const isOpen = this.#isOpen(entry);
     if (isOpen) this.#open.add(entry);
@@ -785,6 +824,11 @@ function assertSafe(task: KeptTask, { operations, isReleased }: TaskDecision): v
       assert(hasEnded || record.request !== undefined, "only a request ends the current run");
     }
   }
+}
+
+/** Returns an entry that replaces a holder's, and says that it has nothing. */
+function emptied(holder: Holder): Holder {
+  return { ...holder, version: holder.version + 1, has: "nothing" };
 }
 
 function snapshot({ info, record }: Task): Task {

@@ -38,6 +38,8 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     .sort((a, b) => a.rank - b.rank || compareText(a.worker, b.worker));
   const runs = mergeBy(one.runs, other.runs, isSameRun, mergeRuns)
     .sort((a, b) => a.number - b.number || compareText(b.worker, a.worker));
+  const offered = [...new Set([...one.offered_to ?? [], ...other.offered_to ?? []])]
+    .filter((worker) => !isListed(holders, worker)).sort();
   const request = [one.request, other.request].includes("cancel")
     ? "cancel"
     : one.request ?? other.request;
@@ -52,6 +54,7 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     ...(request && { request }),
     ...(failure !== undefined && { failure }),
     ...(trouble && { trouble }),
+    ...(offered.length > 0 && { offered_to: offered.slice(0, HOLDERS_MAX) }),
     ...((one.is_acknowledged ?? other.is_acknowledged) && { is_acknowledged: true }),
     ...(jobSize !== undefined && { job_size: jobSize }),
     ...(rejected !== undefined && { job_rejected: rejected }),
@@ -135,10 +138,16 @@ export function awaitsEnding({ has, rank }: Holder): boolean {
   return has === "inputs" || (has === "record" && rank < TEMPORARY_RANK);
 }
 
-/** Returns whether a task is closed, and everybody who could start it again has confirmed that. */
+/**
+ * Returns whether a task is closed, and everybody who could start it again has confirmed that. A worker
+ * that got the inputs with an offer or a run may have kept them, even if no answer ever came.
+ */
 export function isEndingConfirmed(task: Task): boolean {
-  const { is_acknowledged, holders } = task.record;
-  return isClosedTask(task) && is_acknowledged === true && !holders.some(awaitsEnding);
+  const { is_acknowledged, holders, runs, offered_to = [] } = task.record;
+  const unreported = runs.filter(({ end }) => end === undefined || end.state === "lost");
+  const recipients = [...offered_to, ...unreported.map(({ worker }) => worker)];
+  return isClosedTask(task) && is_acknowledged === true && !holders.some(awaitsEnding) &&
+    recipients.every((worker) => isListed(holders, worker));
 }
 
 /**
@@ -193,6 +202,10 @@ export function resultHolders(task: Task): PeerId[] {
   const { record } = task;
   const served = taskState(task) === "failed" ? record.runs.slice(-1) : resultRuns(record);
   return served.flatMap((run) => run.copies);
+}
+
+function isListed(holders: readonly Holder[], worker: PeerId): boolean {
+  return holders.some((holder) => holder.worker === worker);
 }
 
 function mergeRuns(one: Run, other: Run): Run {

@@ -13,6 +13,16 @@ export function validResults(task: Task, dependencies: Dependencies): Run[] {
   return resultRuns(task.record).filter((run) => !isOutdated(run, dependencies));
 }
 
+/**
+ * Returns whether a task was cancelled without a result that counts. A cancellation that came too late
+ * takes effect after all if the result turns out to be outdated, because it forbids another run.
+ */
+export function isCancelledTask(task: Task, dependencies: Dependencies): boolean {
+  return taskState(task) === "cancelled" ||
+    (task.record.request === "cancel" && !isPublicationId(task.info.id) &&
+      validResults(task, dependencies).length === 0);
+}
+
 /** Returns whether a run has read other results than those that its owner has downloaded. */
 export function isOutdated(run: Run, dependencies: Dependencies): boolean {
   const settled = dependencies.map((one) => one && fetchedRun(one.record)?.end?.digest);

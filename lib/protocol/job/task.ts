@@ -109,6 +109,8 @@ export const taskRecordSchema = z.object({
   failure: reasonSchema.exactOptional(),
   /** Why the last attempt to start it failed. */
   trouble: z.object({ at_ms: timeSchema, reason: reasonSchema }).exactOptional(),
+  /** The workers that were sent the inputs and are no holders. Their answer may have been lost. */
+  offered_to: z.array(peerIdSchema).max(HOLDERS_MAX).exactOptional(),
   /** Set once the submitting computer has deleted its copy of the order, and so cannot start a run. */
   is_acknowledged: z.literal(true).exactOptional(),
   /** How many tasks of its job were submitted, once it is certain that no more follow. */

@@ -150,6 +150,28 @@ Deno.test("follower: a download replaces a loss that was presumed meanwhile", ()
   assert.equal(resultRuns(after.record)[0]?.is_fetched, true);
 });
 
+Deno.test("follower: a task that was cancelled too late is cancelled once its result is outdated", () => {
+  const [training, prediction] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const [read, downloaded] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
+  assert.ok(read && downloaded);
+  const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
+  const outdated = task(
+    { runs: [run(1, "succeeded", { origins: [read] })], request: "cancel" },
+    { id: prediction, after: [training] },
+  );
+  const model = task({ runs: [run(1, undefined, { end, is_fetched: true })] }, { id: training });
+  const scheduler = schedulerWith([model, outdated], [A]);
+  const follower = new TaskFollower(
+    prediction,
+    { scheduler, mayRestart: () => true, canRun: () => true },
+    { isFetchOnly: false, reattachMs: 0, waitsForWorkers: true },
+  );
+  follower.step({ type: "due" }, { at: instant(0), wallMs: 0 });
+  const error = follower.state.name === "ended" && follower.state.outcome.error;
+  assert.equal(error instanceof Failure && error.kind, "job_cancelled");
+  assert.equal(scheduler.nextStep(outdated).actor, "nobody");
+});
+
 Deno.test("follower: a wait is traced to the dependency that needs an offline worker", () => {
   const [shard, merge] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
   const waiting = task({ holders: held("inputs", A) }, { id: merge, after: [shard] });

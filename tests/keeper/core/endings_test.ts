@@ -1,4 +1,4 @@
-/** Tests that a task which has ended does not run again, whoever was away and for how long. */
+/** Tests that a task which has ended does not run again, however long a laptop or keeper was away. */
 
 import assert from "node:assert/strict";
 import { DAY_MS } from "../../../lib/base/time.ts";
@@ -93,6 +93,54 @@ Deno.test("endings: workers remember one until the laptop and every keeper have 
   assert.equal(daysOf({ holders: confirmed.holders }), ENDING_DAYS);
   assert.equal(daysOf({ holders: confirmed.holders }, 1), ENDING_DAYS);
   assert.equal(daysOf({ ...confirmed, holders: held("inputs", B) }), ENDING_DAYS);
+  assert.equal(daysOf({ ...confirmed, offered_to: [A.peer_id] }), 7);
+  assert.equal(daysOf({ ...confirmed, offered_to: [B.peer_id] }), ENDING_DAYS);
+  assert.equal(
+    daysOf({ ...confirmed, runs: [run(1, "lost", { worker: B.peer_id })] }),
+    ENDING_DAYS,
+  );
+});
+
+Deno.test("endings: an offer is saved before it is sent, and counts until it is answered", () => {
+  const bench = new SchedulerBench(undefined, [task()], [B]);
+  const saved = bench.effects.findIndex((effect) =>
+    effect.type === "save" && effect.task.record.offered_to?.includes(B.peer_id)
+  );
+  assert.ok(saved >= 0 && saved < bench.effects.findIndex(({ type }) => type === "begin"));
+  const record = { holders: held("inputs", B) };
+  bench.step({ type: "record_update", id: INFO.id, record, from: B.peer_id });
+  assert.equal(bench.task.record.offered_to, undefined);
+});
+
+Deno.test("endings: a denial that an accepted offer has overtaken removes no keeper", () => {
+  const bench = new SchedulerBench(undefined, [task()], []);
+  bench.silent = A.peer_id;
+  bench.workers = [A];
+  bench.wait(0);
+  const query = bench.effects.findLast((effect) => effect.type === "query");
+  assert.ok(query);
+  bench.step({ type: "record_update", id: INFO.id, record: KEPT.record, from: A.peer_id });
+  bench.step({ ...query, type: "synced", unknown: [INFO.id] });
+  assert.deepEqual(bench.task.record.holders, KEPT.record.holders);
+});
+
+Deno.test("endings: a temporary worker that has left does not keep a forgotten task open", () => {
+  const seat = held("inputs", B).map((holder) => ({ ...holder, rank: TEMPORARY_RANK }));
+  const kept = task({ holders: [...KEPT.record.holders, ...seat] });
+  const bench = new SchedulerBench(undefined, [kept], [A], { day: 8, wiped: [A.peer_id] });
+  assert.equal(bench.scheduler.nextStep(bench.task).actor, "nobody");
+  assert.match(bench.task.record.failure ?? "", /downloaded or cancelled elsewhere/);
+});
+
+Deno.test("endings: after the deadline, a laptop waits for an offline result and repeats nothing", () => {
+  const actorOn = (day: number) => {
+    const bench = new SchedulerBench(undefined, [task({ runs: [run(1, "succeeded")] })], [B], {
+      day,
+    });
+    return [restarts(bench), bench.scheduler.nextStep(bench.task).actor];
+  };
+  assert.deepEqual(actorOn(STALL_DAYS - 1), [true, "submitter"]);
+  assert.deepEqual(actorOn(STALL_DAYS), [false, "offline_workers"]);
 });
 
 Deno.test("endings: only the computer that had the inputs acknowledges one", () => {

@@ -54,6 +54,16 @@ Deno.test("handover: it reports a task at once if no worker that stays may have 
   deepEqual(progress(leaving("retirement", task(own.record, { runs_max: 1 }), [A, B])), ["last"]);
 });
 
+Deno.test("handover: it waits for a start that is under way, because that run may have ended", () => {
+  const bench = leaving("restart", task({ holders: held("inputs", A, B) }), [A, B]);
+  bench.wait(15_000);
+  deepEqual(progress(bench), []);
+  const [start] = bench.begun("start");
+  ok(start);
+  bench.step({ type: "starting", id: start.id, run: run(1) });
+  deepEqual(progress(bench), ["pending"]);
+});
+
 Deno.test("handover: a result stays pending until the other worker has its files", () => {
   const done = (...copies: SeenWorker[]) => [
     run(1, "succeeded", { copies: copies.map(({ peer_id }) => peer_id) }),

@@ -47,6 +47,7 @@ const anyRecord = fc.record({
   request: fc.constantFrom("stop", "cancel"),
   failure: reason,
   trouble: fc.record({ at_ms: small, reason }),
+  offered_to: fc.array(worker, { maxLength: 2 }),
   job_size: small,
   job_withdrawn: small,
 }, { requiredKeys: ["holders", "runs"] })

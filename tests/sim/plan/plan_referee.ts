@@ -27,11 +27,11 @@
  *     acts, and no keeper has deleted the last copy of the inputs. After the deadline, every task has
  *     finished on its laptop and on every worker.
  *
- * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was downloaded and every
- * machine with that result is lost, or if its inputs have changed and either a lost machine has the
- * last copy or a successful run would have to be repeated.
- * And a task that must not restart, which is never replicated, loses
- * its result if the run's machine is lost before the keeper has copied it.
+ * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
+ * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
+ * have changed, and either a lost machine has the last copy or a successful run would have to be
+ * repeated. And a task that must not restart, which is never replicated, loses its result if the run's
+ * machine is lost before the keeper has copied it.
  */
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
@@ -83,7 +83,7 @@ export interface History {
   isEndingHandedOver: boolean;
   /** For each keeper that is responsible for its next run, since when it has not acted. */
   readonly idleSince: Map<SimHost, SimTime>;
-  /** Whether a downloaded result that it needs has expired before any worker kept this task. */
+  /** Whether a downloaded result that it needs has expired on workers that had not heard of this task. */
   hasExpiredDependency: boolean;
   /** Whether a worker that had it has denied that to a personal computer, a week or more later. */
   maySeemForgotten: boolean;
@@ -255,17 +255,22 @@ export class PlanReferee {
   }
 
   /** A host deletes its files of a task. */
-  expired(info: TaskInfo): void {
-    if (this.of(info).downloads.size === 0) return;
+  expired(host: SimHost, info: TaskInfo): void {
+    const downloads = [...this.of(info).downloads];
+    if (downloads.length === 0) return;
+    const wasCopied = this.#room.hosts.some((one) =>
+      one !== host && downloads.some((run) => this.#room.serves(one, run))
+    );
     for (const history of this.histories.filter((one) => one.info.after.includes(info.id))) {
-      history.hasExpiredDependency ||= history.keepers.size === 0;
+      history.hasExpiredDependency ||= history.keepers.size === 0 ||
+        (!wasCopied && !host.isClient && !host.journal.has(history.info.id));
     }
   }
 
   forgetting(host: SimHost, task: Task): void {
     const history = this.of(task.info);
     const { downloads, isCancelled, shownExpiryMs, witnesses, forgotten, keepers } = history;
-    this.expired(task.info);
+    this.expired(host, task.info);
     if (witnesses.delete(host) && isClosedTask(task)) {
       const { hosts } = this.#room;
       // A laptop revives a task through any worker, so all are covered if no other keeper could.
@@ -344,9 +349,13 @@ export class PlanReferee {
       run.end?.state === "succeeded" && (info.after.length > 0 || !this.#isServed(run))
     );
     return (isSpoiled && (isHeldByLost || mayNeedRepeating)) ||
-      this.#dependenciesOf(info).some((dependency) =>
-        this.isStranded(dependency) || [...dependency.downloads].some((run) => !this.#isServed(run))
-      );
+      this.#dependenciesOf(info).some((dependency) => {
+        // Neither a downloaded task nor a cancelled one runs again.
+        const results = dependency.isCancelled
+          ? dependency.runs.filter(({ end }) => end?.state === "succeeded")
+          : [...dependency.downloads];
+        return this.isStranded(dependency) || results.some((run) => !this.#isServed(run));
+      });
   }
 
   /** Describes the first promise that the workers have not kept yet, if any. */

@@ -14,6 +14,7 @@ import type {
 } from "../../../lib/api/follow/core/task_follower.ts";
 import type { RunSource } from "../../../lib/keeper/core/run_sources.ts";
 import { fetchedRun, runKey, type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { isCancelledTask } from "../../../lib/keeper/core/task_results.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -75,12 +76,12 @@ export class SimCommand {
     const task = this.keeper.scheduler.get(this.#info.id);
     if (task === undefined || this.outcome === undefined) return false;
     if (result !== undefined) return isDownloaded(task, result.run);
-    const state = taskState(task);
     if (!(error instanceof Failure)) return false;
     // It must say that the results are gone, and not just repeat a worker's refusal.
     const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
     if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
-    return error.kind === "job_cancelled" ? state === "cancelled" : state === "failed";
+    if (error.kind !== "job_cancelled") return taskState(task) === "failed";
+    return isCancelledTask(task, this.keeper.scheduler.dependenciesOf(task));
   }
 
   #step(input: FollowerInput<Result>): void {

@@ -259,7 +259,7 @@ export class SimKeeper implements Member {
       const isSpare = wallMs >= fetchedAtMs + SPARE_DAYS * DAY_MS;
       if (isSpare && !this.scheduler.isAwaited(run.info.id)) {
         host.runs.splice(host.runs.indexOf(run), 1);
-        this.#stage.referee.expired(run.info);
+        this.#stage.referee.expired(host, run.info);
       }
     }
     // A task is kept for as long as a later one awaits it.

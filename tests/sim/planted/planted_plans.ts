@@ -77,7 +77,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
       'if (this.state === "queued") return this.newest === undefined;',
     ],
     [
-      "a lost keeper goes on leading",
+      "a lost keeper stays the leader",
       WORKER,
       'has === "inputs" && !this.isGone(worker) &&',
       'has === "inputs" &&',

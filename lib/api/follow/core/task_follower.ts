@@ -53,7 +53,7 @@ import {
   type Task,
   taskState,
 } from "../../../keeper/core/task_record.ts";
-import { isOutdated } from "../../../keeper/core/task_results.ts";
+import { isCancelledTask, isOutdated } from "../../../keeper/core/task_results.ts";
 import {
   parentJobId,
   type Run,
@@ -428,7 +428,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const task = this.#task;
     const state = taskState(task);
     const run = newestRun(task.record);
-    if (state === "cancelled") {
+    if (isCancelledTask(task, scheduler.dependenciesOf(task))) {
       const what = run === undefined ? "queued job" : "job";
       return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
     }
