@@ -109,6 +109,11 @@ const CASES: [string, Scene, RegExp][] = [
     /^worker_lost.*results are on a, which has left the room. Start that worker/,
   ],
   [
+    "the same, after another computer has downloaded it",
+    { record: { runs: [run(1, "succeeded", { is_fetched: true })] }, online: [] },
+    /^worker_lost.*which has left the room.*you can also copy them from that computer/,
+  ],
+  [
     "the download of a run whose worker has left",
     { record: { runs: [run(1)] }, online: [B], answer: UNREACHABLE, rules: FETCH },
     /^worker_lost.*are on a, which has left the room. Start that worker/,

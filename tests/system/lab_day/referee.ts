@@ -24,6 +24,8 @@ const RUN_LOSS = /^worker \w+: (power off|crash|terminate|pause|wipe|fill disk|k
 const RECORD_LOSS = /^worker \w+: (wipe|kick|damage journals)$/;
 /** Steps after which a worker may no longer have results that were downloaded. */
 const DELETION = /^worker \w+: (clean|fill disk|wipe|kick|retire)$/;
+/** Those of them after which it is not there to say so. */
+const DEPARTURE = /^worker \w+: (kick|retire)$/;
 /** Steps that can make a command give up. Its user then runs `follow`, or submits again. */
 const OUTAGE =
   /^(worker \w+: (?!clean|damage inputs)|share: |laptop \w+: (pause|fill disk|wipe|kick))/;
@@ -326,11 +328,14 @@ function followsOutage({ isAfterRepair, endedAt }: CommandRecord, { diary }: Day
 }
 
 /** Workers may delete results that another of the person's computers has downloaded. */
-function isTakenElsewhere({ plan, code }: CommandRecord, day: DayRecord): boolean {
+function isTakenElsewhere({ plan, code, message }: CommandRecord, day: DayRecord): boolean {
   const hasTwoComputers = day.diary.some((line) =>
     line === `job ${plan}: follow on the desktop` || /^laptop \w+: wipe$/.test(line)
   );
-  return code === 6 && hasTwoComputers && day.diary.some((line) => DELETION.test(line));
+  const cause = code === 7 && message.includes("downloaded earlier")
+    ? DEPARTURE
+    : code === 6 && DELETION;
+  return hasTwoComputers && cause && day.diary.some((line) => cause.test(line));
 }
 
 /** A second computer does not wait for the videos of a batch that no worker in reach has yet. */

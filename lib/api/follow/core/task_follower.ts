@@ -419,7 +419,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const text = step.actor === "offline_workers"
       ? nextStepText(this.#id, step, wallMs)
       : offlineText(have, [...new Set([run.worker, ...run.copies])]);
-    return new Failure("worker_lost", `Cannot download ${this.#id}. ${text}`);
+    const other = fetchedRun(task.record) === undefined
+      ? ""
+      : " They were downloaded earlier, so you can also copy them from that computer.";
+    return new Failure("worker_lost", `Cannot download ${this.#id}. ${text}${other}`);
   }
 
   /** Returns a failure if waiting for a source is pointless. */
