@@ -9,6 +9,7 @@ import {
   TaskFollower,
 } from "../../../lib/api/follow/core/task_follower.ts";
 import { Failure, UnknownRun } from "../../../lib/base/failure.ts";
+import type { Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
@@ -155,26 +156,47 @@ Deno.test("follower: a download replaces a loss that was presumed meanwhile", ()
   assert.equal(resultRuns(after.record)[0]?.is_fetched, true);
 });
 
-Deno.test("follower: a task that was cancelled too late is cancelled once its result is outdated", () => {
-  const [training, prediction] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
-  const [read, downloaded] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
-  assert.ok(read && downloaded);
-  const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
-  const outdated = task(
-    { runs: [run(1, "succeeded", { origins: [read] })], request: "cancel" },
-    { id: prediction, after: [training] },
-  );
+const [READ, DOWNLOADED] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
+
+/** Follows a prediction whose model was downloaded with the digest `DOWNLOADED`. */
+function dependentFollower(record: Partial<TaskRecord>) {
+  const [training, id] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const end = { state: "succeeded", at_ms: 0, digest: DOWNLOADED } as const;
   const model = task({ runs: [run(1, undefined, { end, is_fetched: true })] }, { id: training });
-  const scheduler = schedulerWith([model, outdated], [A]);
+  const prediction = task(record, { id, after: [training] });
+  const scheduler = schedulerWith([model, prediction], [A]);
   const follower = new TaskFollower(
-    prediction,
+    id,
     { scheduler, mayRestart: () => true, canRun: () => true },
     { isFetchOnly: false, reattachMs: 0, waitsForWorkers: true },
   );
-  follower.step({ type: "due" }, { at: instant(0), wallMs: 0 });
+  return {
+    follower,
+    actor: scheduler.nextStep(prediction).actor,
+    step: (type: "due" | "tick") =>
+      follower.step({ type }, { at: instant(0), wallMs: 0 }).map((effect) => effect.type),
+    learn: (...origins: Sha256[]) => {
+      const change = { runs: [run(1, undefined, { origins })] };
+      scheduler.step({ type: "record_update", id, record: change }, instant(0), 0);
+    },
+  };
+}
+
+Deno.test("follower: it follows a run only while that is known to read the downloaded model", () => {
+  const { step, learn } = dependentFollower({ runs: [run(1)] });
+  assert.deepEqual(step("due"), []);
+  learn(DOWNLOADED);
+  assert.deepEqual([step("due"), step("tick")], [["attach"], []]);
+  learn(READ);
+  assert.deepEqual(step("tick"), ["leave"]);
+});
+
+Deno.test("follower: a task that was cancelled too late is cancelled once its result is outdated", () => {
+  const runs = [run(1, "succeeded", { origins: [READ] })];
+  const { follower, step, actor } = dependentFollower({ runs, request: "cancel" });
+  step("due");
   const error = follower.state.name === "ended" && follower.state.outcome.error;
-  assert.equal(error instanceof Failure && error.kind, "job_cancelled");
-  assert.equal(scheduler.nextStep(outdated).actor, "nobody");
+  assert.deepEqual([error instanceof Failure && error.kind, actor], ["job_cancelled", "nobody"]);
 });
 
 Deno.test("follower: a wait is traced to the dependency that needs an offline worker", () => {

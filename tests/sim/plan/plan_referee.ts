@@ -29,8 +29,9 @@
  *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
- * have changed, and either a lost machine has the last copy or a successful run would have to be
- * repeated. And a task that must not restart, which is never replicated, loses its result if the run's
+ * have changed, and either a lost machine may have the last copy or a successful run would have to be
+ * repeated. A laptop that has given up a forgotten task waits for a lost keeper in the same way.
+ * And a task that must not restart, which is never replicated, loses its result if the run's
  * machine is lost before the keeper has copied it.
  */
 
@@ -341,14 +342,15 @@ export class PlanReferee {
   }
 
   /** Returns whether a task waits for files that only a lost machine may have, perhaps through a dependency. */
-  isStranded({ info, isSpoiled, runs }: History): boolean {
-    const isHeldByLost = this.#room.hosts.some(({ state, role, inputs }) =>
-      (state === "lost" || (state === "off" && role === "seat")) && inputs.has(info.id)
+  isStranded({ info, isSpoiled, maySeemForgotten, runs }: History): boolean {
+    // Nobody can know whether a lost keeper still has the inputs.
+    const isHeldByLost = this.#room.hosts.some(({ state, role, journal }) =>
+      (state === "lost" || (state === "off" && role === "seat")) && journal.has(info.id)
     );
     const mayNeedRepeating = runs.some((run) =>
       run.end?.state === "succeeded" && (info.after.length > 0 || !this.#isServed(run))
     );
-    return (isSpoiled && (isHeldByLost || mayNeedRepeating)) ||
+    return ((isSpoiled || maySeemForgotten) && isHeldByLost) || (isSpoiled && mayNeedRepeating) ||
       this.#dependenciesOf(info).some((dependency) => {
         // Neither a downloaded task nor a cancelled one runs again.
         const results = dependency.isCancelled

@@ -289,10 +289,12 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const task = this.#room.scheduler.get(this.#id);
     if (task === undefined) return;
     const sources = sourcesOf(task, this.#room);
-    const isCurrent = sources.length === 0 ||
-      sources.some((one) =>
-        runKey(one.run) === runKey(run) && (!isUnreachable || one.worker === worker)
-      );
+    const known = task.record.runs.find((one) => runKey(one) === runKey(run)) ?? run;
+    const isListed = sources.some((one) =>
+      runKey(one.run) === runKey(run) && (!isUnreachable || one.worker === worker)
+    );
+    const isCurrent = (isListed || sources.length === 0) &&
+      (this.#rules.isFetchOnly || !this.#isOutdated(known));
     if (isCurrent && !(isUnreachable && taskState(task) === "cancelled")) return;
     const reason = new Failure("worker_lost", `${workerName(worker)} no longer has the job`);
     this.#effects.push({ type: "leave", reason });
@@ -378,11 +380,13 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     return isWorthAsking ? [{ run, worker: run.worker }] : sources;
   }
 
-  /** Returns whether a run's result would not match its downloaded dependencies. It is repeated. */
+  /**
+   * Returns whether a run's result would not match its downloaded dependencies. It is then repeated. A run
+   * that is known only from a claim has no origins yet, and does not count until its keeper tells them.
+   */
   #isOutdated(run: Run): boolean {
     const mayCount = run.end === undefined || run.end.state === "succeeded";
-    return mayCount && run.origins !== undefined &&
-      isOutdated(run, this.#room.scheduler.dependenciesOf(this.#task));
+    return mayCount && isOutdated(run, this.#room.scheduler.dependenciesOf(this.#task));
   }
 
   /** Returns the first refusal, if every source has refused. Only the record knows of a download. */
