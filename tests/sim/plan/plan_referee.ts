@@ -406,7 +406,9 @@ export class PlanReferee {
         const task = state === "on" ? journal.get(history.info.id) : undefined;
         if (task === undefined) return [];
         const accepted = fetchedRun(task.record);
-        return accepted === undefined ? String(isClosedTask(task)) : runKey(accepted);
+        // The files of a failed run are no result, so it does not matter which run they came from.
+        const hasResult = accepted !== undefined && accepted.end?.state !== "failed";
+        return hasResult ? runKey(accepted) : String(isClosedTask(task));
       });
       if (new Set(verdicts).size > 1) return report(3, history, `has outcomes ${verdicts.join()}`);
     }
