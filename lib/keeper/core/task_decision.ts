@@ -360,8 +360,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
       (newestRun(task.record)?.number ?? 0) >= task.info.runs_max;
     return taskState(task) === "succeeded" && isLast &&
       resultRuns(task.record).every((run) =>
-        this.context.presence.poolOf(run.worker) === undefined &&
-        workersWith(task, run).length === 0
+        workersWith(task, run, this.context.presence.poolOf(run.worker)).length === 0
       );
   }
 }
@@ -372,6 +371,8 @@ function hasItsKeepers(task: Task): boolean {
 }
 
 /** Returns the workers that may still have the results of a run. A record never drops a copy. */
-function workersWith({ missingCopies }: KeptTask, run: Run): PeerId[] {
-  return [run.worker, ...run.copies].filter((worker) => !missingCopies?.has(copyKey(run, worker)));
+function workersWith({ missingCopies }: KeptTask, run: Run, pool?: PeerId): PeerId[] {
+  return [run.worker, ...run.copies, ...pool ? [pool] : []].filter((worker) =>
+    !missingCopies?.has(copyKey(run, worker))
+  );
 }

@@ -4,6 +4,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { taskState } from "../../../lib/keeper/core/task_record.ts";
 import type { Run } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { idOf, poolEntry } from "../../pool/core/members.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
@@ -34,6 +35,19 @@ Deno.test("a task waits for an offline worker that may have the result", () => {
   const bench = afterLoss({ is_fetched: true, copies: [A.peer_id, C.peer_id] });
   bench.wait(2 * INFO.grace_ms);
   equal(taskState(bench.task), "queued");
+});
+
+Deno.test("a task fails once the pool too has lost the result of one of its workers", () => {
+  const [pool, seat] = [{ ...poolEntry(), invite: null }, idOf("slurm-1")];
+  const done = run(1, "succeeded", { worker: seat, is_fetched: true });
+  const tasks = [task({ runs: [done] }, { id: TRAINING }), task({}, { after: [TRAINING] })];
+  const bench = new SchedulerBench(B.peer_id, tasks, [B, pool]);
+  const states = [seat, pool.peer_id].map((worker) => {
+    bench.step({ type: "run_unknown", id: TRAINING, run: done, worker });
+    bench.wait(2 * INFO.grace_ms);
+    return taskState(bench.task);
+  });
+  deepEqual(states, ["queued", "failed"]);
 });
 
 Deno.test("a lost result that nobody has downloaded is made again", () => {

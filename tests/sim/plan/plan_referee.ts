@@ -410,7 +410,13 @@ export class PlanReferee {
         const hasResult = accepted !== undefined && accepted.end?.state !== "failed";
         return hasResult ? runKey(accepted) : String(isClosedTask(task));
       });
-      if (new Set(verdicts).size > 1) return report(3, history, `has outcomes ${verdicts.join()}`);
+      // Personal computers hear of each other only through a worker.
+      const hasWorker = this.#room.hosts.some(({ state, isClient, journal }) =>
+        state === "on" && !isClient && journal.has(history.info.id)
+      );
+      if (hasWorker && new Set(verdicts).size > 1) {
+        return report(3, history, `has outcomes ${verdicts.join()}`);
+      }
     }
     return undefined;
   }
