@@ -20,6 +20,7 @@ const SHOWN_FOLDER = "/home/ann/project";
 const KEEPS_RUNNING = /^sleap-rtc (up|signal|worker)\b/;
 const LOOPBACK = PRIVATE_ADDRESS.join(" ");
 const DEMO_WORKER = "--runner demo --name gpu-1 --gpu-memory 24000 --no-direct";
+const SAMPLE = "animal.pkg.slp";
 const ANN = "--for ann --role user --output ann.invite";
 
 /** Types one documented command on the right computer, and returns its process. */
@@ -37,6 +38,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
     return (command) => laptop.type(command);
   },
   "docs/install.md": (_, laptop) => (command) => laptop.type(command),
+  "docs/jobs.md": sampleScene,
   "docs/lab_setup.md": (lab, laptop) => async (command) => {
     if (!command.startsWith("sleap-rtc join")) {
       return lab.type(command.replace("--install-trainer", `${DEMO_WORKER} ${LOOPBACK}`));
@@ -44,11 +46,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
     await Deno.copyFile(join(lab.cwd, "ann.invite"), join(laptop.cwd, "ann.invite"));
     return laptop.type(command);
   },
-  "docs/scripting.md": async (lab, laptop) => {
-    await startLab(lab, laptop);
-    await endsWith(laptop.type("sleap-rtc demo --sample animal.pkg.slp"), 0);
-    return (command) => laptop.type(command);
-  },
+  "docs/scripting.md": sampleScene,
   "docs/server_deployment.md": (lab) => {
     let address = "";
     return async (command) => {
@@ -59,12 +57,33 @@ const SCENES: Readonly<Record<string, Scene>> = {
     };
   },
   "docs/sharing.md": async (lab, laptop) => {
-    await startLab(lab, laptop);
-    await endsWith(laptop.type("sleap-rtc demo --sample animal.pkg.slp"), 0);
-    await endsWith(laptop.type("sleap-rtc train animal.pkg.slp --runner demo --epochs 1"), 0);
+    await sampleScene(lab, laptop);
+    await endsWith(laptop.type(`sleap-rtc train ${SAMPLE} --runner demo --epochs 1`), 0);
     return (command) => (command.includes("--high") ? lab : laptop).type(command);
   },
+  "docs/troubleshooting.md": async (lab, laptop) => {
+    const type = await sampleScene(lab, laptop);
+    await endsWith(lab.type("sleap-rtc drain --name gpu-1 --reason 'New driver on Friday'"), 0);
+    await endsWith(
+      laptop.type(`sleap-rtc train ${SAMPLE} --runner demo --run-name first --detach`),
+      0,
+    );
+    const why = () => laptop.run(["sleap-rtc", "why", "first"]);
+    await waitFor("its place in the queue", async () => (await why()).includes("next in line"));
+    return type;
+  },
+  "docs/worker_deployment.md": async (lab, laptop) => {
+    await startLab(lab, laptop);
+    return (command) => lab.type(command);
+  },
 };
+
+/** A lab, and a laptop that has the demo's labels. */
+async function sampleScene(lab: Terminals, laptop: Terminals): Promise<Reader> {
+  await startLab(lab, laptop);
+  await endsWith(laptop.type(`sleap-rtc demo --sample ${SAMPLE}`), 0);
+  return (command) => laptop.type(command);
+}
 
 /** Starts a lab with one worker, and lets the laptop join it as ann. */
 async function startLab(lab: Terminals, laptop: Terminals, options = ""): Promise<void> {
