@@ -20,7 +20,7 @@ import {
   type TaskDecision,
   TaskPolicy,
 } from "./task_decision.ts";
-import { awaitsEnding, isFinished, keepersOf, type Task } from "./task_record.ts";
+import { awaitsEnding, isFinished, type Task } from "./task_record.ts";
 
 /** What a laptop's decision depends on besides the task. */
 export interface LaptopContext extends DecisionContext {
@@ -99,20 +99,21 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
     return isOver ? { failure: stallReason(this.task) } : undefined;
   }
 
-  /** Hands a task that has no keeper to a worker, or else starts it. */
+  /**
+   * Hands a task that needs a run to a worker, or else starts it. Only a worker with the inputs can
+   * relieve the laptop of that. One that has a result may have an outdated one.
+   */
   #place(): TaskOperation[] {
     const { dependencies, isKeptByOldWorker, room } = this.context;
     const { info, record } = this.task;
     if (isKeptByOldWorker) return [];
     if (this.#isUnreportedFailure()) return this.offer({ keepers: [], needed: [] });
     if (!this.needsRun || !room.canResubmit(this.task)) return [];
-    const keepers = keepersOf(this.task).filter((worker) => !this.isGone(worker));
-    const offers = keepers.length === 0 ? this.offer({ keepers, needed: dependencies }) : [];
-    if (offers.length > 0) return offers;
-    const hasLeader = record.holders.some(({ worker, has }) =>
-      has === "inputs" && !this.isGone(worker)
-    );
+    if (record.holders.some(({ worker, has }) => has === "inputs" && !this.isGone(worker))) {
+      return [];
+    }
+    const offers = this.offer({ keepers: [], needed: dependencies });
     // Only a worker has the results of other tasks.
-    return hasLeader || info.after.length > 0 ? [] : [this.start];
+    return offers.length > 0 || info.after.length > 0 ? offers : [this.start];
   }
 }

@@ -3,10 +3,10 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { taskState } from "../../../lib/keeper/core/task_record.ts";
 import type { Run } from "../../../lib/protocol/job/task.ts";
-import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { idOf, poolEntry } from "../../pool/core/members.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
-import { INFO, keeper, run, task } from "./tasks.ts";
+import { held, INFO, keeper, run, task } from "./tasks.ts";
 
 const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
 const TRAINING = jobIdSchema.parse("job-bbbbbbbbbbbb");
@@ -71,4 +71,20 @@ Deno.test("a laptop gives a task to the worker that still has its dependency, no
     const offers = bench.begun("replicate").map(({ operation }) => operation);
     deepEqual(offers, [{ type: "replicate", task: INFO.id, to: intact.peer_id }]);
   }
+});
+
+Deno.test("a laptop sends the inputs to a worker that has only an outdated result", () => {
+  const digest = sha256Schema.parse("1".repeat(64));
+  const end = { state: "succeeded", at_ms: 0, digest } as const;
+  const downloaded = run(2, undefined, { end, copies: [A.peer_id], is_fetched: true });
+  const training = task({ holders: held("record", A), runs: [downloaded] }, { id: TRAINING });
+  // The keeper that knew which model this run has read is lost.
+  const prediction = task({
+    holders: [...held("inputs", B), ...held("record", A)],
+    runs: [run(1, "succeeded", { copies: [A.peer_id] })],
+  }, { after: [TRAINING] });
+  const bench = new SchedulerBench(undefined, [training, prediction], [A]);
+  bench.wait(2 * INFO.grace_ms);
+  const offers = bench.begun("replicate").map(({ operation }) => operation);
+  deepEqual(offers, [{ type: "replicate", task: INFO.id, to: A.peer_id }]);
 });
