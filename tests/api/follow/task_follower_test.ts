@@ -135,6 +135,11 @@ const CASES: [string, Scene, RegExp][] = [
     { record: { ...DONE, holders: held("nothing", A), is_acknowledged: true }, answer: UNKNOWN },
     /^job_refused.*downloaded elsewhere, or have expired/,
   ],
+  [
+    "the same, if the record never listed that worker as a holder",
+    { record: DONE, answer: UNKNOWN },
+    /^job_refused.*downloaded elsewhere, or have expired/,
+  ],
 ];
 
 for (const [name, scene, expected] of CASES) {

@@ -43,7 +43,6 @@ import {
   fetchedRun,
   hasRunEnded,
   isClosedTask,
-  isForgottenTask,
   isLostTask,
   keepersOf,
   newestRun,
@@ -293,11 +292,13 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const isListed = sources.some((one) =>
       runKey(one.run) === runKey(run) && (!isUnreachable || one.worker === worker)
     );
-    const isCurrent = (isListed || sources.length === 0) &&
-      (this.#rules.isFetchOnly || !this.#isOutdated(known));
+    const isOutdatedRun = !this.#rules.isFetchOnly && this.#isOutdated(known);
+    const isCurrent = (isListed || sources.length === 0) && !isOutdatedRun;
     if (isCurrent && !(isUnreachable && taskState(task) === "cancelled")) return;
-    const reason = new Failure("worker_lost", `${workerName(worker)} no longer has the job`);
-    this.#effects.push({ type: "leave", reason });
+    const problem = isOutdatedRun
+      ? `The run on ${workerName(worker)} has read results that were since replaced`
+      : `${workerName(worker)} no longer has the job`;
+    this.#effects.push({ type: "leave", reason: new Failure("worker_lost", problem) });
   }
 
   #recordDownload(
@@ -537,7 +538,7 @@ function afterTraining({ message, exitCode }: TrainerFailure, place: string): Tr
   );
 }
 
-/** Explains why no worker knows a run, if the record can tell. */
+/** Explains why no worker in reach knows a run that has left results. */
 function deletedResults(task: Task, cause: Failure | undefined): Failure | undefined {
   const results = `The results of ${task.info.id}`;
   const advice = "Copy them from the computer that downloaded them, or submit the job again.";
@@ -545,8 +546,9 @@ function deletedResults(task: Task, cause: Failure | undefined): Failure | undef
     const problem = "were downloaded earlier, and the workers have since deleted them.";
     return new Failure("job_refused", `${results} ${problem} ${advice}`);
   }
-  if (!isForgottenTask(task) || taskState(task) !== "succeeded") return undefined;
-  const problem = "are no longer on the workers. They were downloaded elsewhere, or have expired.";
+  if (taskState(task) !== "succeeded") return undefined;
+  const problem = "are no longer on any worker that is online. " +
+    "They may have been downloaded elsewhere, or have expired.";
   return new Failure("job_refused", `${results} ${problem} ${advice}`, { cause });
 }
 
