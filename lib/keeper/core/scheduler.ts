@@ -238,7 +238,7 @@ export class TaskScheduler {
   #unasked: JobId[] | undefined;
   #keptByOldWorkers: ReadonlySet<JobId> = new Set();
   #steppedAt: Instant | undefined;
-  /** The date of the last step. */
+  /** The date of the current step, or else of the last one. */
   #wallMs = 0;
 
   readonly #room: RoomFacts = {
@@ -337,10 +337,10 @@ export class TaskScheduler {
     }
     this.#steppedAt = now;
     this.#wallMs = wallMs;
-    this.#take(input, now, wallMs);
+    this.#take(input, now);
     for (const entry of this.#dirty) {
       this.#dirty.delete(entry);
-      this.#reconcile(entry, now, wallMs);
+      this.#reconcile(entry, now);
     }
     const begun = this.#operations.dispatch();
     for (const effect of begun) if (effect.type === "begin") this.#recordOffer(effect.operation);
@@ -370,7 +370,7 @@ export class TaskScheduler {
     this.#changed.set(entry, new Set(record.holders.map(({ worker }) => worker)));
   }
 
-  #take(input: SchedulerInput, now: Instant, wallMs: number): void {
+  #take(input: SchedulerInput, now: Instant): void {
     switch (input.type) {
       case "room":
         if (input.workers === undefined) return this.#resetPresence();
@@ -389,19 +389,19 @@ export class TaskScheduler {
       case "synced":
         if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
         for (const id of this.presence.denied(input.worker, input.unknown)) {
-          this.#dropHolder(id, input.worker, now, wallMs);
+          this.#dropHolder(id, input.worker, now);
         }
         return this.#touch("all");
       case "leaving":
         return this.#leave(input.departure);
       case "starting":
-        return this.#commit(input, now, wallMs);
+        return this.#commit(input, now);
       case "finished":
         return this.#finish(input, now);
       case "inputs_lost":
         return this.#loseInputs(input, now);
       case "run_unknown":
-        return this.#loseRun(input, now, wallMs);
+        return this.#loseRun(input, now);
       case "kept_by_old_workers":
         this.#touch([...input.ids.symmetricDifference(this.#keptByOldWorkers)]);
         this.#keptByOldWorkers = input.ids;
@@ -409,12 +409,12 @@ export class TaskScheduler {
       case "forget":
         return this.#forget(input.id);
       case "batch":
-        return input.inputs.forEach((one) => this.#take(one, now, wallMs));
+        return input.inputs.forEach((one) => this.#take(one, now));
       case "tick":
         this.#askAboutNew();
         if (this.#hasUnaskedTasks) this.#askAgain();
         this.#operations.wake(now);
-        this.#checkDeadlines(now, wallMs);
+        this.#checkDeadlines(now);
         for (const [entry, at] of this.#wakeAt) if (now >= at) this.#dirty.add(entry);
         return;
       default:
@@ -443,12 +443,12 @@ export class TaskScheduler {
   }
 
   /** Deadlines are dates weeks away, so they are checked once an hour, and need no timer for each task. */
-  #checkDeadlines(now: Instant, wallMs: number): void {
+  #checkDeadlines(now: Instant): void {
     if (msBetween(this.#deadlinesCheckedAt, now) < HOUR_MS) return;
     this.#deadlinesCheckedAt = now;
     if (this.#self === undefined) return this.#touch("all");
     const tasks = this.presence.isWatching ? this.#tasks.values() : [];
-    for (const { id, record } of this.#stalled.check(tasks, this.#room, wallMs)) {
+    for (const { id, record } of this.#stalled.check(tasks, this.#room, this.#wallMs)) {
       this.#learn({ type: "record_update", id, record }, now);
     }
   }
@@ -588,25 +588,28 @@ export class TaskScheduler {
   }
 
   /** If this is a mistake, the worker corrects it when it hears of it. */
-  #dropHolder(id: JobId, worker: PeerId, now: Instant, wallMs: number): void {
+  #dropHolder(id: JobId, worker: PeerId, now: Instant): void {
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
     if (entry === undefined || holder === undefined || holder.has === "nothing") return;
     this.#merge(entry, { holders: [emptied(holder)] }, now);
-    this.#giveUpIfForgotten(entry, worker, now, wallMs);
+    this.#giveUpIfForgotten(entry, worker, now);
   }
 
   /** A worker does not have a run: either its copy of the results is gone, or the run has died. */
   #loseRun(
     { id, run, worker }: Extract<SchedulerInput, { type: "run_unknown" }>,
     now: Instant,
-    wallMs: number,
   ): void {
     const entry = this.#tasks.get(id);
     if (entry === undefined) return;
     if (!hasRunEnded(run) && worker === run.worker) {
-      this.#giveUpIfForgotten(entry, worker, now, wallMs);
-      const end = { state: "lost", at_ms: wallMs, reason: "its worker no longer has it" } as const;
+      this.#giveUpIfForgotten(entry, worker, now);
+      const end = {
+        state: "lost",
+        at_ms: this.#wallMs,
+        reason: "its worker no longer has it",
+      } as const;
       this.#merge(entry, runChange(run, { end }), now);
     } else if (run.end?.state === "succeeded" && this.#self !== undefined) {
       (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
@@ -619,12 +622,12 @@ export class TaskScheduler {
    * ended. Earlier releases forget after a week, whatever the laptop has heard. So a laptop that may have
    * missed the ending gives up its inputs, instead of running the task again (invariant 5).
    */
-  #giveUpIfForgotten(entry: Entry, worker: PeerId, now: Instant, wallMs: number): void {
+  #giveUpIfForgotten(entry: Entry, worker: PeerId, now: Instant): void {
     const seen = this.presence.get(worker);
     if (this.#self !== undefined || entry.isHeardOf || isClosedTask(entry)) return;
     // A temporary worker usually starts with an empty folder.
     if (seen === undefined || isTemporary(seen)) return;
-    if (wallMs < earliestExpiryMs(entry, keepDaysOf(seen))) return;
+    if (this.#wallMs < earliestExpiryMs(entry, keepDaysOf(seen))) return;
     this.#release(entry, now);
     // The temporary workers of that time have left, and will never say so themselves.
     const departed = entry.record.holders.filter(({ worker, rank, has }) =>
@@ -638,13 +641,12 @@ export class TaskScheduler {
   #commit(
     { id, run }: Extract<SchedulerInput, { type: "starting" }>,
     now: Instant,
-    wallMs: number,
   ): void {
     const operation = this.#operations.get(id)?.operation;
     const entry = operation && this.#tasks.get(operation.task);
     if (entry === undefined) return;
     // A suspended process learns here that its view is outdated.
-    this.#reconcile(entry, now, wallMs);
+    this.#reconcile(entry, now);
     if (this.#operations.get(id) === undefined) return;
     entry.committed = id;
     this.#merge(entry, { runs: [run] }, now);
@@ -712,7 +714,7 @@ export class TaskScheduler {
     return (this.#self === undefined ? isOpenOnLaptop : isOpenTask)(task, this.isAwaited(id));
   }
 
-  #decide(entry: Entry, now: Instant, wallMs: number): TaskDecision {
+  #decide(entry: Entry, now: Instant): TaskDecision {
     const [self, { id }] = [this.#self, entry.info];
     const shared = {
       presence: this.presence,
@@ -724,7 +726,8 @@ export class TaskScheduler {
     if (self === undefined) {
       return isPublicationId(id)
         ? { operations: [], isReleased: isClosedTask(entry), peers: [], wakeAt: FAR_FUTURE }
-        : new LaptopPolicy(entry, { ...shared, self, room: this.#room, wallMs }).decide();
+        : new LaptopPolicy(entry, { ...shared, self, room: this.#room, wallMs: this.#wallMs })
+          .decide();
     }
     const owesEnding = this.#endings.has(entry);
     const context = { ...shared, self, departure: this.#departure, owesEnding };
@@ -733,7 +736,7 @@ export class TaskScheduler {
       : new WorkerPolicy(entry, context).decide();
   }
 
-  #reconcile(entry: Entry, now: Instant, wallMs: number): void {
+  #reconcile(entry: Entry, now: Instant): void {
     if (entry.committed !== undefined) {
       // The run may end before its start is reported, so a leaving worker waits for that report.
       if (this.isLeaving) this.#handovers.set(entry, { isLastCopy: false, isPending: true });
@@ -746,8 +749,8 @@ export class TaskScheduler {
     this.#recordHolding(entry, isOpen, now);
     if (this.#owesEnding(entry)) this.#endings.add(entry);
     else this.#endings.delete(entry);
-    let decision = this.#decide(entry, now, wallMs);
-    if (this.#query(decision.peers, now)) decision = this.#decide(entry, now, wallMs);
+    let decision = this.#decide(entry, now);
+    if (this.#query(decision.peers, now)) decision = this.#decide(entry, now);
     assertSafe(entry, decision);
     if (decision.change !== undefined) this.#merge(entry, decision.change, now);
     if (decision.isReleased && isHeld(entry) && !entry.isReleased) this.#release(entry, now);
