@@ -13,8 +13,13 @@ import type {
   TaskFollower,
 } from "../../../lib/api/follow/core/task_follower.ts";
 import type { RunSource } from "../../../lib/keeper/core/run_sources.ts";
-import { fetchedRun, runKey, type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
-import { isCancelledTask } from "../../../lib/keeper/core/task_results.ts";
+import {
+  fetchedRun,
+  resultRuns,
+  runKey,
+  type Task,
+  taskState,
+} from "../../../lib/keeper/core/task_record.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -81,7 +86,12 @@ export class SimCommand {
     const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
     if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
     if (error.kind !== "job_cancelled") return taskState(task) === "failed";
-    return isCancelledTask(task, this.keeper.scheduler.dependenciesOf(task));
+    if (taskState(task) === "cancelled") return true;
+    // A cancellation that came too late counts only if no result was made from the accepted ones.
+    const accepted = this.keeper.scheduler.dependenciesOf(task)
+      .map((one) => one && fetchedRun(one.record)?.end?.digest);
+    return task.record.request === "cancel" &&
+      resultRuns(task.record).every(({ origins = [] }) => String(origins) !== String(accepted));
   }
 
   #step(input: FollowerInput<Result>): void {

@@ -203,7 +203,15 @@ export class SimKeeper implements Member {
       this.#room.send(host, worker, () => {
         const tasks = [...worker.journal.values()].filter(({ info }) => isOwner(host, info));
         this.#room.send(worker, host, () => {
-          for (const task of tasks) this.step({ type: "task", task, hasInputs: false });
+          // As in `LocalKeeper`, a worker that turns out to know less is told the rest.
+          for (const task of tasks) {
+            const { info: { id }, record } = task;
+            this.step(
+              this.scheduler.get(id) === undefined
+                ? { type: "task", task, hasInputs: false }
+                : { type: "record_update", id, record, from: worker.id },
+            );
+          }
         });
       });
     }

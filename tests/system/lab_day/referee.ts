@@ -327,14 +327,19 @@ function followsOutage({ isAfterRepair, endedAt }: CommandRecord, { diary }: Day
   return !isAfterRepair && diary.slice(0, endedAt).some((line) => OUTAGE.test(line));
 }
 
-/** Workers may delete results that another of the person's computers has downloaded. */
-function isTakenElsewhere({ plan, code, message }: CommandRecord, day: DayRecord): boolean {
+/**
+ * Workers may delete results that another of the person's computers has downloaded. A worker that is
+ * still there then refuses the download, and one that has left cannot be reached.
+ */
+function isTakenElsewhere({ plan, code }: CommandRecord, day: DayRecord): boolean {
   const hasTwoComputers = day.diary.some((line) =>
     line === `job ${plan}: follow on the desktop` || /^laptop \w+: wipe$/.test(line)
   );
-  const cause = code === 7 && message.includes("downloaded earlier")
-    ? DEPARTURE
-    : code === 6 && DELETION;
+  const wasDownloaded = day.commands.some((one) =>
+    one.plan === plan && one.code === 0 && !one.isDetached &&
+    (one.role === "submit" || one.role === "follow")
+  );
+  const cause = code === 7 && wasDownloaded ? DEPARTURE : code === 6 && DELETION;
   return hasTwoComputers && cause && day.diary.some((line) => cause.test(line));
 }
 
