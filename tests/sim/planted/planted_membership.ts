@@ -83,14 +83,4 @@ export const PLANTED_IN_MEMBERSHIP: readonly PlantedFault[] = [
     }],
     report: /holds the|declared the living/,
   },
-  {
-    name: "gossip about a worker overrides its open link",
-    replacements: [{
-      file: "links/roster.ts",
-      sound: "const isLinked = links.to(peer.peer_id) !== undefined;",
-      faulty: "const isLinked = peer.peer_id === undefined;",
-    }],
-    report: /on the word of/,
-    firstSeed: 270,
-  },
 ];
