@@ -9,7 +9,7 @@
 import type { PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, SECOND_MS } from "../../base/time.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";
-import { isAbandoned, nextStep, type RoomFacts } from "./next_step.ts";
+import { isAbandoned, nextStep } from "./next_step.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import { stallReason } from "./stalled_job.ts";
 import {
@@ -25,7 +25,6 @@ import { awaitsEnding, isFinished, type Task } from "./task_record.ts";
 /** What a laptop's decision depends on besides the task. */
 export interface LaptopContext extends DecisionContext {
   readonly self: undefined;
-  readonly room: RoomFacts;
   readonly wallMs: number;
 }
 

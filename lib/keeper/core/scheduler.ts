@@ -718,6 +718,7 @@ export class TaskScheduler {
     const [self, { id }] = [this.#self, entry.info];
     const shared = {
       presence: this.presence,
+      room: this.#room,
       now,
       dependencies: this.dependenciesOf(entry),
       isAwaited: this.isAwaited(id),
@@ -726,7 +727,7 @@ export class TaskScheduler {
     if (self === undefined) {
       return isPublicationId(id)
         ? { operations: [], isReleased: isClosedTask(entry), peers: [], wakeAt: FAR_FUTURE }
-        : new LaptopPolicy(entry, { ...shared, self, room: this.#room, wallMs: this.#wallMs })
+        : new LaptopPolicy(entry, { ...shared, self, wallMs: this.#wallMs })
           .decide();
     }
     const owesEnding = this.#endings.has(entry);

@@ -10,6 +10,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { Run, TaskRecord, TaskState } from "../../protocol/job/task.ts";
 import type { HandoverState } from "./handover.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
+import type { RoomFacts } from "./next_step.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
 import {
@@ -53,6 +54,7 @@ export interface DecisionContext {
   /** This worker; undefined on a laptop. */
   readonly self: PeerId | undefined;
   readonly presence: RoomPresence;
+  readonly room: RoomFacts;
   readonly now: Instant;
   /** The tasks in `after`, as far as this keeper has them. */
   readonly dependencies: readonly (KeptTask | undefined)[];
@@ -320,8 +322,8 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     if (this.#isLostForGood(dependency)) return missing;
     const { record } = dependency;
     // A task whose cancellation came too late has a result, but will not make another.
-    const isWithdrawn = record.request === "cancel" &&
-      !this.#isReachable(dependency, resultRuns(record));
+    const results = validResults(dependency, dependency.info.after.map(this.context.room.taskOf));
+    const isWithdrawn = record.request === "cancel" && !this.#isReachable(dependency, results);
     const state = isWithdrawn ? "cancelled" : taskState(dependency);
     if (state === "cancelled") return `It needs the results of ${id}, which was cancelled`;
     const hasFailed = state === "failed" &&

@@ -88,3 +88,24 @@ Deno.test("a laptop sends the inputs to a worker that has only an outdated resul
   const offers = bench.begun("replicate").map(({ operation }) => operation);
   deepEqual(offers, [{ type: "replicate", task: INFO.id, to: A.peer_id }]);
 });
+
+Deno.test("a task fails if its dependency was cancelled and has only an outdated result", () => {
+  const read = sha256Schema.parse("1".repeat(64));
+  const downloaded = sha256Schema.parse("2".repeat(64));
+  const [MODEL, copies] = [jobIdSchema.parse("job-cccccccccccc"), [A.peer_id]];
+  const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
+  const stateWith = (origin: typeof read) => {
+    const tasks = [
+      task({ runs: [run(1, undefined, { end, copies, is_fetched: true })] }, { id: MODEL }),
+      task({
+        runs: [run(1, "succeeded", { copies, origins: [origin] })],
+        request: "cancel",
+      }, { id: TRAINING, after: [MODEL] }),
+      task({}, { after: [TRAINING] }),
+    ];
+    const bench = new SchedulerBench(B.peer_id, tasks, [A, B]);
+    bench.wait(2 * INFO.grace_ms);
+    return taskState(bench.task);
+  };
+  deepEqual([stateWith(read), stateWith(downloaded)], ["failed", "queued"]);
+});
