@@ -3,7 +3,8 @@
  *
  * A task is *handed over* once its laptop's record names a keeper that is no temporary worker, and
  * *replicated* once it names two on different machines. Runs happen at least once, so two sides of a
- * partition may both run a task.
+ * partition may both run a task. A task with dependencies counts only the keepers with its inputs. A
+ * worker that has merely run it lacks the dependencies' results, and could not repeat it.
  *
  *  1. A task that was handed over finishes while all personal computers are off, unless its only
  *     keeper is lost. Finishing means a stored result, a failure with a real cause, or the owner's
@@ -432,7 +433,10 @@ export class PlanReferee {
   }
 
   #lastingKeepers(task: Task): SimHost[] {
-    return keepersOf(task).flatMap((id) => this.#room.host(id) ?? [])
+    const isComplete = (id: PeerId) =>
+      task.info.after.length === 0 ||
+      task.record.holders.some(({ worker, has }) => worker === id && has === "inputs");
+    return keepersOf(task).filter(isComplete).flatMap((id) => this.#room.host(id) ?? [])
       .filter(({ role }) => role !== "seat");
   }
 }

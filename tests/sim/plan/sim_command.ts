@@ -150,8 +150,10 @@ export class SimCommand {
     while (source && this.#host.reaches(source) && isReserved()) yield EARLY_MS;
     if (source === undefined || !this.#host.reaches(source)) return this.#failed(lost, true);
     const real = referee.runOf(id, run);
-    const isDeleted = referee.of(this.#info).forgotten.has(source);
-    if (real === undefined || isDeleted || (real.host !== source && !room.serves(source, real))) {
+    const isDeleted = real?.host === source
+      ? referee.of(this.#info).forgotten.has(source)
+      : real !== undefined && !room.serves(source, real);
+    if (real === undefined || isDeleted) {
       return this.#failed(new UnknownRun(`${worker} does not know ${id}`), true);
     }
     this.#step({ type: "run_started" });

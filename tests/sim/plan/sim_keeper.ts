@@ -101,6 +101,8 @@ export class SimKeeper implements Member {
     const { journal, inputs, role } = this.#host;
     for (const task of [...journal.values()]) {
       const { id } = task.info;
+      // A second computer only borrows records. Its disk has no more than what it has downloaded.
+      if (role === "desktop" && !isClosedTask(task) && journal.delete(id)) continue;
       this.step({ type: "task", task, hasInputs: drives && inputs.has(id) });
       const isLost = drives && role === "laptop" && !inputs.has(id) && !isFinished(taskState(task));
       if (isLost) this.step({ type: "inputs_lost", id, reason: DELETED_INPUTS });
@@ -341,6 +343,8 @@ export class SimKeeper implements Member {
       this.#host.inputs.add(task.info.id);
       if (!this.scheduler.get(task.info.id)?.hasInputs) this.#host.spoiled.delete(task.info.id);
     }
+    // As in `RoomKeeper`, a worker that was idle first looks at the room, and so at its own entry.
+    if (!this.#host.isClient && !this.scheduler.presence.isWatching) this.#look(true);
     this.step({ type: "task", task, ...info });
   }
 
