@@ -176,6 +176,8 @@ export class PlanReferee {
     const { witnesses, forgotten } = this.of(info);
     const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
+      // A pool's worker may have come back with an empty folder.
+      if (!witness.journal.has(info.id)) continue;
       const merged = { info, record: mergeRecords(known.record, task.record) };
       if (!keeper.reaches(witness) || !hasOutcome(witness, merged, details.dependencies)) continue;
       const readyAt = Math.max(since, witness.steadySince);
@@ -250,10 +252,13 @@ export class PlanReferee {
   downloaded(run: Run, real: SimRun, dependencies: readonly (Task | undefined)[]): void {
     this.of(real.info).downloads.add(real);
     if (real.end?.state !== "succeeded") return;
-    const accepted = dependencies.map((one) => one && fetchedRun(one.record)?.end?.digest);
+    // Two computers that cannot hear of each other may each have downloaded a run of a dependency.
+    const isAccepted = dependencies.every((one, at) =>
+      one?.record.runs.some(({ is_fetched, end }) => is_fetched && end?.digest === real.origins[at])
+    );
     check(run.end?.digest === real.end.digest, 3, real, "has another result than recorded");
     check(String(run.origins ?? []) === String(real.origins), 3, real, "has false origins");
-    check(String(accepted) === String(real.origins), 3, real, "mixes results of different origins");
+    check(isAccepted, 3, real, "mixes results of different origins");
   }
 
   /** A host deletes its files of a task. */

@@ -79,6 +79,7 @@ export class SimKeeper implements Member {
   #sweptAt: SimTime = -Infinity;
   #auditedAt: SimTime = -Infinity;
   #isDownloading = false;
+  #isRestored = false;
 
   constructor(host: SimHost, stage: Stage) {
     this.#stage = stage;
@@ -108,6 +109,7 @@ export class SimKeeper implements Member {
       if (isLost) this.step({ type: "inputs_lost", id, reason: DELETED_INPUTS });
     }
     for (const run of this.#host.runs) this.holdResult(run);
+    this.#isRestored = true;
   }
 
   holdResult({ info, number, end, isKept, fetchedAtMs }: SimRun): void {
@@ -339,12 +341,14 @@ export class SimKeeper implements Member {
   }
 
   #take(task: Task, info: { hasInputs: boolean; isNew?: boolean }): void {
+    // As in `RoomKeeper`, a worker that has joined the room looks at it, and so at its own entry.
+    const hasJoined = !this.#host.isClient && this.#isRestored;
+    if (hasJoined && !this.scheduler.presence.isWatching) this.#look(true);
+    if (!this.#isAlive) return;
     if (info.hasInputs) {
       this.#host.inputs.add(task.info.id);
       if (!this.scheduler.get(task.info.id)?.hasInputs) this.#host.spoiled.delete(task.info.id);
     }
-    // As in `RoomKeeper`, a worker that was idle first looks at the room, and so at its own entry.
-    if (!this.#host.isClient && !this.scheduler.presence.isWatching) this.#look(true);
     this.step({ type: "task", task, ...info });
   }
 
