@@ -18,8 +18,8 @@
  *    its own copy of the result, and results only after their download or their expiry.
  * 4. A task has one accepted result, which records the results that it was made from.
  * 5. A finished or cancelled task does not run again if a worker in the room knows that. Workers
- *    remember it for as long as anybody could restart it, and a task that may have been forgotten is
- *    not taken for lost.
+ *    remember it for longer than a laptop could restart it, and a task that may have been forgotten
+ *    is not taken for lost.
  * 6. Queued tasks count toward fair share and pool demand under their owner's name.
  * 7. Losing inputs prevents new runs, but ends no run and deletes no checkpoint.
  * 8. A worker that leaves copies what it holds to workers that stay, or reports it (`handover.ts`).

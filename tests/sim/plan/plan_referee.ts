@@ -6,8 +6,8 @@
  * partition may both run a task. A task with dependencies counts only the keepers with its inputs. A
  * worker that has merely run it lacks the dependencies' results, and could not repeat it.
  *
- *  1. A task that was handed over finishes while all personal computers are off, unless its only
- *     keeper is lost. Finishing means a stored result, a failure with a real cause, or the owner's
+ *  1. A task that was handed over finishes while all personal computers are off, unless its or a
+ *     dependency's only keeper is lost. Finishing means a stored result, a failure with a real cause, or the owner's
  *     cancellation. The owner's second computer can then download the result.
  *  2. That also holds for a replicated task whichever machine is lost, and in a calm room with two
  *     machines every task that is not closed is replicated.
@@ -335,10 +335,18 @@ export class PlanReferee {
 
   /** Returns whether the room has promised to finish a task without its laptop. */
   isPromised(history: History): boolean {
-    const { info, keepers, isReplicated, isCancelled } = history;
-    const isKept = isReplicated || [...keepers].some(({ state }) => state !== "lost");
-    return isKept && !isCancelled && !this.isStranded(history) && !this.isSpent(history) &&
-      this.#dependenciesOf(info).every((one) => one.keepers.size > 0);
+    const isKept = ({ info, keepers, isReplicated }: History): boolean =>
+      (isReplicated || [...keepers].some(({ state }) => state !== "lost")) &&
+      this.#dependenciesOf(info).every(isKept);
+    return isKept(history) && !history.isCancelled && !this.isStranded(history) &&
+      !this.isSpent(history);
+  }
+
+  /** Returns whether a run has read another result of a dependency than its owner has downloaded. */
+  isOutdated({ info, origins }: SimRun): boolean {
+    return this.#dependenciesOf(info).some(({ downloads }, at) =>
+      downloads.size > 0 && ![...downloads].some(({ end }) => end?.digest === origins[at])
+    );
   }
 
   /** Returns whether the only result of a task that must not restart is on a lost machine. */

@@ -160,13 +160,21 @@ class PlanWorld implements ReplacedWorld {
 
     this.#phase("everything expires");
     this.#skipDays(Math.max(KEEP_DAYS_DEFAULT, ENDING_DAYS) + 1);
-    for (
-      const { name, journal } of this.#hosts(({ state, isClient }) => state === "on" && !isClient)
-    ) {
-      for (const { info } of journal.values()) {
-        if (info.model === undefined) throw new Violation(`${name} never forgets ${info.id}`);
-      }
+    if (this.#remembered() === undefined) return;
+    // A worker that has found an old run in its folder records its end first, and forgets it afterwards.
+    for (let second = 0; second < 60; second++) this.tick();
+    this.#skipDays(1);
+    const remembered = this.#remembered();
+    if (remembered !== undefined) throw new Violation(remembered);
+  }
+
+  /** Describes the first task that a worker still has, if any. */
+  #remembered(): string | undefined {
+    for (const host of this.#hosts(({ state, isClient }) => state === "on" && !isClient)) {
+      const task = host.journal.values().find(({ info }) => info.model === undefined);
+      if (task !== undefined) return `${host.name} never forgets ${task.info.id}`;
     }
+    return undefined;
   }
 
   /** Ends a host's process. Its trainer may survive. */

@@ -12,7 +12,7 @@ import { type Publication, publicationId } from "../../../lib/protocol/job/publi
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { START_DATE_MS } from "../../support/clocks.ts";
 import { Violation } from "../referee/violation.ts";
-import { type History, report } from "./plan_referee.ts";
+import { type History, type PlanReferee, report } from "./plan_referee.ts";
 import { hostId, SimHost, type SimRun } from "./sim_host.ts";
 import type { Stage } from "./sim_keeper.ts";
 
@@ -101,7 +101,7 @@ function retire(world: ReplacedWorld, leavers: readonly SimHost[]): void {
     throw new Violation(report(7, { info: PUBLICATION }, `is left on ${copies} workers`));
   }
   for (const history of referee.histories) {
-    const lost = leavers.map((host) => lostWith(host, history, staying)).find(Boolean);
+    const lost = leavers.map((host) => lostWith(host, history, staying, referee)).find(Boolean);
     // A task that must not move stays behind, but not in silence.
     const isExcused = history.info.runs_max === 1 && reported.has(history.info.id);
     if (lost && !isExcused) throw new Violation(report(7, history, `loses its ${lost}`));
@@ -113,6 +113,7 @@ function lostWith(
   host: SimHost,
   { info: { id }, runs, downloads, isCancelled, isSpoiled }: History,
   staying: readonly SimHost[],
+  referee: PlanReferee,
 ): "result" | "inputs" | undefined {
   const results = runs.filter(({ end }) => end?.state === "succeeded");
   const isSettled = staying.some(({ copies, journal }) => {
@@ -123,7 +124,9 @@ function lostWith(
   // A result that came too late is replaced by the next run, which needs the inputs.
   const isNewest = ({ number }: SimRun) => runs.every((run) => run.number <= number);
   const isOwn = (run: SimRun) => host.copies.has(run) || host.runs.includes(run);
-  if (results.filter(isNewest).some(isOwn)) return "result";
+  if (results.some((run) => isNewest(run) && isOwn(run) && !referee.isOutdated(run))) {
+    return "result";
+  }
   const isElsewhere = staying.some(({ inputs }) => inputs.has(id));
   return host.inputs.has(id) && !isElsewhere && !isSpoiled ? "inputs" : undefined;
 }
