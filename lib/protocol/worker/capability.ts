@@ -27,6 +27,7 @@ const CAPABILITIES = "capabilities";
  * - `trainer_table`: refuses jobs that its sleap-nn rejects or gets wrong, and obeys `trainer_version`.
  * - `rendering`: exports predictions as `mp4`, or refuses a job if it cannot.
  * - `smaller_batches`: halves the batch size if the GPU runs out of memory, and obeys `auto_batch_size`.
+ * - `filters`: applies filters to existing predictions, or refuses a job if it cannot.
  */
 export type Capability =
   | "queue"
@@ -45,6 +46,7 @@ export type Capability =
   | "trainer_table"
   | "rendering"
   | "smaller_batches"
+  | "filters"
   | "snapshots";
 
 /** The capabilities of this version. */
@@ -66,6 +68,7 @@ const KNOWN: readonly Capability[] = [
   "trainer_table",
   "rendering",
   "smaller_batches",
+  "filters",
 ];
 
 /** Returns the property that advertises this version's capabilities. */

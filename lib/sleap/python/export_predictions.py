@@ -23,9 +23,11 @@ import numpy as np
 import sleap_io as sio
 
 if TYPE_CHECKING:
-    # At run time, their text precedes this one: the first's only for mp4 and nwb, else the last's.
+    # At run time, their text precedes this one: `exact_frames` and `nwb_names` only for mp4 and
+    # nwb, and `streamed_export` only for the other formats.
     from exact_frames import open_exactly, replace_reader  # noqa: TC004
     from memory_request import LABELS_COST, Size, admit_stage  # noqa: TC004
+    from nwb_names import fit_names_to_nwb  # noqa: TC004
     from streamed_export import NotStreamable, StreamedPredictions  # noqa: TC004
 
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
@@ -82,9 +84,9 @@ def warn(line: str) -> None:
         print(line, file=file)
 
 
-def listed(videos: list[str]) -> str:
-    more = f" and {len(videos) - NAMED_MAX} more" if len(videos) > NAMED_MAX else ""
-    return ", ".join(videos[:NAMED_MAX]) + more
+def listed(items: list[str]) -> str:
+    more = f" and {len(items) - NAMED_MAX} more" if len(items) > NAMED_MAX else ""
+    return ", ".join(items[:NAMED_MAX]) + more
 
 
 def animals_in(frame: Any) -> list[Any]:
@@ -167,9 +169,8 @@ def export_nwb(labels: Any) -> "str | None":
 def save_nwb(labels: Any, path: str) -> None:
     from sleap_io.io import nwb_predictions
 
-    # sleap-io needs named skeletons, and videos that have animals.
-    for skeleton in labels.skeletons:
-        skeleton.name = skeleton.name or "animal"
+    renamed = fit_names_to_nwb(labels)
+    # sleap-io needs videos that have animals.
     shown = {id(frame.video) for frame in labels.labeled_frames if frame.instances}
     labels.videos = [video for video in labels.videos if id(video) in shown]
     facts: dict[int, dict[str, Any]] = {}
@@ -206,6 +207,8 @@ def save_nwb(labels: Any, path: str) -> None:
         build_pose_estimation_container_for_track=build, PoseEstimationSeries=series, int=float
     )
     nwb_predictions.write_nwb(labels, path)
+    if renamed:
+        warn(f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
     for caveat, videos in inexact.items():
         warn(f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
 

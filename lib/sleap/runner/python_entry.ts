@@ -11,6 +11,7 @@ import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
 import ORDERED_VIDEOS from "../python/ordered_videos.py" with { type: "text" };
 import POSE_TABLES from "../python/pose_tables.py" with { type: "text" };
 import PREDICTION from "../python/prediction_entry.py" with { type: "text" };
+import FILTERS from "../python/prediction_filters.py" with { type: "text" };
 import SPOOL from "../python/prediction_spool.py" with { type: "text" };
 import QUICK_EXIT from "../python/quick_exit.py" with { type: "text" };
 import REQUIRED_GPUS from "../python/required_gpus.py" with { type: "text" };
@@ -50,6 +51,12 @@ export interface ProgramFile {
 export const TRACKING_PROGRAM: ProgramFile = {
   name: "predict_and_track.py",
   text: TRACKING_PRELUDE + FORK_SAFETY + PREDICTION + TRACKING,
+};
+
+/** The program that filters existing predictions, and tracks them. The arguments of sleap-nn follow it. */
+export const FILTERING_PROGRAM: ProgramFile = {
+  name: "filter_and_track.py",
+  text: `${IGNORE_CWD}${FILTERS}filter_before_tracking()\n${PREDICTION_ENTRY}`,
 };
 
 /** Unlike `runpy`, this keeps the file name `<string>`, for which `warm_server.py` has prepared. */

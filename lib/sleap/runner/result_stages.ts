@@ -7,7 +7,9 @@ import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "../python/export_predictions.py" with { type: "text" };
 import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
+import NWB_NAMES from "../python/nwb_names.py" with { type: "text" };
 import { type ExportFormat, exportLoss } from "./prediction_export.ts";
+import { programArgs, type ProgramFile } from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
@@ -15,6 +17,15 @@ import RESTORE_VIDEOS from "../python/restore_videos.py" with { type: "text" };
 import STREAMED_EXPORT from "../python/streamed_export.py" with { type: "text" };
 import { exportTitle, RESTORING_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
+
+/** The program for `python -c` that writes `csv` and `h5`. */
+const TABLE_EXPORT = IGNORE_CWD + MEMORY_REQUEST + STREAMED_EXPORT + EXPORT_PREDICTIONS;
+
+/** The program for the formats that read the video. */
+const VIDEO_EXPORT: ProgramFile = {
+  name: "export_predictions.py",
+  text: MEMORY_REQUEST + EXACT_FRAMES + NWB_NAMES + EXPORT_PREDICTIONS,
+};
 
 /** A job's post-processing options. */
 interface ResultOptions {
@@ -25,10 +36,19 @@ interface ResultOptions {
   readonly export?: readonly ExportFormat[] | undefined;
 }
 
+/** Returns the program files that a job's exports need. */
+export function exportPrograms({ export: formats = [] }: ResultOptions): ProgramFile[] {
+  return formats.some(readsVideo) ? [VIDEO_EXPORT] : [];
+}
+
+function readsVideo(format: ExportFormat): boolean {
+  return format === "mp4" || format === "nwb";
+}
+
 /** Returns the stages that follow a prediction or training. If one fails, the results are still delivered. */
 export function resultStages(
   { restore_source_videos: restored = false, export: formats = [], ...spec }: ResultOptions,
-  { output, names }: RunnerPaths,
+  { output, names, texts }: RunnerPaths,
   python: string | undefined,
 ): Stage[] {
   if (python === undefined) return [];
@@ -36,7 +56,7 @@ export function resultStages(
   const unfinished = `${output}/.unfinished`;
   const stage = (title: string, loss: string, scratch: string, args: readonly string[]): Stage => ({
     title,
-    command: pythonCommand(python, ["-c", ...args]),
+    command: pythonCommand(python, args),
     isCpuOnly: true,
     optional: { loss, warnings, scratch },
   });
@@ -44,7 +64,7 @@ export function resultStages(
     RESTORING_TITLE,
     "The predictions refer to the extracted frames instead of the videos",
     predictions.replace(/slp$/, "restored.slp"),
-    [MEMORY_REQUEST + RESTORE_VIDEOS, output],
+    ["-c", MEMORY_REQUEST + RESTORE_VIDEOS, output],
   );
   // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.
   const isCounted = !spec.package?.endsWith(".slp") ||
@@ -52,13 +72,12 @@ export function resultStages(
   const reading = isCounted ? "count" : "seek";
   // Each format has its own process, so that one that runs out of memory does not cost the others.
   const exporting = (format: ExportFormat) => {
-    const prelude = IGNORE_CWD + MEMORY_REQUEST +
-      (format === "mp4" || format === "nwb" ? EXACT_FRAMES : STREAMED_EXPORT);
+    const program = readsVideo(format) ? programArgs(VIDEO_EXPORT, texts) : ["-c", TABLE_EXPORT];
     return stage(
       exportTitle(format),
       exportLoss(format),
       unfinished,
-      [prelude + EXPORT_PREDICTIONS, predictions, names, format, unfinished, warnings, reading],
+      [...program, predictions, names, format, unfinished, warnings, reading],
     );
   };
   return [

@@ -12,7 +12,9 @@ import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
+import { filtersPredictions, needsOwnFilters } from "./prediction_filter.ts";
 import {
+  FILTERING_PROGRAM,
   PREDICTION_ENTRY,
   programArgs,
   RANK_ENTRY,
@@ -20,7 +22,7 @@ import {
   TRACKING_PROGRAM,
 } from "./python_entry.ts";
 import { isMeasured, QUALITY_PROGRAM, qualityStages } from "./quality_stage.ts";
-import { resultRefusal, resultStages } from "./result_stages.ts";
+import { exportPrograms, resultRefusal, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import {
   type Executables,
@@ -248,6 +250,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     texts: [
       ...predictionTexts(spec),
       ...shards === undefined ? [] : [shard === undefined ? MERGE_PROGRAM : SHARD_PROGRAM],
+      ...exportPrograms(spec),
       ...isMeasured(spec) ? [QUALITY_PROGRAM] : [],
     ],
     logs: [],
@@ -256,7 +259,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     refusal: (executables) =>
       pinRefusal(spec, executables) ?? predictionRefusal(spec, executables) ??
         pipelineRefusal(spec.models.length, executables) ?? shardRefusal(spec, executables) ??
-        resultRefusal(spec, pythonOf(executables)),
+        filterRefusal(spec, executables) ?? resultRefusal(spec, pythonOf(executables)),
     stages: (paths, executables) => {
       const python = pythonOf(executables);
       const after = [
@@ -310,6 +313,13 @@ function shardRefusal(
     `${installAdvice(NEWEST_LISTED)}, or add --shards off`;
 }
 
+function filterRefusal(spec: Tracking, executables: Omit<Executables, "self">): string | undefined {
+  const isAble = pythonOf(executables) !== undefined;
+  if (isAble || !needsOwnFilters(spec, versionOf(executables))) return undefined;
+  return "sleap-nn must be installed with uv, pip or conda to filter existing predictions, but " +
+    "this worker uses a custom program; remove the filter options";
+}
+
 /** Returns the options of each prediction that a job makes. */
 function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
   const first = spec.kind === "train" ? spec.prediction : spec;
@@ -322,7 +332,13 @@ function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
 function predictionTexts(spec: Training | Tracking): RunnerJob["texts"] {
   const predictions = predictionsOf(spec);
   const isTracked = predictions.at(-1)?.options?.["tracking"] === true;
-  return [...predictions.flatMap(frameTexts), ...isTracked ? [TRACKING_PROGRAM] : []];
+  const isFiltered = spec.kind === "track" &&
+    predictions.some(({ options }) => filtersPredictions({ models: spec.models, options }));
+  return [
+    ...predictions.flatMap(frameTexts),
+    ...isTracked ? [TRACKING_PROGRAM] : [],
+    ...isFiltered ? [FILTERING_PROGRAM] : [],
+  ];
 }
 
 function frameTexts({ frames }: PredictionSettings, index: number): RunnerJob["texts"] {
@@ -394,7 +410,10 @@ function predictionCommand(
   const frames = hasFile ? ["--frames", `@${file}`] : [];
   const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
     canSpool(executables.programs[PROGRAM.name]);
-  const entry = isSpooled ? programArgs(TRACKING_PROGRAM, paths.texts) : ["-c", PREDICTION_ENTRY];
+  const program = isSpooled
+    ? TRACKING_PROGRAM
+    : needsOwnFilters(job, versionOf(executables)) && FILTERING_PROGRAM;
+  const entry = program ? programArgs(program, paths.texts) : ["-c", PREDICTION_ENTRY];
   return commandOf(executables, [...args, ...frames], entry);
 }
 

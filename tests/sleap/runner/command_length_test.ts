@@ -44,6 +44,8 @@ const labels = Array.from({ length: 40 }, (_, index) => `${index}/${NAME}.slp`);
 
 const jobs: Record<string, JobSpec> = {
   "tracking several ranges": TRACK,
+  "filtering existing predictions": { ...TRACK, models: [] },
+  "tracking existing predictions": { ...TRACK, models: [], options: { tracking: true } },
   "a shard": { ...SHARDED, shard: 0 },
   "a merge": SHARDED,
   "a training": { ...SLEAP_NN, more_packages: labels, predict: true, prediction: PREDICTION },

@@ -5,7 +5,11 @@ import { join } from "node:path";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import EXACT_FRAMES from "../../../lib/sleap/python/exact_frames.py" with { type: "text" };
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
-import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
+import {
+  exportPrograms,
+  renderCheckCommand,
+  resultStages,
+} from "../../../lib/sleap/runner/result_stages.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -45,6 +49,13 @@ sleap_io.save_csv = save_csv
 const frameNumbers = (video: string) =>
   `The nwb file's times for ${video} are frame numbers, because the video has no frame rate.`;
 
+async function writePrograms(folder: string, formats: ExportFormat[]): Promise<string> {
+  for (const { name, text } of exportPrograms({ export: formats })) {
+    await Deno.writeTextFile(join(folder, name), text);
+  }
+  return folder;
+}
+
 async function exported(
   folder: string,
   videos: string,
@@ -55,7 +66,7 @@ async function exported(
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, JSON.stringify([["/w", "/laptop"]]));
   await sleapPython(writer, join(output, "predictions.slp"), ...videos.split(" "));
-  const paths = { inputOf: String, output, texts: "", names };
+  const paths = { inputOf: String, output, texts: await writePrograms(folder, formats), names };
   for (const { command } of resultStages({ package: input, export: formats }, paths, "python")) {
     const [, program = "", ...args] = command.args;
     await sleapPython(prelude + program, ...args);
@@ -107,6 +118,46 @@ for (const [animals, times] of [["00101", "[2.0, 4.0]"], ["01101", "[1.0, 2.0, 4
 
 test("NWB asks for identities if there are several animals", async (folder) => {
   match((await exported(folder, "a.mp4=12", ["nwb"])).warnings.join(), /Add --tracking\.$/);
+});
+
+/** The x of each point is the position of its body part, and the y that of its track. */
+const WRITE_ODD_NAMES = `
+import sys, numpy, sleap_io as sio
+parts = ["L/R hip", "L_R hip", "a:b", "description", "namespace", "dimensions", "", ".", "x", "fly_1", "\\u00e9"]
+skeleton = sio.Skeleton(parts, edges=[(parts[0], parts[2])], name="fly:1")
+tracks = [sio.Track(name) for name in ("mouse:1", "mouse/1", "a", "a", "untracked")]
+video = sio.Video("/w/a.mp4", backend_metadata={"shape": (60, 8, 8, 1)}, open_backend=False)
+def animal(y, track):
+    points = numpy.array([[x, y] for x in range(len(parts))], float)
+    return sio.PredictedInstance.from_numpy(points, skeleton, numpy.ones(len(parts)), 1.0, track=track)
+sio.Labels([sio.LabeledFrame(video, 0, [animal(*one) for one in enumerate([*tracks, None])])]).save(sys.argv[1])
+`;
+const NWB_NAMES = `
+import json, sys, pynwb
+with pynwb.NWBHDF5IO(sys.argv[1]) as file:
+    tracks = file.read().processing["SLEAP_VIDEO_000_a"].data_interfaces
+    one = tracks["track=a"]
+    parts = one.pose_estimation_series
+    print(json.dumps({
+        "skeleton": [one.skeleton.name, *one.skeleton.nodes[:], *one.skeleton.edges[:].tolist()],
+        "parts": sorted(parts, key=lambda name: parts[name].data[0, 0]),
+        "tracks": sorted(tracks, key=lambda name: tracks[name].pose_estimation_series["x"].data[0, 1]),
+    }))
+`;
+
+test("NWB changes only the names that it cannot hold, and keeps them distinct", async (folder) => {
+  const { warnings } = await exported(folder, "", ["nwb"], { writer: WRITE_ODD_NAMES });
+  match(warnings[0] ?? "", /^The nwb file cannot hold some names, .* 'L\/R hip' to 'L_R hip_2', /);
+  const parts = "L_R hip_2,L_R hip,a_b,description_2,namespace_2,dimensions,_,__2,x,fly_1,é".split(
+    ",",
+  );
+  deepEqual(JSON.parse(await sleapPython(NWB_NAMES, join(folder, "output/predictions.nwb"))), {
+    skeleton: ["fly_1_2", ...parts, [0, 2]],
+    parts,
+    tracks: ["mouse_1", "mouse_1_2", "a", "a_2", "untracked_2", "untracked"].map((name) =>
+      `track=${name}`
+    ),
+  });
 });
 
 test("a video without animals does not prevent the NWB file of the others", async (folder) => {
@@ -237,7 +288,7 @@ test("an mp4 shows the skeletons on the frames that were predicted", async (fold
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, "[]");
   await sleapPython(WRITE_UNEVEN, join(folder, "a.mp4"), join(output, "predictions.slp"));
-  const paths = { inputOf: String, output, texts: "", names };
+  const paths = { inputOf: String, output, texts: await writePrograms(folder, ["mp4"]), names };
   const stages = resultStages({ package: "a.mp4", export: ["mp4"] }, paths, "python");
   for (
     const { args: [, program = "", ...args] } of [

@@ -216,7 +216,7 @@ Deno.test("exports use sleap-nn's Python, and are refused without it", () => {
   const executables = { ...EXECUTABLES, programs: { "sleap-nn": sleapNn } };
   const exports = stagesOf(runnerJobOf(spec), PATHS, executables).slice(1, -1);
   deepEqual(
-    exports.map(({ command }) => [command.executable, ...command.args.slice(2, 5)]),
+    exports.map(({ command }) => [command.executable, ...command.args.slice(-6, -3)]),
     ["csv", "nwb"].map((
       format,
     ) => [sleapNn.python, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", format]),

@@ -1,0 +1,55 @@
+"""Filters existing predictions before they are tracked, as `sleap-nn track` does.
+
+Without a model, `sleap-nn predict` ignores its filter options. Jobs run it all the same, because
+`track` decodes every frame of the video, and lacks the newer trackers.
+"""
+
+import gc
+from collections.abc import Mapping
+from typing import Any
+
+
+def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[Any]:
+    """sleap-nn's public filter skips user labels. In `track`, they compete with the score 1."""
+    import numpy as np
+    from sleap_nn.inference import postprocessing as filters
+
+    scores = np.array([filters._instance_score(pose) for pose in poses])
+    if method == "oks":
+        kept = filters._nms_greedy_oks([pose.numpy() for pose in poses], scores, threshold)
+    else:
+        boxes = np.array([filters._instance_bbox(pose) for pose in poses])
+        kept = filters._nms_greedy_iou(boxes, scores, threshold)
+    return [poses[index] for index in kept]
+
+
+def apply_filters(labels: Any, options: Mapping[str, Any]) -> None:
+    """The order matters: a pose that a later filter removes has already displaced its duplicates."""
+    from sleap_nn.inference import postprocessing as filters
+
+    if options["filter_overlapping"]:
+        overlap = options["filter_overlapping_method"], options["filter_overlapping_threshold"]
+        for frame in labels.labeled_frames:
+            if len(frame.instances) > 1:
+                frame.instances = without_overlaps(frame.instances, *overlap)
+    filters.filter_by_node_count(
+        labels, options["filter_min_visible_nodes"], options["filter_min_visible_node_fraction"]
+    )
+    filters.filter_by_node_confidence(
+        labels, options["filter_min_mean_node_score"], options["filter_min_instance_score"]
+    )
+
+
+def filter_before_tracking() -> None:
+    # The import creates a million lasting objects. `prediction_entry.py` turns collection on again.
+    gc.disable()
+    import click
+    from sleap_nn.inference.predictor import Predictor
+
+    plain_retrack = Predictor.retrack
+
+    def retrack(labels: Any, *args: Any, **options: Any) -> Any:
+        apply_filters(labels, click.get_current_context().params)
+        return plain_retrack(labels, *args, **options)
+
+    Predictor.retrack = staticmethod(retrack)

@@ -1,0 +1,39 @@
+/** Tests which workers filter existing predictions, and with which program. */
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { FILTERING_PROGRAM } from "../../../lib/sleap/runner/python_entry.ts";
+import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
+import { EXECUTABLES, PATHS } from "./runner_scene.ts";
+
+const FILTERED = { filter_min_instance_score: "0.5" };
+const jobWith = (options: object, models: string[] = []) =>
+  runnerJobOf({
+    kind: "track",
+    runner: "sleap-nn",
+    package: "a.slp",
+    run_name: "a",
+    models,
+    options: { tracking: true, ...options },
+  });
+const worker = (program: { version: string; python?: string }) => ({
+  ...EXECUTABLES,
+  programs: { "sleap-nn": { path: "sleap-nn", ...program } },
+});
+
+Deno.test("a job filters by itself only where sleap-nn would not", () => {
+  const filters = (job: ReturnType<typeof jobWith>, version: string) =>
+    job.stages(PATHS, worker({ version, python: "python" }))[0]?.command.args
+      .includes(`${PATHS.texts}/${FILTERING_PROGRAM.name}`);
+  ok(jobWith(FILTERED).texts.includes(FILTERING_PROGRAM));
+  deepEqual([
+    filters(jobWith(FILTERED), "0.3.1"),
+    filters(jobWith(FILTERED), "0.2.0"),
+    filters(jobWith(FILTERED, ["model"]), "0.3.1"),
+    filters(jobWith({ filter_min_instance_score: "0" }), "0.3.1"),
+  ], [true, false, false, false]);
+});
+
+Deno.test("a worker with a wrapper script refuses filters that it would ignore", () => {
+  match(jobWith(FILTERED).refusal(worker({ version: "0.3.5" })) ?? "", /to filter existing/);
+  equal(jobWith(FILTERED).refusal(worker({ version: "0.2.0" })), undefined);
+});
