@@ -2,13 +2,15 @@
 
 import type { Dirent } from "node:fs";
 import { lstat, readdir, realpath, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { join, parse } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { INVALID_BYTE } from "../../os/misnamed_file.ts";
+import { isStorageFolder } from "../../os/storage_folder.ts";
+import { isReadableVideo } from "../../sleap/labels/conversion_advice.ts";
 import { isRenderedVideo, marksModelFolder } from "../../sleap/runner/result_files.ts";
 
-/** Videos that are taken from a folder. A file that is named directly may have any extension. */
+/** Videos that are taken from a folder. A file that is named directly may also be TIFF or HDF5. */
 export const FOLDER_VIDEO = /\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
 /** Files that may be recordings, but are often something else or need converting. */
 const OTHER_RECORDING =
@@ -34,11 +36,14 @@ export interface FolderLevel {
   readonly images: readonly string[];
   /** Whether the images are the numbered frames of a video. */
   readonly isSequence: boolean;
-  /** Possible recordings in other formats. */
+  /** Possible recordings in other formats, unless they are already converted. */
   readonly others: readonly string[];
 }
 
-/** What a folder holds at all depths, without hidden files and the files of trained models. */
+/**
+ * What a folder holds at all depths, without hidden files, the folders of a storage system and the
+ * files of trained models.
+ */
 export interface FolderContents {
   readonly top: FolderLevel;
   /** The subfolders, in natural order. Links are followed, and each folder is listed once. */
@@ -85,7 +90,8 @@ export async function readFolderContents(
     const files: string[] = [];
     const folders: string[] = [];
     // macOS leaves `._trial1.mp4` next to each video on a share.
-    for (const entry of listing.entries.filter(({ name }) => !name.startsWith("."))) {
+    for (const entry of listing.entries) {
+      if (entry.name.startsWith(".") || isStorageFolder(entry.name)) continue;
       const inner = join(path, entry.name);
       const isVideo = FOLDER_VIDEO.test(entry.name);
       const isInvalid = entry.name.includes(INVALID_BYTE) &&
@@ -121,14 +127,17 @@ function levelOf(folder: string, names: readonly string[]): FolderLevel {
   const frames = new Set(
     [...series.values()].filter(({ length }) => length >= SEQUENCE_MIN).flat(),
   );
+  const videos = matching(FOLDER_VIDEO).filter((name) => !isRenderedVideo(name));
+  const stems = new Set(videos.map((name) => parse(name).name));
+  const isConverted = (name: string) => !isReadableVideo(name) && stems.has(parse(name).name);
   return {
     folder,
-    videos: paths(matching(FOLDER_VIDEO).filter((name) => !isRenderedVideo(name))),
+    videos: paths(videos),
     slpFiles: paths(matching(/\.slp$/i)),
     images: images.map((name) => join(folder, name)),
     isSequence: frames.size > images.length / 2,
     others: paths(
-      matching(OTHER_RECORDING).filter((name) => !RESULT_TABLE.test(name)),
+      matching(OTHER_RECORDING).filter((name) => !RESULT_TABLE.test(name) && !isConverted(name)),
     ),
   };
 }

@@ -5,6 +5,7 @@ import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { pathKey } from "../../os/platform/paths.ts";
+import { isReadableVideo, videoConversion } from "../../sleap/labels/conversion_advice.ts";
 import { LabelsRefused, PackageRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { readTiffLayout } from "../../sleap/labels/videos/frame_index.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
@@ -41,6 +42,7 @@ export interface FolderInput {
 const LEFT_OUT = {
   below: ["video", "Add --recursive to track the videos in subfolders."],
   others: ["possible recording", "To track such a file, name it or put it in a list."],
+  unconverted: ["recording", unconvertedAdvice],
   sequences: ["image sequence", "To track one, name its folder."],
   unreadable: ["unreadable path", "Check their permissions and links."],
   misnamed: ["path", MISNAMED_ADVICE],
@@ -108,13 +110,11 @@ export function leftOutOf(
   const frames = new Set(
     levels.flatMap((level) => (level === top ? isImages : level.isSequence) ? level.images : []),
   );
+  const others = levels.flatMap((level) => level.others).filter((path) => !frames.has(path));
   return [
     { folder, kind: "below", paths: recursive ? [] : below.flatMap(({ videos }) => videos) },
-    {
-      folder,
-      kind: "others",
-      paths: levels.flatMap(({ others }) => others).filter((path) => !frames.has(path)),
-    },
+    { folder, kind: "others", paths: others.filter(isReadableVideo) },
+    { folder, kind: "unconverted", paths: others.filter((path) => !isReadableVideo(path)) },
     {
       folder,
       kind: "sequences",
@@ -133,8 +133,14 @@ export function leftOutNotes(leftOut: readonly LeftOut[], tracked: ReadonlySet<s
     const [noun, advice] = LEFT_OUT[kind];
     const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : "";
     return `Not tracking ${count(paths.length, noun)} in ${folder}: ` +
-      `${paths.slice(0, NAMED_MAX).join(", ")}${more}. ${advice}`;
+      `${paths.slice(0, NAMED_MAX).join(", ")}${more}. ` +
+      (typeof advice === "string" ? advice : advice(paths));
   });
+}
+
+function unconvertedAdvice([first = "", ...others]: readonly string[]): string {
+  return `SLEAP cannot read the format of ${others.length === 0 ? "this file" : first}. ` +
+    videoConversion(first) + (others.length === 0 ? "" : " Then convert the others.");
 }
 
 /** Whether a file is a `.slp` that is not named like sleap-nn's output. */

@@ -3,6 +3,7 @@
  */
 
 import { basename, dirname, resolve } from "node:path";
+import { isReadableVideo, videoConversion } from "../../sleap/labels/conversion_advice.ts";
 import { type InputBundle, type InputFile, InputRefused } from "../../sleap/labels/input_bundle.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import type { LocalReference, LocalSearch } from "../../sleap/labels/videos/local_videos.ts";
@@ -41,7 +42,10 @@ export interface JobVideos {
   readonly videoNotes: readonly string[];
 }
 
-/** @throws {InputRefused} If a needed video is ambiguous, or is not where the user moved it. */
+/**
+ * @throws {InputRefused} If a needed video is ambiguous, has a format that SLEAP cannot read, or is
+ *   not where the user moved it.
+ */
 export async function findJobVideos(
   uses: readonly LabelsUse[],
   bundle: InputBundle,
@@ -59,6 +63,13 @@ export async function findJobVideos(
     if (!video.isNeeded || video.need === "legacy" && match === undefined) continue;
     const { files: [first = ""], labels, folder } = video;
     if (match !== undefined) {
+      // A file is uploaded under its name in the labels, by which sleap-nn then chooses a reader.
+      if (video.need === "frames" && ![first, match.name].some(isReadableVideo)) {
+        throw new InputRefused(
+          `SLEAP cannot read the format of ${match.name}, a video of ${labels.local}. ` +
+            `${videoConversion(match.name)} Then replace the video in SLEAP.`,
+        );
+      }
       if (match.name !== resolve(folder, first)) notes.add(describeSubstitution(video, match));
       continue;
     }

@@ -6,6 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
+import { isStorageFolder } from "../../os/storage_folder.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
 import { isRenderedVideo } from "../../sleap/runner/result_files.ts";
@@ -115,6 +116,12 @@ export async function namedFiles(
       isRenderedVideo(withSlashes(argument)) ||
       (options.recursive && /^quality(\.job-[\w.]+)?\.csv$/.test(basename(argument)));
     if (!isOne && isResult) continue;
+    if (!isOne && isStorageFolder(basename(argument))) {
+      notes.push(
+        `Not tracking ${argument}, a folder of the storage system. To track it, name it alone.`,
+      );
+      continue;
+    }
     // A single job reports its missing input itself, and a batch each misnamed one.
     if (!isOne && !existsSync(argument) && !isMisnamed(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
@@ -137,7 +144,8 @@ export async function namedFiles(
   }
   if (files.size === 0) {
     throw badInput(
-      "All arguments are provenance records or rendered videos. Name videos or labels.",
+      "All arguments are provenance records, rendered videos or folders of the storage system. " +
+        "Name videos or labels.",
     );
   }
   notes.push(...leftOutNotes(leftOut, new Set(files.keys())));

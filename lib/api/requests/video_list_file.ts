@@ -8,6 +8,8 @@ import { quote, unquote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../../os/misnamed_file.ts";
+import { deepLabCutConversion, isDeepLabCutTable } from "../../sleap/labels/conversion_advice.ts";
+import { headOf } from "../../sleap/labels/input_bundle.ts";
 
 const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
 const LINE_LENGTH_MAX = 8_192;
@@ -19,6 +21,7 @@ const MEDIA_PATH = /\.(avi|h5|hdf5|m4v|mj2|mkv|mov|mp4|seq|slp|tiff?|zip)$/i;
  * @throws {UsageError} If the list is unreadable, empty or too long, or a path is missing or ambiguous.
  */
 export async function readVideoList(list: string, filesMax: number): Promise<string[]> {
+  await refusePoseTable(list);
   const text = await readText(list, LIST).catch((error: unknown) => {
     throw error instanceof TextFileError ? badList(error.message) : error;
   });
@@ -40,6 +43,16 @@ export async function readVideoList(list: string, filesMax: number): Promise<str
   });
   if (files.length > 0) return files;
   throw badList(`${list} names no videos. Write one path per line.`);
+}
+
+/** Reads only the start, because such a table is often larger than any list. */
+async function refusePoseTable(list: string): Promise<void> {
+  // `readText` reports a list that cannot be read.
+  const head = await headOf(list).catch(() => new Uint8Array());
+  if (!isDeepLabCutTable(new TextDecoder().decode(head))) return;
+  throw badList(
+    `${list} is a table of DeepLabCut, not a list of videos. ${deepLabCutConversion(list)}.`,
+  );
 }
 
 /** Returns the cells of the only column that has videos, without its header. */

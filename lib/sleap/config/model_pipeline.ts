@@ -60,6 +60,25 @@ export function modelTypeIn(config: string): string | undefined {
   return Object.keys(heads).find((name) => heads[name] !== null);
 }
 
+const partsSchema = z.object({ part_names: z.array(z.unknown()).min(1) });
+/** The head with the body parts is `confmaps`. In SLEAP 1.4, some types are that head themselves. */
+const partHeadSchema = z.union([
+  partsSchema,
+  z.object({ confmaps: partsSchema }).transform(({ confmaps }) => confmaps),
+]);
+const anyHeadsSchema = z.union([
+  headsSchema.transform(({ model_config }) => model_config.head_configs),
+  z.object({ model: z.object({ heads: z.record(z.string(), z.unknown()) }) })
+    .transform(({ model }) => model.heads),
+]);
+
+/** Returns the number of body parts that a trained model finds, if its configuration lists them. */
+export function bodyPartCountIn(config: string): number | undefined {
+  const yaml = readYaml(config);
+  const heads = "reason" in yaml ? undefined : anyHeadsSchema.safeParse(yaml.value).data;
+  return partHeadSchema.safeParse(Object.values(heads ?? {}).find(Boolean)).data?.part_names.length;
+}
+
 /** Whether two model types do the same step. sleap-nn would silently use only one of them. */
 export function areSameStage(one: string | undefined, other: string | undefined): boolean {
   if (one === undefined || other === undefined) return false;

@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import { basename, extname, join, resolve } from "node:path";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { isStorageFolder } from "../../os/storage_folder.ts";
 import { nameKey } from "../../protocol/name/file_name.ts";
 import { unpackZip } from "./archive/unpacking.ts";
 import { isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";
@@ -156,6 +157,7 @@ async function filesBelow(folder: string, given: string): Promise<InputFile[]> {
   const files: InputFile[] = [];
   const visit = async (prefix: string, depth: number): Promise<void> => {
     for await (const entry of Deno.readDir(join(folder, prefix))) {
+      if (isStorageFolder(entry.name)) continue;
       const path = `${prefix}${entry.name}`;
       if (entry.isDirectory && depth < DEPTH_MAX) await visit(`${path}/`, depth + 1);
       if (!entry.isFile && !(entry.isSymlink && await isLinkedConfig(folder, path))) continue;
@@ -179,7 +181,7 @@ async function isLinkedConfig(folder: string, path: string): Promise<boolean> {
 }
 
 /** The first bytes of a file. */
-async function headOf(path: string): Promise<Uint8Array> {
+export async function headOf(path: string): Promise<Uint8Array> {
   // Check the type first: opening a FIFO blocks until it has a writer.
   if (!(await Deno.stat(path)).isFile) return new Uint8Array();
   using file = await Deno.open(path);

@@ -4,7 +4,8 @@ import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
-import { areSameStage, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
+import { isStorageFolder } from "../../os/storage_folder.ts";
+import { areSameStage, bodyPartCountIn, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import { writerVersion } from "../config/writer_version.ts";
 import type { ModelFiles } from "../runner/runner.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
@@ -95,6 +96,19 @@ export async function readModelInfo(
   };
 }
 
+/**
+ * Returns a model's type and its number of body parts, as far as its files say.
+ *
+ * @throws {InputRefused} If its configuration cannot be read.
+ */
+export async function readModelOutput(
+  model: TrainedModelFolder,
+): Promise<{ readonly type: string | undefined; readonly bodyParts?: number | undefined }> {
+  if (isExport(model)) return { type: EXPORTED };
+  const config = await readModelConfig(model);
+  return { type: modelTypeIn(config), bodyParts: bodyPartCountIn(config) };
+}
+
 function isExport({ names }: TrainedModelFolder): boolean {
   return names.some((name) => /\.(onnx|trt)$/.test(name));
 }
@@ -137,7 +151,7 @@ export async function findModels(
         );
       }
       const entry = join(path, name);
-      if (!isNeeded(name) && isMisnamed(entry)) continue;
+      if (isStorageFolder(name) || !isNeeded(name) && isMisnamed(entry)) continue;
       const kind = isSymlink ? await pathKind(entry) : isDirectory ? "folder" : "file";
       if (kind === "folder" && depth < DEPTH_MAX && !name.startsWith(".")) folders.push(entry);
       if (kind === "folder" || !isNeeded(name)) continue;

@@ -1,5 +1,6 @@
 /** Inspects a labels file before training, without opening its videos. */
 
+import { deepLabCutConversion, isDeepLabCutTable } from "./conversion_advice.ts";
 import { countLabels } from "./training_package/label_count.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused, PackageRefused } from "./training_package/refusal.ts";
@@ -80,6 +81,10 @@ async function readInfo(path: string) {
 async function checkContent(path: string): Promise<number> {
   const { head, bytes } = await readHead(path);
   if (bytes === 0) throw new PackageRefused("empty", path, { got: "the file is empty" });
+  if (isDeepLabCutTable(new TextDecoder().decode(head))) {
+    const advice = deepLabCutConversion(path);
+    throw new PackageRefused("not_hdf5", path, { got: "it is a table of DeepLabCut", advice });
+  }
   if (!isHdf5(head)) {
     throw new PackageRefused("not_hdf5", path, { got: `it is ${describeContent(head)}` });
   }

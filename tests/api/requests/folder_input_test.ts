@@ -5,7 +5,10 @@ import { dirname, join, relative } from "node:path";
 import type { FolderOptions } from "../../../lib/api/requests/folder_input.ts";
 import { namedFiles } from "../../../lib/api/requests/named_files.ts";
 import { resultStems } from "../../../lib/api/requests/result_stems.ts";
+import { modelFilesOf } from "../../../lib/api/requests/training_models.ts";
 import { withSlashes } from "../../../lib/os/platform/paths.ts";
+import { InputBundle } from "../../../lib/sleap/labels/input_bundle.ts";
+import { findModels } from "../../../lib/sleap/labels/model_folder.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { isUsageError } from "./request_scene.ts";
@@ -69,7 +72,29 @@ const CASES: [string, string[], string[] | "refused", RegExp, FolderOptions?][] 
     "other formats next to a video",
     ["a.mp4", STACK, "b.webm", "c.h5", "a.analysis.h5"],
     ["a.mp4"],
-    /^Not tracking 3 possible recordings .*a\.tif, .*b\.webm, .*c\.h5\./,
+    /^Not tracking 2 possible recordings .*a\.tif, .*c\.h5\. .*\n.* 1 recording .*ffmpeg -i \S*b\.webm /,
+  ],
+  ["only a format that SLEAP cannot read", ["a.wmv"], "refused", /Convert it with `ffmpeg -i /],
+  ["a recording that is already converted", ["a.wmv", "a.mp4"], ["a.mp4"], /^$/],
+  [
+    "the recycle bins, snapshots and previews of storage systems",
+    [
+      ...DEEP,
+      "m2/d1/@eaDir/top.mp4/SYNOPHOTO_FILM_M.mp4",
+      ...["#recycle", "#snapshot", "$RECYCLE.BIN", "$Recycle.Bin", "@Recycle", "~snapshot"]
+        .map((name) => `${name}/m3/top.mp4`),
+      "@Recently-Snapshot/GMT+01_2026-03-01_0100/m2/top.wmv",
+    ],
+    DEEP,
+    /^$/,
+    RECURSIVE,
+  ],
+  [
+    "names like those of a storage system",
+    ["#3/a.mp4", "recycle/a.mp4"],
+    ["#3/a.mp4", "recycle/a.mp4"],
+    /^$/,
+    RECURSIVE,
   ],
   ["only TIFF stacks", [STACK, "b.tif=videos/big_stack.tif"], "refused", /2 possible recordings/],
   [
@@ -108,6 +133,26 @@ Deno.test("videos that another argument names are not reported as left out", () 
   withFolder(async (folder) => {
     await layOut(folder, ["a.mp4", "more/b.mp4"]);
     deepEqual((await namedFiles([folder, join(folder, "more")])).notes, []);
+  }));
+
+Deno.test("a recycle bin is tracked only if it is named alone", () =>
+  withFolder(async (folder) => {
+    await layOut(folder, ["m1/a.mp4", "#recycle/b.mp4"]);
+    const [bin, kept] = [join(folder, "#recycle"), join(folder, "m1")];
+    const { files, notes } = await namedFiles([bin, kept]);
+    deepEqual(files, [join(kept, "a.mp4")]);
+    match(notes.join(), /^Not tracking .*#recycle, a folder of the storage system/);
+    deepEqual((await namedFiles([bin])).files, [join(bin, "b.mp4")]);
+  }));
+
+Deno.test("labels and models in a recycle bin are not those of the folder", () =>
+  withFolder(async (folder) => {
+    const deleted = ["#recycle/old.pkg.slp=flies.pkg.slp", "#recycle/run/best.ckpt"];
+    await layOut(folder, ["p.slp=flies.slp", "run/best.ckpt", ...deleted]);
+    await using bundle = await InputBundle.open(folder);
+    equal(bundle.labels.path, "p.slp");
+    const models = await findModels(folder, modelFilesOf("sleap-nn"));
+    deepEqual(models.map((model) => model.folder), [join(folder, "run")]);
   }));
 
 Deno.test("a video's place below --output does not depend on the other videos", () =>

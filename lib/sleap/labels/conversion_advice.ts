@@ -1,0 +1,48 @@
+/** Recognizes the videos and poses that SLEAP cannot read, and gives the commands that convert them. */
+
+import { isAbsolute, parse } from "node:path";
+import { shellWord } from "../../os/shell_word.ts";
+
+/** sleap-io 0.9.5 chooses its reader by these endings alone. It needs no dot before most. */
+const READABLE = /(avi|mj2|mkv|mov|mp4|\.seq|h5|hdf5|slp|bmp|jpe?g|png|tiff?)$/i;
+/** These names end like a readable one, but hold a stream of pictures. */
+const MOTION_JPEG = /\.mjpe?g$/i;
+
+/** Returns whether sleap-nn has a reader for a video of this name. */
+export function isReadableVideo(path: string): boolean {
+  return READABLE.test(path) && !MOTION_JPEG.test(path);
+}
+
+/** Returns the sentence that says how to make a readable video of `path`. */
+export function videoConversion(path: string): string {
+  const { ext } = parse(path);
+  const target = withEnding(path, ".mp4");
+  if (/^\.m4v$/i.test(ext)) return `It is an MP4 file, so rename it to ${target}.`;
+  // FFmpeg has no reader for the formats of Motmot.
+  if (/^\.u?fmf$/i.test(ext)) return "Convert it to MP4 with the software that recorded it.";
+  // Without `passthrough`, FFmpeg repeats and drops frames to get an even rate.
+  return `Convert it with \`ffmpeg -i ${pathWord(path)} -fps_mode passthrough -crf 18 ` +
+    `-pix_fmt yuv420p ${pathWord(target)}\`.`;
+}
+
+/** Returns whether a file that begins with `text` is a table of DeepLabCut. */
+export function isDeepLabCutTable(text: string): boolean {
+  return /^"?scorer"?,/.test(text);
+}
+
+/** Returns the advice for a table of DeepLabCut, without a final period. */
+export function deepLabCutConversion(path: string): string {
+  const target = withEnding(path, ".slp");
+  // sleap-io 0.9.5 turns a table of predictions into an empty file.
+  return "If it holds labels, and not predictions, convert it with sleap-io: " +
+    `\`sio convert ${pathWord(path)} -o ${pathWord(target)}\``;
+}
+
+function withEnding(path: string, ending: string): string {
+  return path.slice(0, path.length - parse(path).ext.length) + ending;
+}
+
+/** A program would take `-a.wmv` for an option, and FFmpeg takes `12:30.wmv` for a URL. */
+function pathWord(path: string): string {
+  return shellWord(!isAbsolute(path) && /^-|^[^/\\]{2,}:/.test(path) ? `./${path}` : path);
+}
