@@ -65,6 +65,11 @@ class PackageTest(unittest.TestCase):
             job.result(timeout=30)
         self.assertTrue(job.cancelled())
 
+    def test_a_followed_job_is_not_said_to_look_for_a_worker(self):
+        job = Room(program=[sys.executable, "-c", "import time; time.sleep(60)"]).follow("job-1")
+        self.addCleanup(job._run.end)
+        self.assertEqual(repr(job), "<Job job-1: checking its state>")
+
     def test_a_program_that_is_another_says_what_it_printed(self):
         words = [sys.executable, "-c", "raise SystemExit('no such command')"]
         with self.assertRaisesRegex(SleapRtcError, "no such command"):

@@ -51,7 +51,7 @@ class Job(_ResultFuture):
     ) -> None:
         super().__init__()
         self.id = job_id
-        self.status = "looking for a worker"
+        self.status = "looking for a worker" if job_id is None else "checking its state"
         self.epochs: List[Epoch] = []
         self.models: list[ModelProgress] = []
         self._missing_html = ""
