@@ -2,12 +2,16 @@
 
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, parse, resolve } from "node:path";
-import { asUsageError } from "../api/requests/input_option.ts";
-import { readPredictLine } from "../api/requests/predict_line.ts";
+import { asUsageError, type PreparedJob } from "../api/requests/input_option.ts";
+import { checkOptions } from "../api/requests/option_check.ts";
+import { predictLineSpelling, readPredictLine } from "../api/requests/predict_line.ts";
 import { prepareTracking, type TrackingOptions } from "../api/requests/tracking_request.ts";
+import { modelFilesOf } from "../api/requests/training_models.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
+import type { PathMap } from "../protocol/job/mount.ts";
+import { selectModels } from "../sleap/labels/model_folder.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
 import { QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
@@ -40,7 +44,7 @@ export async function predictCall(command: string, args: readonly string[]): Pro
     ...analysis.possible,
   ];
   return {
-    prepare: (maps) => prepareTracking(flags, maps),
+    prepare: (maps) => prepareChecked(flags, maps),
     place: (job) => {
       const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
       const inputs = new FileSet([flags.file, ...Object.values(localFiles(job)).flat(), ...videos]);
@@ -58,6 +62,21 @@ export async function predictCall(command: string, args: readonly string[]): Pro
     ending: "cancel",
     viewer: {},
   };
+}
+
+/** @throws {UsageError} If an input cannot be used, or sleap-nn would fail when it starts to track. */
+async function prepareChecked(
+  flags: TrackingOptions,
+  maps: readonly PathMap[],
+): Promise<PreparedJob> {
+  const { file, runner, only } = flags;
+  const { options, warnings } = await asUsageError(file, async () => {
+    const models = await selectModels(flags.models, modelFilesOf(runner));
+    const inputs = { files: [file], models, training: undefined };
+    return await checkOptions(flags, inputs, predictLineSpelling(only));
+  });
+  const job = await prepareTracking({ ...flags, options }, maps);
+  return { ...job, notes: [...job.notes, ...warnings] };
 }
 
 /** Returns the name that sleap-nn uses for each video in its analysis file names. */

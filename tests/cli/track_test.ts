@@ -4,8 +4,8 @@ import { deepEqual, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
 import { planFolders, planJob } from "../../lib/api/requests/job_plan.ts";
+import { checkOptions } from "../../lib/api/requests/option_check.ts";
 import { studyOf } from "../../lib/api/requests/study.ts";
-import { requireUsableTracker } from "../../lib/api/requests/tracker_check.ts";
 import { expectedModels } from "../../lib/api/requests/training_models.ts";
 import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { planContext } from "../../lib/cli/job/job_submission.ts";
@@ -16,7 +16,7 @@ import { withFolder } from "../support/condition.ts";
 import { fakeIo } from "./fake_io.ts";
 
 /** Plans `track` with a model of each type, for one input or for a watch. */
-async function plan(folder: string, line: string, types = ["bottomup"]) {
+async function plan(folder: string, line: string, types = ["bottomup"], notes: string[] = []) {
   const models = types.map((type) => join(folder, type));
   for (const type of types) {
     await Deno.mkdir(join(folder, type), { recursive: true });
@@ -30,7 +30,10 @@ async function plan(folder: string, line: string, types = ["bottomup"]) {
   const io = fakeIo({ env: { SLEAP_RTC_HOME: folder } });
   const description = await describeTracking(typed.value, io);
   const context = await planContext(typed.value, io);
-  return await (typed.value.watch ? planFolders : planJob)(description, context);
+  return await (typed.value.watch ? planFolders : planJob)(description, {
+    ...context,
+    tell: (note) => notes.push(note),
+  });
 }
 
 const REFUSED: readonly (readonly [line: string, message: RegExp])[] = [
@@ -43,10 +46,32 @@ const REFUSED: readonly (readonly [line: string, message: RegExp])[] = [
   ["--tracking --appearance-weight 0.3 --scoring-method euclidean_dist", /with --scoring-method/],
   ["--tracking --appearance-weight 0.3", /--appearance-weight .* needs an embedding model/],
   ["--tracking --tracker botsort --watch", /--tracker botsort .* needs an embedding model/],
+  ["--tracking --features embeddings", /--features embeddings .* needs an embedding model/],
+  [
+    "--tracking --max-tracks 2 --post-connect-single-breaks",
+    /needs the number of animals\. Add --tracking-target-instance-count 2\.$/,
+  ],
+  ["--tracking --tracking-pre-cull-to-target 1 --watch", /needs the number of animals/],
+  ["--tracking --scoring-method iou", /cannot compare keypoints\. Add --features bboxes\.$/],
+  ["--tracking --features image", /has no --features image/],
 ];
 for (const [line, message] of REFUSED) {
   Deno.test(`track refuses ${line}`, () =>
     withFolder((folder) => rejects(plan(folder, line), isUsageError(2, message))));
+}
+
+for (const mode of ["", " --watch"]) {
+  Deno.test(`track${mode} warns once of the options that have no effect`, () =>
+    withFolder(async (folder) => {
+      const notes: string[] = [];
+      await using _planned = await plan(
+        folder,
+        `--max-tracks 2 --use-flow${mode}`,
+        undefined,
+        notes,
+      );
+      deepEqual(notes, ["Warning: --max-tracks and --use-flow have no effect without --tracking."]);
+    }));
 }
 
 Deno.test("a training that is still to finish must include the embedding model", async () => {
@@ -54,7 +79,11 @@ Deno.test("a training that is still to finish must include the embedding model",
     const spec = { kind: "train", runner: "sleap-nn", run_name: "run", model_types };
     const training = expectedModels(jobIdSchema.parse("job-12345678"), spec, "sleap-nn");
     const options = { tracking: true, tracker: "deepsort" };
-    return requireUsableTracker(options, { files: ["a.mp4"], models: [], training });
+    return checkOptions({ options, excludeUserLabeled: false }, {
+      files: ["a.mp4"],
+      models: [],
+      training,
+    });
   };
   await check("bottomup", "embedding");
   await rejects(check("centroid", "centered_instance"), /needs an embedding model/);

@@ -1,6 +1,6 @@
 /** Tests how the command lines of SLEAP, its packages and the Python original become jobs. */
 
-import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
@@ -85,6 +85,20 @@ Deno.test("predictions get the caller's options, and the trainer's file names", 
       equal(join(outputFolder, placeOfResult("predictions.slp", layout)), expected);
       ok(!call.overwrites("clip.mp4"));
     }
+  }));
+
+Deno.test("a prediction is refused or warned about in sleap-nn's spelling", () =>
+  inFolder(async (folder) => {
+    const prepare = async (line: string) => {
+      const args = ["-i", join(folder, "clip.mp4"), "-m", folder, ...line.split(" ")];
+      await using job = await (await predictCall("predict", args)).prepare([]);
+      return job.notes.filter((note) => note.startsWith("Warning"));
+    };
+    await rejects(prepare("-t --use_kalman"), /Add --tracking_target_instance_count N\.$/);
+    deepEqual(await prepare("--appearance_weight 0.3 --only_suggested_frames"), [
+      "Warning: --appearance_weight has no effect without --tracking.",
+      "Warning: --only_suggested_frames has no effect on a video, only on labels.",
+    ]);
   }));
 
 Deno.test("path mappings on the command line locate videos", () =>

@@ -26,10 +26,10 @@ export async function until(what: string, holds: () => boolean, limitMs?: number
 }
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
-export async function withFolder(body: (folder: string) => Promise<void>): Promise<void> {
+export async function withFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
   const folder = await Deno.makeTempDir();
   try {
-    await body(folder);
+    return await body(folder);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -12,12 +12,13 @@ import type { PathMap } from "../../protocol/job/mount.ts";
 import { TASKS_MAX } from "../../protocol/job/task.ts";
 import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
+import { trackerFault } from "../../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import type { JobDescription, JobOptions } from "./job_description.ts";
 import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
+import { checkOptions } from "./option_check.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import type { Study } from "./study.ts";
-import { requireUsableTracker } from "./tracker_check.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
 import type { ChosenModels, ModelNames, TrainingModels } from "./training_models.ts";
 
@@ -143,7 +144,6 @@ async function planTracking(
     ? await separateModels(description, modelFiles)
     : description;
   const training = await trainingOf({ ...description, models }, context);
-  const tracking = { ...description, models, training };
   const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
     needsLabels: !readsVideos || (models.length === 0 && !training) || excludeUserLabeled ||
@@ -165,7 +165,15 @@ async function planTracking(
   const found = modelFiles && (!isOne || existsSync(file))
     ? await asUsageError(file, () => selectModels(folders, modelFiles))
     : [];
-  await requireUsableTracker(description.options, { files, models: found, training });
+  // Unlike the drop-in, `track` also refuses a tracker that is chosen without `--tracking`.
+  const fault = trackerFault(description.options);
+  if (fault !== undefined) throw new UsageError(fault);
+  // A missing input is reported first, and a runner that reads no videos refuses these options.
+  const { options, warnings } = readsVideos && (!isOne || existsSync(file))
+    ? await asUsageError(file, () => checkOptions(description, { files, models: found, training }))
+    : { options: description.options, warnings: [] };
+  warnings.forEach((warning) => context.tell(warning));
+  const tracking = { ...description, models, training, options };
   const centroid = await loneCentroidModel(found);
   if (centroid !== undefined && !description.options["centroid_only"]) {
     context.tell(
@@ -200,16 +208,21 @@ async function planTracking(
   };
 }
 
-/** Checks one file of a prediction as if it were the only one. */
+/**
+ * Checks one file of a prediction as if it were the only one.
+ *
+ * @param subject Replaces the file's name in the first note.
+ */
 export async function prepareInput(
   { tracking, context }: Pick<BatchPlan, "tracking" | "context">,
   file: string,
+  subject?: string,
 ): Promise<PreparedJob> {
   if (isMisnamed(file)) {
     throw new UsageError(`Cannot open ${file}. ${MISNAMED_ADVICE}`, { kind: "bad_input" });
   }
   const { prepareTracking } = await import("./tracking_request.ts");
-  return await prepareTracking({ ...tracking, file }, context.maps);
+  return await prepareTracking({ ...tracking, file, subject }, context.maps);
 }
 
 function requireQueue({ noWait }: JobOptions, option: string): void {

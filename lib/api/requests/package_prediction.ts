@@ -11,7 +11,8 @@ import { PREDICTION_SCRIPT, predictionCommands } from "../../sleap/runner/export
 import { frameFields } from "../../sleap/runner/frame_selection.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
 import { PREDICTIONS_MAX } from "../../sleap/runner/sleap_nn_job.ts";
-import { readPredictLine } from "./predict_line.ts";
+import { detectionFault, trackerFault } from "../../sleap/runner/tracker_fault.ts";
+import { predictLineSpelling, readPredictLine } from "./predict_line.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
 
 const SCRIPT = { what: "inference script", bytesMax: 1024 * 1024 };
@@ -106,7 +107,17 @@ function readCommand(words: readonly string[], labels: string): TrackingOptions 
   }
   const absent = existingModels(flags).find((model) => !existsSync(model));
   if (absent !== undefined) throw new UsageError(`The model ${absent} is not on this computer.`);
+  const fault = trackingFault(flags);
+  if (fault !== undefined) throw new UsageError(fault);
   return flags;
+}
+
+/** The models are not trained yet, so only options that can track nothing are faults. */
+function trackingFault({ options, only }: TrackingOptions): string | undefined {
+  if (!options["tracking"]) return undefined;
+  const flag = predictLineSpelling(only);
+  const kinds = ["poses", "points", "masks"] as const;
+  return trackerFault(options, flag) ?? detectionFault(options, kinds, flag);
 }
 
 /** SLEAP writes absolute paths for models that are already trained, and relative ones for new models. */

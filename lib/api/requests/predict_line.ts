@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { formatFrames, frameRanges, parseFrames } from "../../base/frames.ts";
 import { quote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import type { FlagSpelling } from "../../sleap/runner/option_group.ts";
 import { OPTION_KINDS } from "../../sleap/runner/tracking_option.ts";
 import { type ClickLine, readClickLine, RUN_LOCALLY } from "./click_line.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
@@ -51,6 +52,12 @@ const GRAMMAR = {
     ),
   },
 };
+
+/** Spells the options of a prediction as sleap-nn does. `only` is the kind of frames that it selects. */
+export function predictLineSpelling(only: TrackingOptions["only"]): FlagSpelling {
+  const [filter = ""] = FRAME_FILTERS.find(([, kind]) => kind === only) ?? [];
+  return (name) => `--${name === "only" ? filter : name === "model" ? "model_paths" : name}`;
+}
 
 /** @throws {UsageError} If an argument is invalid or not supported on workers. */
 export function readPredictLine(

@@ -6,9 +6,13 @@ import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { runNameOf } from "../../protocol/given_name.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
+import { isReadableVideo, videoConversion } from "../../sleap/labels/conversion_advice.ts";
+import { type InputBundle, InputRefused } from "../../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../../sleap/labels/model_folder.ts";
 import { indexedFrames } from "../../sleap/labels/videos/frame_index.ts";
+import { demo } from "../../sleap/runner/demo.ts";
 import { frameFields } from "../../sleap/runner/frame_selection.ts";
+import { givenAmong, trackFlag } from "../../sleap/runner/option_group.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
@@ -22,6 +26,7 @@ import {
   withBundle,
 } from "./input_option.ts";
 import { findJobVideos } from "./job_videos.ts";
+import { namedOptions, type PredictionOptions } from "./option_check.ts";
 import {
   modelFilesOf,
   type ModelInputs,
@@ -30,25 +35,18 @@ import {
 } from "./training_models.ts";
 
 /** The options of a prediction. Plain JSON. */
-export interface TrackingOptions {
+export interface TrackingOptions extends PredictionOptions {
   readonly file: string;
+  /** What the notes call the input, if not by its name. */
+  readonly subject?: string | undefined;
   readonly runner: string;
   /** The only version of sleap-nn that may run it. */
   readonly trainerVersion?: string | undefined;
   readonly models: readonly string[];
   /** Replaces `models`. */
   readonly training?: TrainingModels | undefined;
-  /** A prediction always lowers its batch size if it must, so `auto` equals the default. */
-  readonly batchSize?: number | "auto" | undefined;
-  readonly peakThreshold?: number | undefined;
-  readonly only?: "suggested" | "user" | "predicted" | undefined;
-  readonly excludeUserLabeled: boolean;
-  readonly frames?: string | undefined;
-  readonly videoIndex?: number | undefined;
   /** Additional output formats. */
   readonly exports: readonly ExportFormat[];
-  /** Keyed by the names in `TRACKING_OPTIONS`. `false` and `undefined` are omitted from the job. */
-  readonly options: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly shards?: number | "off" | undefined;
   readonly runName?: string | undefined;
   /** Prefixes of video paths and their replacements. */
@@ -84,6 +82,8 @@ export async function prepareTracking(
     const models = training === undefined
       ? await folderInputs(flags.models, modelFiles)
       : await trainingModelInputs(training, modelFiles);
+    if (readsVideos) requireReadableInput(bundle, models.paths.length > 0);
+    if (flags.runner === demo.name) requireDemoOptions(flags, models.paths.length);
     const maps = [...flags.maps, ...settings];
     const spec = checkedSpec({
       kind: "track",
@@ -118,6 +118,7 @@ export async function prepareTracking(
       maps: flags.maps,
     });
     const restored = readsVideos && sourceVideoRestoration(bundle, external.videos);
+    const subject = flags.subject ?? labelsName(flags.file, bundle);
     return {
       ...external,
       spec: { ...spec, ...(restored && { restore_source_videos: restored }) },
@@ -127,14 +128,45 @@ export async function prepareTracking(
       published: training?.published,
       after: models.after,
       notes: [
-        `Predicting on ${labelsName(flags.file, bundle)} with ${
-          count(models.paths.length, "model")
-        }`,
+        models.paths.length === 0
+          ? `Tracking the existing predictions in ${subject}`
+          : `Predicting on ${subject} with ${count(models.paths.length, "model")}`,
         ...models.notes,
         ...warnings,
       ],
     };
   });
+}
+
+/** @throws {InputRefused} If sleap-nn would refuse the input for its name. */
+function requireReadableInput(
+  { labels: { local }, images }: InputBundle,
+  hasModels: boolean,
+): void {
+  if (!hasModels && !/\.slp$/i.test(local)) {
+    throw new InputRefused(
+      `${local} is not a .slp file, so it has no predictions to track. Add a model with --model.`,
+    );
+  }
+  if (images.length > 0 || isReadableVideo(local)) return;
+  throw new InputRefused(`SLEAP cannot read the format of ${local}. ${videoConversion(local)}`);
+}
+
+/** @throws {UsageError} If the job has more than the demo runner takes. */
+function requireDemoOptions(flags: TrackingOptions, modelCount: number): void {
+  const options = {
+    ...namedOptions({ ...flags, batchSize: undefined }),
+    export: flags.exports.length > 0,
+    trainer_version: flags.trainerVersion,
+  };
+  const given = givenAmong(options, Object.keys(options)).map(trackFlag);
+  if (given.length > 0) {
+    throw new UsageError(
+      `The demo runner does not take ${given.join(", ")}. ` +
+        `Remove ${given.length === 1 ? "it" : "them"}, or use a model of sleap-nn.`,
+    );
+  }
+  if (modelCount > 1) throw new UsageError("The demo runner takes one model. Give one --model.");
 }
 
 /**

@@ -77,7 +77,7 @@ export async function askKeeperSpace(
 /**
  * Returns the sentence with the batch's size.
  *
- * @param hasModels False if the models come from the workers, and so are not counted.
+ * @param hasModels False if there are none, or if they come from the workers and so are not counted.
  */
 export function batchSizeText({ videos, bytes, isPartial }: BatchSize, hasModels: boolean): string {
   const models = hasModels ? " and the models" : "";

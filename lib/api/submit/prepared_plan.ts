@@ -97,18 +97,18 @@ export async function prepareBatch(
   const open = videos.filter(({ found }) => found === undefined);
   const first = await firstUsable(open, plan, connection.options.signal);
   if (first === undefined) return prepared;
-  // A bad model or option is reported before anything is sent.
-  await using job = await prepareInput(plan, first.file);
   const done = videos.length - open.length;
   const rest = done === 0 ? "" : ` (${done} already tracked)`;
-  context.tell(`${count(videos.length, "video")}${rest}, starting with:`);
+  const noun = videos.some(({ file }) => /\.slp$/i.test(file)) ? "file" : "video";
+  // A bad model or option is reported before anything is sent.
+  await using job = await prepareInput(plan, first.file, `${count(videos.length, noun)}${rest}`);
   job.notes.forEach((note) => context.tell(note));
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);
   if (unsubmitted.length === 0) return prepared;
   const sharedBytes = await totalBytes(job.others.map(({ local }) => local));
   const isPartial = (job.videos ?? []).length > 0;
   const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
-  context.tell(batchSizeText(size, job.after === undefined));
+  context.tell(batchSizeText(size, job.after === undefined && plan.modelFolders.length > 0));
   const request = buildRequest(description, job, { ...context, outputFolder: first.place.folder });
   return { ...prepared, unsubmitted: { size, request } };
 }

@@ -10,15 +10,17 @@ import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { NEWEST_LISTED } from "../../sleap/config/config_keys.ts";
-import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
+import { bodyPartCountIn, modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
+import { needsOwnFilters } from "../../sleap/runner/prediction_filter.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
-import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
+import { trackingSchema, trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import {
   compareVersions,
   needsOneAnimal,
   versionFault,
 } from "../../sleap/runner/sleap_nn_version.ts";
+import { dependsOnVersion, trackerVersionFault } from "../../sleap/runner/tracker_version_fault.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
 import { inputFiles, type JobRequest, type OriginalJob } from "./job_request.ts";
@@ -33,6 +35,9 @@ const NO_AUTO_BATCH_SIZE = "--batch-size auto needs a newer sleap-rtc on the wor
 const NO_RENDERING = "--export mp4 needs a newer sleap-rtc on the worker; update it there, or " +
   "remove the option";
 
+const NO_FILTERS = "Filtering existing predictions needs a newer sleap-rtc on the worker; update " +
+  "it there, or remove the filter options";
+
 /**
  * Returns why the sleap-nn of some of `workers` must not run the job.
  *
@@ -46,6 +51,8 @@ export async function trainerRefusals(
   if (request.spec.runner !== sleapNn.name) return refusals;
   let crowding: Promise<string | undefined> | undefined;
   let heads: Promise<string[]> | undefined;
+  let bodyParts: Promise<number | undefined> | undefined;
+  const { options = {} } = trackingSchema.safeParse(request.spec).data ?? {};
   const pinned = pinnedVersion(request.spec);
   for (const { peer_id, metadata } of workers) {
     if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
@@ -58,6 +65,10 @@ export async function trainerRefusals(
     }
     const { version: newest, versions } = trainerInfoOf(metadata);
     const version = versions.find((one) => one === pinned) ?? newest;
+    if (needsOwnFilters(request.spec, version) && !isCapable(metadata, "filters")) {
+      refusals.set(peer_id, NO_FILTERS);
+      continue;
+    }
     const hasTable = isCapable(metadata, "trainer_table");
     let fault = hasTable || pinned === undefined ? undefined : CANNOT_PIN;
     if (version !== undefined) {
@@ -66,6 +77,13 @@ export async function trainerRefusals(
         fault ??= versionFault(
           version,
           request.original?.published?.types ?? await (heads ??= modelHeads(request)),
+        );
+      }
+      if (dependsOnVersion(options)) {
+        fault ??= trackerVersionFault(
+          version,
+          options,
+          await (bodyParts ??= bodyPartCount(request)),
         );
       }
       if (needsOneAnimal(version)) {
@@ -79,6 +97,13 @@ export async function trainerRefusals(
 
 async function modelHeads(job: OriginalJob): Promise<string[]> {
   return (await modelConfigs(job)).flatMap((config) => modelTypeIn(config) ?? []);
+}
+
+/** A centroid model alone finds one point for each animal. */
+async function bodyPartCount(job: OriginalJob): Promise<number | undefined> {
+  const configs = await modelConfigs(job);
+  if (String(configs.map(modelTypeIn)) === "centroid") return 1;
+  return configs.map(bodyPartCountIn).find(Boolean);
 }
 
 /** Returns the IDs by which a task names `workers`. A pool stands for the workers that it starts. */

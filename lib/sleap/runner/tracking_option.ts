@@ -24,7 +24,10 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
     kind: "flag",
     purpose: "Track identities across frames; needs no model if the input has predictions",
   },
-  max_instances: { kind: "count", purpose: "Maximum number of animals per frame" },
+  max_instances: {
+    kind: "count",
+    purpose: "Maximum number of animals that a model finds per frame",
+  },
   max_tracks: { kind: "count", purpose: "Maximum number of tracks" },
   tracker: {
     kind: ["classic", ...GEOMETRY_TRACKERS, ...APPEARANCE_TRACKERS],
@@ -45,11 +48,12 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   },
   features: {
     kind: ["keypoints", "centroids", "bboxes", "image", "masks", "embeddings"],
-    purpose: "Features used to compare instances",
+    purpose: "Features used to compare instances; sleap-nn cannot track by image",
   },
   scoring_method: {
     kind: ["oks", "cosine_sim", "iou", "mask_iou", "euclidean_dist"],
-    purpose: "Method for scoring the similarity of two instances",
+    purpose:
+      "Score for the features: oks for keypoints, euclidean_dist for centroids, iou for bboxes",
   },
   scoring_reduction: {
     kind: ["mean", "max", "robust_quantile"],
@@ -68,7 +72,8 @@ export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   use_flow: { kind: "flag", purpose: "Use optical flow between frames" },
   post_connect_single_breaks: {
     kind: "flag",
-    purpose: "Connect a lost track to the one new track that starts there",
+    purpose:
+      "Connect a lost track to the one new track that starts there; needs the number of animals",
   },
   tracking_target_instance_count: {
     kind: "count",

@@ -37,6 +37,12 @@ const SCRIPTS: [what: string, script: string, prediction: object | undefined, sk
       /It reads fly\.slp/,
     ],
     ["an unknown option", `${PREDICT} fly.pkg.slp --newer 1`, undefined, /Not running .*--newer/],
+    [
+      "a tracker that would fail after the training",
+      `${PREDICT} fly.pkg.slp --tracking --scoring_method iou`,
+      undefined,
+      /Not running .*--scoring_method iou cannot compare keypoints/,
+    ],
     ["SLEAP 1.4", "sleap-track labels.slp -m models/x", undefined, /Not running .*SLEAP 1\.4/],
   ];
 for (const [what, script, prediction, skipped] of SCRIPTS) {

@@ -1,6 +1,7 @@
 /** Tests how `track` turns its arguments into a request. */
 
 import { deepEqual, match, ok, partialDeepStrictEqual, rejects } from "node:assert/strict";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
 import {
@@ -124,6 +125,51 @@ for (const [what, kept, sent] of models) {
       deepEqual(job.others.map(({ path }) => path), sent.map((name) => `models/1-fly/${name}`));
     }));
 }
+
+Deno.test("an input that sleap-nn cannot read is refused, with the way to convert it", () =>
+  withFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, "best.ckpt"), "weights");
+    const prepare = async (name: string, change: Partial<TrackingOptions> = {}) => {
+      const file = join(folder, name);
+      await Deno.writeTextFile(file, "frames");
+      await using _job = await prepareTracking({ ...TRACKING, file, models: [folder], ...change });
+    };
+    await rejects(prepare("a.wmv"), isUsageError(3, /`ffmpeg -i \S*a\.wmv .* \S*a\.mp4`\.$/));
+    await rejects(prepare("a.M4V"), isUsageError(3, /rename it to .*a\.mp4\.$/));
+    await rejects(
+      prepare("a.mp4", { models: [], options: { tracking: true } }),
+      isUsageError(3, /has no predictions to track\. Add a model/),
+    );
+    for (const name of ["a.MP4", "a.seq", "a.tiff", "a.hdf5"]) await prepare(name);
+  }));
+
+Deno.test("labels are refused if a video that the job reads has such a format", () =>
+  withFolder(async (folder) => {
+    const [file, video] = [join(folder, "flies.slp"), join(folder, "flies.wmv")];
+    await Deno.copyFile(fixture("flies.mp4"), video);
+    await Deno.writeTextFile(join(folder, "best.ckpt"), "weights");
+    const labels = await readFile(fixture("flies.slp"), "latin1");
+    await writeFile(file, labels.replaceAll("flies.mp4", "flies.wmv"), "latin1");
+    await rejects(
+      prepareTracking({ ...TRACKING, file, models: [folder] }),
+      isUsageError(3, /flies\.wmv, a video of .*ffmpeg.* Then replace the video in SLEAP\.$/),
+    );
+    await using job = await prepareTracking({ ...TRACKING, file, options: { tracking: true } });
+    deepEqual(job.notes, [`Tracking the existing predictions in ${file}`]);
+  }));
+
+Deno.test("the demo runner names the options that it does not take", () =>
+  withFolder(async (folder) => {
+    const file = await samplePackage(folder);
+    await Deno.writeTextFile(join(folder, "best_model.json"), "{}");
+    const demo = { ...TRACKING, runner: "demo", file, models: [folder], batchSize: 2 };
+    await rejects(
+      prepareTracking({ ...demo, exports: ["csv"], videoIndex: 0, options: { max_tracks: 2 } }),
+      isUsageError(2, /^The demo runner does not take --video-index, --max-tracks, --export\./),
+    );
+    await using job = await prepareTracking({ ...demo, subject: "2 files" });
+    deepEqual(job.notes[0], "Predicting on 2 files with 1 model");
+  }));
 
 Deno.test("several videos and the multi-animal options fit in one command", () => {
   const options = ["--tracking", "--max-tracks", "2", "--max-instances", "2"];

@@ -1,0 +1,141 @@
+/** Compares the rules about tracker options, and the filters of existing predictions, with sleap-nn. */
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { z } from "zod";
+import FILTERS from "../../../lib/sleap/python/prediction_filters.py" with { type: "text" };
+import { ignoredOptionWarnings } from "../../../lib/sleap/runner/ignored_option.ts";
+import { trackFlag } from "../../../lib/sleap/runner/option_group.ts";
+import {
+  appearanceOption,
+  detectionFault,
+  trackerFault,
+} from "../../../lib/sleap/runner/tracker_fault.ts";
+import { trackerVersionFault } from "../../../lib/sleap/runner/tracker_version_fault.ts";
+import {
+  type TrackerSettings,
+  TRACKING_OPTIONS,
+  trackingOptionArgs,
+} from "../../../lib/sleap/runner/tracking_option.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+import TRACKED_POSES from "./tracked_poses.py" with { type: "text" };
+
+const BODY_PARTS = 5;
+
+interface Case {
+  readonly options: TrackerSettings;
+  readonly parts?: number;
+  readonly command?: string;
+}
+
+/** Returns the digest of each case's tracks, or null if sleap-nn fails. */
+function digests(cases: readonly Case[], prelude = ""): Promise<(string | null)[]> {
+  const lines = cases.map(({ options, parts = BODY_PARTS, command = "predict" }) => [
+    parts,
+    [command, ...trackingOptionArgs({ tracking: true, ...options })],
+  ]);
+  return withFolder(async (folder) => {
+    const printed = await sleapPython(prelude + TRACKED_POSES, folder, JSON.stringify(lines));
+    return z.array(z.string().nullable()).parse(JSON.parse(printed.split("\n").at(-1) ?? ""));
+  });
+}
+
+function test(name: string, fn: () => Promise<void>): void {
+  Deno.test({ name: `sleap-nn: ${name}`, ignore: lacks("sleap-nn"), fn });
+}
+
+const choices = (name: string) => {
+  const { kind = "flag" } = TRACKING_OPTIONS[name] ?? {};
+  return [undefined, ...typeof kind === "string" ? [] : kind];
+};
+const PAIRS = choices("features").flatMap((features) =>
+  choices("scoring_method").map((scoring_method) => ({ features, scoring_method }))
+);
+const NEEDING_COUNT: TrackerSettings[] = [
+  { post_connect_single_breaks: true },
+  { tracking_pre_cull_to_target: 1 },
+  { tracking_pre_cull_to_target: 0 },
+  { use_kalman: true },
+  { use_kalman: true, use_flow: true },
+];
+const COUNTS = [
+  {},
+  { max_tracks: 2 },
+  { max_instances: 2 },
+  { tracking_target_instance_count: 2 },
+  { max_instances: 2, tracking_target_instance_count: 0 },
+];
+
+test("exactly the tracker options that fail are refused", async () => {
+  const cases: Case[] = [
+    ...PAIRS.flatMap((options) => [{ options }, { options, parts: 1 }]),
+    ...NEEDING_COUNT.flatMap((one) => COUNTS.map((count) => ({ options: { ...one, ...count } }))),
+    { options: { use_flow: true, of_window_size: "2" } },
+    { options: { use_flow: true, of_window_size: "3" } },
+    { options: { use_flow: true, of_img_scale: "0" } },
+    { options: { track_buffer: "5" } },
+    { options: { tracker: "sort", scoring_method: "iou" } },
+    { options: { tracker: "sort", features: "masks" } },
+    { options: { tracker: "sort", use_kalman: true } },
+  ];
+  const results = await digests(cases);
+  const version = await sleapPython(
+    "from importlib.metadata import version as v; print(v('sleap-nn'))",
+  );
+  const wrong = cases.filter(({ options: given, parts = BODY_PARTS }, index) => {
+    const options = { tracking: true, ...given };
+    const refusal = trackerFault(options) ?? appearanceOption(options) ??
+      detectionFault(options, [parts === 1 ? "points" : "poses"]) ??
+      trackerVersionFault(version, options, parts);
+    return (refusal !== undefined) !== (results[index] === null);
+  });
+  deepEqual(wrong, []);
+});
+
+test("an option that is said to have no effect changes no track", async () => {
+  const base = { max_tracks: 3 };
+  const ignored: TrackerSettings[] = [
+    { max_instances: 1 },
+    { crop_size: "8", filter_min_centroid_distance: "50" },
+    { candidates_method: "fixed_window" },
+    { robust_best_instance: 0.1 },
+    { tracking_target_instance_count: 1 },
+    { tracking_pre_cull_iou_threshold: 0.1 },
+    { tracking_clean_iou_threshold: 0.1 },
+    { filter_overlapping_threshold: 0.1 },
+    { of_window_size: "5", kf_init_frame_count: "2", euclidean_scale: "5" },
+  ];
+  const facts = { modelTypes: [], input: "labels", mayHaveMasks: false } as const;
+  const cases = [{}, ...ignored].map((options) => ({ options: { ...base, ...options } }));
+  const [plain, ...results] = await digests(cases, `${FILTERS}filter_before_tracking()\n`);
+  ok(plain);
+  for (const [index, options] of ignored.entries()) {
+    const said = ignoredOptionWarnings({ tracking: true, ...base, ...options }, facts, trackFlag);
+    ok(Object.keys(options).every((name) => said.join().includes(trackFlag(name))), said.join());
+    equal(results[index], plain, JSON.stringify(options));
+  }
+});
+
+test("filtered predictions get the tracks of sleap-nn track", async () => {
+  const filters: TrackerSettings[] = [
+    {},
+    { filter_overlapping: true },
+    { filter_overlapping: true, filter_overlapping_method: "oks", filter_overlapping_threshold: 0 },
+    { filter_min_visible_nodes: "5" },
+    { filter_min_instance_score: "0.5" },
+    { filter_min_mean_node_score: "0.75" },
+    {
+      filter_overlapping: true,
+      filter_overlapping_threshold: 0.3,
+      filter_min_visible_node_fraction: "0.9",
+    },
+  ];
+  const results = await digests(
+    ["track", "predict"].flatMap((command) => filters.map((options) => ({ options, command }))),
+    `${FILTERS}filter_before_tracking()\n`,
+  );
+  const [theirs, ours] = [results.slice(0, filters.length), results.slice(filters.length)];
+  equal(new Set(theirs.filter(Boolean)).size, filters.length);
+  deepEqual(ours, theirs);
+});
