@@ -36,7 +36,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
   4: [[
     "a laptop revives forgotten tasks",
     "keeper/core/scheduler.ts",
-    "wallMs < earliestExpiryMs(entry, keepDaysOf(seen))",
+    "this.#wallMs < earliestExpiryMs(entry, keepDaysOf(seen))",
     "true",
   ]],
   5: [[
