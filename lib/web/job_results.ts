@@ -1,21 +1,18 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
 import { extname, join } from "node:path";
+import { readModelQuality } from "../api/requests/model_quality.ts";
 import { errorMessage } from "../base/error_message.ts";
-import { formatPixels, formatRate } from "../base/text/amount.ts";
 import { infoIfPresent } from "../os/folder_content.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
-import {
-  type ModelMetrics,
-  readModelMetrics,
-  type ResultFiles,
-} from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
 import { readTrainings } from "../sleap/labels/result_contents.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
-import type { PageMetrics, PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
+import { pageMetricsOf } from "./model_figures.ts";
+import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
 
 /** The containers that browsers may play. It also depends on the codec. */
 const PLAYABLE = /\.(mp4|m4v|mov|webm|mkv)$/i;
@@ -50,7 +47,7 @@ export async function readResults(
   const isHere = results.readText === undefined;
   const images: string[] = [];
   const records = await readTrainings(results, unread);
-  const metrics = await readModelMetrics(results, unread);
+  const metrics = await readModelQuality(results, unread);
   const folders = new Set([...records, ...metrics].map(({ model }) => model));
   const trainings = [...folders].map((folder): PageTraining => {
     const { curve = [], config = "", images: saved = [] } = records.find(({ model }) =>
@@ -59,7 +56,7 @@ export async function readResults(
     const own = metrics.filter(({ model }) => model === folder);
     return {
       type: cleanText(own[0]?.type ?? modelTypeIn(config) ?? ""),
-      metrics: own.map(pageMetricsOf),
+      metrics: pageMetricsOf(own),
       curve,
       config: config.split("\n").map(cleanText).join("\n"),
       images: (isHere ? saved : []).map(({ path, epoch, split }) => (
@@ -82,28 +79,6 @@ export async function readResults(
     images,
     video: predictions && videoProblem === "" ? context.input : undefined,
     predictions,
-  };
-}
-
-function pageMetricsOf(metrics: ModelMetrics): PageMetrics {
-  const { validation_set: set, weakest_parts, unmatched_parts } = metrics;
-  const counted = metrics.counted === "animals" ? "animals" : "body parts";
-  const figures = [
-    ["Median error", formatPixels(metrics.error_median_px)],
-    ["95th percentile", formatPixels(metrics.error_p95_px)],
-    ["mAP", formatRate(metrics.map)],
-    [`Precision (${counted})`, formatRate(metrics.precision)],
-    [`Recall (${counted})`, formatRate(metrics.recall)],
-    [
-      "Weakest body parts",
-      weakest_parts.map((part) => `${part.name} ${formatPixels(part.error_median_px)}`).join(", "),
-    ],
-    ["Never found, or not labelled", unmatched_parts.join(", ")],
-  ] as const;
-  return {
-    validationSet: set ?? 0,
-    figures: figures.filter(([, value]) => set !== null && value !== "")
-      .map(([name, value]) => [name, cleanText(value)]),
   };
 }
 

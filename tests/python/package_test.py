@@ -107,6 +107,7 @@ class PackageTest(unittest.TestCase):
         row = (
             '{"model":"a","type":"bottomup","validation_set":0,"error_median_px":1.5,"error_p95_px":4,'
             '"map":null,"precision":1,"recall":0.5,"counted":"body_parts","unmatched_parts":["tail"],'
+            '"validation_frames":7,"validation_overlap":"some",'
             '"weakest_parts":[{"name":"head","error_median_px":1.5}],"from_a_later_release":1}'
         )
         job = '"id":"job-1","worker":"gpu","folder":"/m","files":[],"epochs":3,"last_val_loss":null'
@@ -114,6 +115,7 @@ class PackageTest(unittest.TestCase):
         [metrics] = Room(program=saying(done)).train("labels.slp").result(timeout=30).metrics
         self.assertEqual((metrics.model, metrics.error_p95_px, metrics.map), (Path("/m/a"), 4, None))
         self.assertEqual((metrics.weakest_parts, metrics.unmatched_parts), ({"head": 1.5}, ["tail"]))
+        self.assertEqual((metrics.validation_frames, metrics.validation_overlap), (7, "some"))
 
     def test_a_training_stands_for_its_own_models_and_predictions(self):
         names = ["m/a/best.ckpt", "m/a/labels_gt.val.0.slp", "m/b/best.ckpt", "x.predictions.slp"]

@@ -9,10 +9,12 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { overallError } from "../../sleap/labels/core/metrics_overview.ts";
+import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
-import { type ModelMetrics, readModelMetrics } from "../../sleap/labels/model_metrics.ts";
 import type { LocalTasks } from "../local/local_tasks.ts";
+import { readModelQuality } from "../requests/model_quality.ts";
 import type { ModelStep } from "./core/local_model.ts";
 
 /** SLEAP names a run after its local start time, as in `260807_175658`. */
@@ -35,14 +37,15 @@ export async function describeStep(
     model,
   );
   const files = (await namesIn(folder)).map((path) => ({ path }));
-  const [metrics] = await readModelMetrics({ folder, files }, warn);
+  const metrics = await readModelQuality({ folder, files }, warn);
   const provenance = await readModelProvenance(folder);
   const { job_id: runId = "", request } = provenance ?? {};
   const jobId = isJobId(runId) ? parentJobId(runId) : undefined;
   const given = request?.options["run_name"];
   const runName = typeof given === "string" ? decodeNames(given) : undefined;
   const [, stem, frames] = /^(.+?)(?:\.[a-z_]+)?\.n=(\d+)/.exec(basename(folder)) ?? [];
-  const errorMedianPx = metrics?.error_median_px ?? undefined;
+  const error = overallError(metrics);
+  const errorMedianPx = error?.error_median_px ?? undefined;
   const ended = provenance && await runOutcome(provenance, tasks);
   const isTrained = ended === "failed" && errorMedianPx !== undefined && provenance !== undefined &&
     hasLaterStage(type, provenance);
@@ -63,8 +66,11 @@ export async function describeStep(
     isOfPair: modelTypes(request).length > 1,
     labelledFrames: request?.labelled_frames ?? (frames === undefined ? undefined : Number(frames)),
     errorMedianPx,
-    isUnmeasured: !isDownload && metrics !== undefined &&
-      foundNothing(metrics, jobId !== undefined),
+    validationFrames: error?.validation_frames || undefined,
+    validationFiles: error?.validation_files ?? [],
+    overlap: metrics[0]?.validation_overlap ?? "none",
+    isUnmeasured: !isDownload && metrics.length > 0 &&
+      metrics.every((set) => foundNothing(set, jobId !== undefined)),
   };
 }
 

@@ -24,11 +24,13 @@ import {
   type Publication,
   publicationId,
   publishedFolder,
+  validationFilesSchema,
 } from "../../protocol/job/publication.ts";
 import { RUNS_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
+import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { LocalModel } from "./core/local_model.ts";
+import { type LocalModel, modelWarnings } from "./core/local_model.ts";
 import {
   findPublished,
   listPublished,
@@ -86,6 +88,10 @@ export async function publishModel(
     return same;
   }
   requireFreeName(copy, context);
+  for (const warning of modelWarnings(local)) tell(`Warning for ${local.name}: ${warning}`);
+  if (local.overlap !== "none" && local.errorMedianPx !== undefined) {
+    tell(`${name} is published without its error.`);
+  }
   tell(
     `Uploading ${formatBytes(copy.info.inputs.files.reduce((sum, { bytes }) => sum + bytes, 0))}`,
   );
@@ -157,7 +163,11 @@ async function signPublication(
     types: local.steps.map(({ type }) => type),
     trainer_version: trainerVersionSchema.safeParse(local.trainerVersion).data,
     labelled_frames: local.labelledFrames,
-    error_median_px: local.errorMedianPx,
+    ...(local.overlap === "none" && {
+      error_median_px: local.errorMedianPx,
+      validation_frames: local.validationFrames,
+      validation_files: validationFilesSchema.safeParse(local.validationFiles.map(nameOf)).data,
+    }),
     trained_at_ms: local.trainedAtMs ?? 0,
     published_at_ms: systemClock.wallMs(),
   };

@@ -249,8 +249,14 @@ export interface PublicModel {
   readonly trainedAtMs: number;
   /** The number of frames that it was trained on. */
   readonly labelledFrames: number | undefined;
-  /** Its median error on the validation frames. */
+  /** Its median error on all validation frames. */
   readonly errorMedianPx: number | undefined;
+  /** The number of frames that this error was measured on. */
+  readonly validationFrames: number | undefined;
+  /** The labels files that those frames are from. A published model has only their names. */
+  readonly validationFiles: readonly string[];
+  /** Sentences that say why its error is too good or missing. */
+  readonly warnings: readonly string[];
   /** Its folders on this computer. A published model has none. */
   readonly folders: readonly string[];
   /** Why no name means it, such as a failed training or a missing half of a pair. */
@@ -538,6 +544,16 @@ export interface PublicModelMetrics {
   readonly type: string | null;
   /** Which validation set, counted from 0. Null if the model has no metrics. */
   readonly validationSet: number | null;
+  /** The labels file that the set was taken from. */
+  readonly validationFile: string | null;
+  /** The number of frames that the error was measured on. */
+  readonly validationFrames: number | null;
+  /** Whether the model was trained on any of its validation frames, which makes its figures too good. */
+  readonly validationOverlap: "none" | "unknown" | "some";
+  /** The error on all the model's validation sets together. Null unless it has several. */
+  readonly allSets:
+    | Pick<PublicModelMetrics, "validationFrames" | "errorMedianPx" | "errorP95Px">
+    | null;
   /** The median distance between predicted and labelled points. */
   readonly errorMedianPx: number | null;
   /** The 95th percentile of that distance. */

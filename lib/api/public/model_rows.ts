@@ -1,7 +1,7 @@
 /** Translates local and published models into the rows of the public API. */
 
 import { pipelineName } from "../../sleap/config/model_pipeline.ts";
-import { type LocalModel, modelFault } from "../models/core/local_model.ts";
+import { type LocalModel, modelFault, modelWarnings } from "../models/core/local_model.ts";
 import { contentsOf, type PublishedModel } from "../models/published_models.ts";
 import type { PublicModel } from "./contract.ts";
 
@@ -16,6 +16,9 @@ export function localRow(model: LocalModel): PublicModel {
     trainedAtMs: trainedAtMs ?? 0,
     labelledFrames,
     errorMedianPx,
+    validationFrames: model.validationFrames,
+    validationFiles: model.validationFiles,
+    warnings: modelWarnings(model),
     folders: steps.map(({ folder }) => folder),
     problem: modelFault(model),
     published: undefined,
@@ -35,6 +38,9 @@ export function publishedRow(
     trainedAtMs: model.trained_at_ms,
     labelledFrames: model.labelled_frames,
     errorMedianPx: model.error_median_px,
+    validationFrames: model.validation_frames,
+    validationFiles: model.validation_files ?? [],
+    warnings: [],
     folders: [],
     problem: undefined,
     published: {

@@ -9,7 +9,7 @@ import type { SubmissionEvent } from "../../client/job/event.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
-import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
@@ -135,8 +135,8 @@ export async function publicResults(
   emit?.({ type: "saved", input: undefined, files });
   const warnings = await readWarnings(result);
   requireExports(result.folder, warnings);
-  const { readModelMetrics } = await import("../../sleap/labels/model_metrics.ts");
-  const metrics = await readModelMetrics(result, (reason) => log.write("warning", reason));
+  const { readModelQuality } = await import("../requests/model_quality.ts");
+  const metrics = await readModelQuality(result, (reason) => log.write("warning", reason));
   const missingModels = end.type === "results" && end.missing?.names || [];
   return {
     folder: result.folder,
@@ -169,11 +169,19 @@ function publicSummary(file: string, found: PredictionCount): PublicPredictionSu
 }
 
 function publicMetrics(metrics: ModelMetrics): PublicModelMetrics {
-  const { model, type, map, precision, recall, counted } = metrics;
+  const { model, type, map, precision, recall, counted, all_sets: total } = metrics;
   return {
     model,
     type,
     validationSet: metrics.validation_set,
+    validationFile: metrics.validation_file,
+    validationFrames: metrics.validation_frames,
+    validationOverlap: metrics.validation_overlap,
+    allSets: total === undefined ? null : {
+      validationFrames: total.validation_frames,
+      errorMedianPx: total.error_median_px,
+      errorP95Px: total.error_p95_px,
+    },
     errorMedianPx: metrics.error_median_px,
     errorP95Px: metrics.error_p95_px,
     map,

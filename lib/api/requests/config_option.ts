@@ -12,6 +12,7 @@ import { trainedColour, withConversion } from "../../sleap/config/colour_config.
 import { SENT_KEYS, type SentKey, type UploadedKey } from "../../sleap/config/config_files.ts";
 import { type DefaultConfig, defaultConfigs } from "../../sleap/config/default_config.ts";
 import type { PipelineType } from "../../sleap/config/model_pipeline.ts";
+import { withoutHeldOutFiles } from "../../sleap/config/saved_training.ts";
 import { compareModels, readTrainingConfig } from "../../sleap/config/training_config.ts";
 import { withoutKey } from "../../sleap/config/wandb.ts";
 import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
@@ -52,6 +53,8 @@ export interface ConfigSource {
   readonly checkpoint?: string;
   /** Set if the text was changed to convert all frames. */
   readonly conversion?: "grey" | "colour";
+  /** Set if it is one of SLEAP's defaults, and so has no file. */
+  readonly isDefault?: true;
 }
 
 /** A file that a configuration refers to, such as pretrained weights. */
@@ -210,6 +213,7 @@ async function defaultSources(
     modelType,
     epochsMax: undefined,
     files: [],
+    isDefault: true,
   }));
 }
 
@@ -363,10 +367,15 @@ function looksLikeTrainingConfig(text: string): boolean {
     /[{,]\s*"model"\s*:\s*\{/.test(text) && /"heads"\s*:/.test(text);
 }
 
-/** @throws {UsageError} If `file` is unreadable, or too large for a configuration. */
+/**
+ * Reads a configuration to train with.
+ *
+ * @throws {UsageError} If `file` is unreadable, or too large for a configuration.
+ */
 export async function readConfig(file: string): Promise<string> {
   try {
-    return await readText(file, { what: "training configuration", bytesMax: CONFIG_BYTES_MAX });
+    const kind = { what: "training configuration", bytesMax: CONFIG_BYTES_MAX };
+    return withoutHeldOutFiles(await readText(file, kind));
   } catch (cause) {
     if (!(cause instanceof TextFileError)) throw cause;
     throw new UsageError(cause.message, { cause, kind: "bad_input" });

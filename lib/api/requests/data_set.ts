@@ -3,10 +3,10 @@
 import { basename, join, resolve } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import type { SplitInfo } from "../../client/job/provenance.ts";
 import {
   chooseLabels,
   type DataFrame,
-  holdOut,
   isAgreed,
   type Repeat,
 } from "../../sleap/labels/data_set/core/label_choice.ts";
@@ -14,6 +14,7 @@ import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts"
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
 import {
   copyWithoutFrames,
+  isLabelled,
   type LabelledFrame,
   labelledFrames,
 } from "../../sleap/labels/data_set/labelled_frames.ts";
@@ -22,7 +23,8 @@ import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { transferName } from "../../sleap/labels/transfer_name.ts";
 import type { LocalSearch } from "../../sleap/labels/videos/local_videos.ts";
-import type { TrainingSplit } from "./frame_selection.ts";
+import { trainingSplit } from "./frame_selection.ts";
+import { chooseValidation, type ValidatedModels } from "./validation_choice.ts";
 
 /** The labels files of a training, as the user gave them. */
 export interface GivenLabels {
@@ -41,13 +43,13 @@ export interface DataSet {
   readonly copies: ReadonlyMap<string, string>;
   /** The labelled frames of the training files, without those that other labels replace. */
   readonly labelledFrames: number;
+  readonly split: SplitInfo;
   readonly notes: readonly string[];
 }
 
 type Frame = DataFrame & LabelledFrame;
 
-interface DataSetOptions {
-  readonly split: TrainingSplit;
+interface DataSetOptions extends ValidatedModels {
   readonly learnsPredictions: boolean;
   readonly search: LocalSearch;
   /** Takes the removal of the copies. */
@@ -71,8 +73,9 @@ export async function buildDataSet(given: GivenLabels, options: DataSetOptions):
 
 async function divideLabels(
   given: GivenLabels,
-  { split, learnsPredictions, search, cleanup }: DataSetOptions,
+  { learnsPredictions, search, cleanup, ...models }: DataSetOptions,
 ): Promise<DataSet> {
+  const split = trainingSplit(models.configs);
   // sleap-nn ignores validation labels if it is asked to validate on the training labels.
   const used = [...given.training, ...split.type === "same" ? [] : given.validation];
   const files = [...used, ...await labelsAmong(given.test)];
@@ -85,27 +88,25 @@ async function divideLabels(
     ...byFiles(doubtful).map((repeats) => doubtNote(repeats, nameOf)),
     ...testWarnings(frames.slice(used.length), kept, nameOf),
   ];
-  const isSplit = split.type === "random" && given.validation.length === 0;
   const chosen = new Set(kept);
-  const labelled = frames.slice(0, given.training.length).flat()
-    .filter(({ isPredicted, isNegative }) => !isPredicted && !isNegative);
-  const learnt = labelled.filter((frame) => chosen.has(frame));
-  const held = new Set(isSplit ? holdOut(learnt, split.fraction) : []);
+  const usedFrames = frames.flat().filter((frame) => chosen.has(frame));
+  const choice = chooseValidation(
+    {
+      training: usedFrames.filter(isTraining),
+      validation: usedFrames.filter((one) => !isTraining(one)),
+    },
+    { ...models, split, nameOf },
+  );
+  const held = new Set(choice.held);
   const remaining = chosen.difference(held);
   const parts = used.map((input, file) => {
     const all = frames[file] ?? [];
     return { input, all, kept: all.filter((frame) => remaining.has(frame)) };
   });
-  const [first] = held;
-  if (first !== undefined) {
-    const [local, all = []] = [nameOf(first), frames[first.file]];
-    const input = { path: `validation/1/${transferName(basename(local))}`, local };
+  const sources = parts.filter(({ all }) => all.some((frame) => held.has(frame)));
+  for (const [index, { input: { local }, all }] of sources.entries()) {
+    const input = { path: `validation/${index + 1}/${transferName(basename(local))}`, local };
     parts.push({ input, all, kept: all.filter((frame) => held.has(frame)) });
-    notes.push(
-      `Validating on ${count(held.size, "frame")} of ${local}, because another file has only one`,
-    );
-  } else if (isSplit && parts.some(({ kept }) => kept.length === 1)) {
-    notes.push("Warning: the model is validated on its training frames. Label more frames.");
   }
   const isLeft = (part: typeof parts[number]) => part.kept.length > 0;
   const inputsOf = (some: typeof parts) => some.filter(isLeft).map(({ input }) => input);
@@ -132,8 +133,9 @@ async function divideLabels(
     training: [main, ...more],
     validation,
     copies: await writeCopies(parts.filter(isLeft), cleanup),
-    labelledFrames: learnt.length,
-    notes,
+    labelledFrames: usedFrames.filter((frame) => isTraining(frame) && isLabelled(frame)).length,
+    split: choice.info,
+    notes: [...notes, ...choice.notes],
   };
 }
 

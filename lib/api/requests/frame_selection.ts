@@ -1,6 +1,7 @@
 /** Works out which videos and frames of a labels file sleap-nn reads for a job. */
 
 import { z } from "zod";
+import { VALIDATION_FRACTION } from "../../sleap/config/saved_training.ts";
 import { readYaml } from "../../sleap/config/yaml_text.ts";
 import { opensWhenEmpty } from "../../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../../sleap/labels/training_package/video_usage.ts";
@@ -28,9 +29,6 @@ export interface FrameSelection {
   /** The frames that a package needs in order to replace the videos; `undefined` if none can. */
   readonly packed: EmbeddedFrames | undefined;
 }
-
-/** sleap-nn's default. */
-const VALIDATION_FRACTION = 0.1;
 
 const dataConfigSchema = z.object({ data_config: z.record(z.string(), z.unknown()) });
 

@@ -6,6 +6,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { type JobSpec, runNameSchema } from "../../protocol/job/job_spec.ts";
 import { overrideOf } from "../../sleap/config/hydra_override.ts";
 import { readLegacyConfig } from "../../sleap/config/legacy_config.ts";
+import { DEFAULT_SEED } from "../../sleap/config/saved_training.ts";
 import { readTrainingConfig } from "../../sleap/config/training_config.ts";
 import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
 import { modelsOf } from "../../sleap/runner/sleap_nn.ts";
@@ -24,8 +25,6 @@ const OPTION_FIELDS = new Map([
   ["epochs", "max_epochs"],
 ]);
 const CONFIG_KEY = /^(data|model|trainer)_config(\.\w+)+$/;
-/** The default of recent versions of sleap-nn. */
-const SWEEP_SEED = 42;
 const seededSchema = z.object({ trainer_config: z.object({ seed: z.int() }) });
 
 /** One value of one swept key. */
@@ -122,7 +121,7 @@ function seeded(training: Training): Training {
   const yaml = readYaml(training.config_content);
   if ("reason" in yaml || readLegacyConfig(yaml) !== undefined) return training;
   if (seededSchema.safeParse(yaml.value).success) return training;
-  const edit = { path: ["trainer_config", "seed"], yaml: String(SWEEP_SEED) };
+  const edit = { path: ["trainer_config", "seed"], yaml: String(DEFAULT_SEED) };
   return { ...training, config_content: editYaml(training.config_content, [edit]) };
 }
 

@@ -4,6 +4,7 @@
 
 import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
+import type { SplitInfo } from "../../client/job/provenance.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { diskAmount, freeBytes } from "../../os/disk_space.ts";
 import { startFolder } from "../../os/start_folder.ts";
@@ -28,6 +29,8 @@ export interface TrainedModels {
   readonly types: readonly string[];
   /** The number of user-labelled frames that they are trained on. */
   readonly labelledFrames: number;
+  /** Absent if the runner takes no configurations. */
+  readonly split?: SplitInfo | undefined;
   /** The run names of a sweep: equally many for each type, in the order of the types. */
   readonly sweptRuns?: readonly string[];
 }

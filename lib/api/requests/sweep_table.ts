@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { csvCell } from "../../base/text/csv.ts";
 import type { SweepRow } from "../../client/job/sweep_row.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
-import { readModelMetrics, type ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { TrainingLogParser } from "../../sleap/runner/training_log.ts";
+import { readModelQuality } from "./model_quality.ts";
 
 /** The table's name among a sweep's results. */
 export const SWEEP_TABLE = "sweep.csv";
@@ -13,6 +14,7 @@ const LOG_TEXT = { what: "training log", bytesMax: 64 * 1024 ** 2 };
 const COLUMNS = [
   ...["rank", "setting", "type", "map", "precision", "recall", "error_median_px", "error_p95_px"],
   ...["val_loss", "folder", "job_id", "failure"],
+  ...["validation_frames", "validation_file", "validation_overlap"],
 ] as const;
 
 /** One run of a sweep. */
@@ -32,15 +34,17 @@ export async function rankSweep(
 ): Promise<SweepRow[]> {
   const rows: (SweepRow & { readonly order: readonly number[] })[] = [];
   for (const { results, ...run } of runs) {
-    const [metrics] = results === undefined ? [] : await readModelMetrics(results, onUnreadable);
+    const [metrics] = results === undefined ? [] : await readModelQuality(results, onUnreadable);
     const { type = null, map = null, precision = null, recall = null, counted } = metrics ?? {};
     const { error_median_px = null, error_p95_px = null } = metrics ?? {};
+    const { validation_frames = null, validation_file = null, validation_overlap = null } =
+      metrics ?? {};
     const val_loss = results === undefined ? null : await leastLoss(results, onUnreadable);
     // For body parts, precision and recall only measure visibility, so they are not ranked.
     const f1 = counted === "animals" && precision && recall ? 2 / (1 / precision + 1 / recall) : 0;
     rows.push({
       ...{ rank: null, ...run, type, map, precision, recall, error_median_px, error_p95_px },
-      val_loss,
+      ...{ validation_frames, validation_file, validation_overlap, val_loss },
       folder: results?.folder ?? null,
       order: [-(map ?? 0), -f1, error_median_px ?? Number.MAX_VALUE, val_loss ?? Number.MAX_VALUE],
     });

@@ -15,7 +15,7 @@ import { inspectPackage, type PackageDetails } from "../../sleap/labels/training
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { configsOf, readConfig } from "./config_option.ts";
 import { buildDataSet } from "./data_set.ts";
-import { predictionSelection, trainingSelection, trainingSplit } from "./frame_selection.ts";
+import { predictionSelection, trainingSelection } from "./frame_selection.ts";
 import {
   additionalLabels,
   labelsInfo,
@@ -30,8 +30,11 @@ import {
   withBundle,
 } from "./input_option.ts";
 import { findJobVideos, searchIn } from "./job_videos.ts";
+import { modelStarts } from "./model_start.ts";
+import { networkWarnings } from "./network_view.ts";
 import { packagePrediction } from "./package_prediction.ts";
 import { requireEpochsLeft, resumedModels } from "./resumed_model.ts";
+import { requirePretrainedSkeleton, requireResumedSkeleton } from "./trained_skeleton.ts";
 
 const pathSchema = z.string().min(1);
 const namingSchema = z.looseObject({
@@ -111,6 +114,7 @@ export async function prepareTraining(
     });
     const more = await additionalLabels(flags.moreFiles, "more", info);
     const resumed = await resumedModels(flags.resume);
+    await requireResumedSkeleton(resumed, info, flags.configs.length > 0);
     const saved = resumed.flatMap(({ config }) => config ?? []);
     const valLabels = flags.valLabels.length > 0 || flags.configText !== undefined
       ? flags.valLabels
@@ -136,6 +140,7 @@ export async function prepareTraining(
       if (config !== undefined) return config;
       throw new UsageError(`The job no longer has a model ${index + 1}. Train it with --config.`);
     }) ?? described;
+    await requirePretrainedSkeleton(configs, info);
     const [first, ...next] = configs;
     const named = configs.flatMap(({ files }, model) => files.map((file) => ({ ...file, model })));
     if (configs.some(({ modelType }) => modelType === "bottomup")) {
@@ -172,9 +177,12 @@ export async function prepareTraining(
       learnsPredictions,
     );
     const search = { maps: flags.maps, moved: flags.movedVideos };
+    const { sweep = [] } = flags;
+    const trainingFiles = labels.training.map(({ local }) => local);
     const data = hasConfigurations
       ? await buildDataSet(labels, {
-        ...{ split: trainingSplit(configs), learnsPredictions, cleanup },
+        ...{ configs, predicts, learnsPredictions, cleanup },
+        starts: await modelStarts(configs, trainingFiles, sweep.length > 0),
         search: searchIn(bundle, { ...search, maps }),
       })
       : undefined;
@@ -230,7 +238,6 @@ export async function prepareTraining(
         ? undefined
         : named.map(({ model, key, input: { path } }) => ({ model, key, path })),
     });
-    const { sweep = [] } = flags;
     const runs = sweep.length === 0
       ? undefined
       : (await import("./model_parts.ts")).sweepParts(spec, sweep).map((part) => part.spec);
@@ -253,6 +260,7 @@ export async function prepareTraining(
         types,
         ...(runs && { sweptRuns: runs.map(({ run_name }) => run_name) }),
         labelledFrames: data?.labelledFrames ?? info.labelledFrames,
+        split: data?.split,
       },
       others: [
         ...[...others, ...validatedOn].map(sent),
@@ -271,6 +279,7 @@ export async function prepareTraining(
             conversion ? `, with all frames converted to ${conversion}` : ""
           }`
         ),
+        ...await networkWarnings(configs, trainingFiles, sweep),
         ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
         ...(asked?.notes ?? []),
         ...(runs === undefined ? [] : [`Sweep of ${count(runs.length, "run")}`]),

@@ -52,8 +52,8 @@ export async function printResults<Result extends LocalResults>(
   io: Writers,
 ): Promise<void> {
   const found = await countResultPredictions(result, io);
-  const { readModelMetrics } = await import("../../sleap/labels/model_metrics.ts");
-  const metrics = await readModelMetrics(result, (reason) => io.err(cleanText(reason)));
+  const { readModelQuality } = await import("../../api/requests/model_quality.ts");
+  const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
   const { readWarnings } = await import("../../sleap/labels/result_warnings.ts");
   const predictionWarnings = found === undefined
     ? []

@@ -21,6 +21,8 @@ import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
+import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
+import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";
 import { hasLosses, type JobProgress } from "./job_progress.ts";
 import { linkingText, linkText, stallText } from "./link_text.ts";
@@ -349,6 +351,7 @@ function sweepLines(rows: readonly SweepRow[]): string[] {
     const cell = ({ [key]: value }: SweepRow) => value === null ? "-" : format(value);
     return rows.some((row) => row[key] !== null) ? [{ head, droppedAt: 0, cell }] : [];
   };
+  const files = [...new Set(rows.flatMap(({ validation_file }) => validation_file ?? []))];
   const columns = [
     column("RANK", "rank"),
     column("SETTING", "setting"),
@@ -357,11 +360,16 @@ function sweepLines(rows: readonly SweepRow[]): string[] {
     column("PRECISION", "precision", formatRate),
     column("RECALL", "recall", formatRate),
     column("MEDIAN ERROR", "error_median_px", formatPixels),
+    column("MEASURED ON", "validation_frames", (frames) => validationText(frames, files) || "-"),
     column("VAL LOSS", "val_loss", formatLoss),
     column("FOLDER", "folder", basename),
   ];
   return [
     ...tableLines(rows, columns.flat(), { columns: Infinity, isColored: false }),
+    ...rows.flatMap(({ setting, validation_overlap: overlap }) => {
+      const warning = overlapWarning(overlap ?? "none");
+      return warning === undefined ? [] : cleanText(`Warning for ${setting}: ${warning}`);
+    }),
     ...rows.flatMap(({ setting, job_id, failure }) =>
       failure === null ? [] : cleanText(`${setting} (${job_id}): ${failure}`)
     ),

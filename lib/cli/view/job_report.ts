@@ -6,7 +6,7 @@ import type { FinishedRun } from "../../client/job/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
-import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import {
   foundJson,
   foundText,

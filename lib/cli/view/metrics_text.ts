@@ -1,39 +1,65 @@
 /** Renders the quality of trained models for the terminal. */
 
-import { formatPixels, formatRate } from "../../base/text/amount.ts";
-import type { ModelMetrics } from "../../sleap/labels/model_metrics.ts";
+import { count, formatPixels, formatRate } from "../../base/text/amount.ts";
+import {
+  distinctSets,
+  setName,
+  UNMEASURED_REASON,
+} from "../../sleap/labels/core/metrics_overview.ts";
+import type { ErrorFigures, ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
+import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 
 const MISSING = {
-  not_evaluated: "It found no animals in the validation frames, or its training was cut off. " +
-    "Train for longer, or label more frames.",
+  not_evaluated: `${UNMEASURED_REASON} Train for longer, or label more frames.`,
   old_sleap_nn: "The worker needs sleap-nn 0.3.2 or newer to save them.",
   unknown: "The trainer saved none that can be read.",
 } as const;
 
 /** Returns a few lines for each model and validation set. */
 export function metricsLines(all: readonly ModelMetrics[]): string[] {
-  return all.flatMap((metrics) => {
-    const { model, type, validation_set: set } = metrics;
+  return [...Map.groupBy(distinctSets(all), ({ model }) => model).values()].flatMap((sets) => {
+    const [first] = sets;
+    if (first === undefined) return [];
+    const { model, type, all_sets: total } = first;
     const isAmbiguous = all.some((other) => other.type === type && other.model !== model);
     const name = type === null || isAmbiguous ? `the model in ${model}` : `the ${type} model`;
-    if (set === null) {
-      return [`No metrics for ${name}. ${MISSING[metrics.missing_reason ?? "unknown"]}`];
+    if (first.validation_set === null) {
+      return [`No metrics for ${name}. ${MISSING[first.missing_reason ?? "unknown"]}`];
     }
-    const hasSeveral = all.filter((other) => other.model === model).length > 1;
-    const frames = hasSeveral ? `validation set ${set}` : "the validation frames";
-    return [`Quality of ${name} on ${frames}:`, ...figureLines(metrics).map((line) => `  ${line}`)];
+    const block = (frames: string, lines: readonly string[]) => [
+      `Quality of ${name} on ${frames}:`,
+      ...lines.map((line) => `  ${line}`),
+    ];
+    const warning = overlapWarning(first.validation_overlap);
+    return [
+      ...sets.flatMap((metrics) => block(framesText(metrics, sets), figureLines(metrics))),
+      ...total ? block("all its validation frames", [errorLine(total)]) : [],
+      ...warning === undefined ? [] : [`  Warning: ${warning}`],
+    ];
   });
 }
 
+function framesText(metrics: ModelMetrics, sets: readonly ModelMetrics[]): string {
+  const file = setName(metrics, sets);
+  if (file !== undefined) return `the validation frames of ${file}`;
+  return sets.length > 1 ? `validation set ${metrics.validation_set}` : "the validation frames";
+}
+
+function errorLine(
+  { error_median_px: median, error_p95_px: p95, validation_frames: frames }: ErrorFigures,
+): string {
+  if (median === null) return "Error: unknown, because no predicted point matches a label";
+  const basis = frames ? `, measured on ${count(frames, "frame")}` : "";
+  return `Error: median ${formatPixels(median)}, 95th percentile ${formatPixels(p95)}${basis}`;
+}
+
 function figureLines(metrics: ModelMetrics): string[] {
-  const { error_median_px: median, error_p95_px: p95, map, precision, recall, counted } = metrics;
+  const { map, precision, recall, counted } = metrics;
   const weakest = metrics.weakest_parts
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);
   const rates = `precision ${formatRate(precision)}, recall ${formatRate(recall)}`;
   return [
-    median === null
-      ? "Error: unknown, because no predicted point matches a label"
-      : `Error: median ${formatPixels(median)}, 95th percentile ${formatPixels(p95)}`,
+    errorLine(metrics),
     ...map === null ? [] : [`mAP: ${formatRate(map)}`],
     ...precision === null && recall === null
       ? []

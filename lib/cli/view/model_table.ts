@@ -3,9 +3,13 @@
 import { dirname, relative } from "node:path";
 import type { PublicModel } from "../../api/public/contract.ts";
 import { count, formatPixels } from "../../base/text/amount.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
+import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { type Column, tableLines } from "./table.ts";
+
+/** Lower: names of files are cut off sooner; higher: the column does not fit into 80 characters. */
+const VALIDATION_COLUMNS_MAX = 29;
 
 const COLUMNS: readonly Column<PublicModel>[] = [
   { head: "NAME", droppedAt: 0, cell: ({ name }) => name },
@@ -17,7 +21,7 @@ const COLUMNS: readonly Column<PublicModel>[] = [
   { head: "TYPE", droppedAt: 1, cell: ({ type }) => type },
   {
     head: "FRAMES",
-    droppedAt: 2,
+    droppedAt: 3,
     align: "right",
     cell: (model) => `${model.labelledFrames ?? "-"}`,
   },
@@ -25,17 +29,27 @@ const COLUMNS: readonly Column<PublicModel>[] = [
     head: "ERROR",
     droppedAt: 0,
     align: "right",
-    cell: ({ errorMedianPx: error }) => formatPixels(error ?? null),
+    cell: ({ errorMedianPx: error, warnings }) =>
+      (warnings.length > 0 ? "* " : "") + formatPixels(error ?? null),
   },
 ];
 
+const VALIDATION_COLUMN: Omit<Column<PublicModel>, "droppedAt"> = {
+  head: "VALIDATION FRAMES",
+  cell: ({ validationFrames: frames, validationFiles: files }) => {
+    const text = [frames, validationText(undefined, files)].filter(Boolean).join(" in ");
+    return fitText(cleanText(text), VALIDATION_COLUMNS_MAX) || "-";
+  },
+};
+
 const LOCAL_COLUMNS: readonly Column<PublicModel>[] = [
   ...COLUMNS,
-  { head: "RUN", droppedAt: 3, cell: ({ runName }) => runName ?? "-" },
-  { head: "JOB", droppedAt: 4, cell: ({ id }) => id ?? "-" },
+  { ...VALIDATION_COLUMN, droppedAt: 2 },
+  { head: "RUN", droppedAt: 4, cell: ({ runName }) => runName ?? "-" },
+  { head: "JOB", droppedAt: 5, cell: ({ id }) => id ?? "-" },
   {
     head: "FOLDER",
-    droppedAt: 5,
+    droppedAt: 6,
     cell: ({ folders: [first = "", second] }) =>
       relative(".", second ? dirname(first) : first) || ".",
   },
@@ -43,7 +57,8 @@ const LOCAL_COLUMNS: readonly Column<PublicModel>[] = [
 
 const PUBLISHED_COLUMNS: readonly Column<PublicModel>[] = [
   ...COLUMNS,
-  { head: "BY", droppedAt: 3, cell: ({ published }) => published?.by ?? "" },
+  { ...VALIDATION_COLUMN, droppedAt: 5 },
+  { head: "BY", droppedAt: 4, cell: ({ published }) => published?.by ?? "" },
   {
     head: "STATE",
     droppedAt: 0,
@@ -52,7 +67,7 @@ const PUBLISHED_COLUMNS: readonly Column<PublicModel>[] = [
         ? `on ${count(published.copies, "worker")}`
         : `${published?.state}`,
   },
-  { head: "ID", droppedAt: 4, cell: ({ id }) => id ?? "" },
+  { head: "ID", droppedAt: 6, cell: ({ id }) => id ?? "" },
 ];
 
 /** Returns a table of the project's models and one of the published models, without the withdrawn ones. */
@@ -67,9 +82,12 @@ export function modelTableLines(
   const problems = local.flatMap(({ name, problem }) =>
     problem === undefined ? [] : cleanText(`${name} is not usable, because ${problem}.`)
   );
+  const warnings = local.flatMap(({ name, warnings }) =>
+    warnings.map((warning) => cleanText(`* Warning for ${name}: ${warning}`))
+  );
   const own = local.length === 0
     ? ["This project has no trained models."]
-    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen), ...problems];
+    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen), ...warnings, ...problems];
   if (shared.length === 0) return own;
   const table = tableLines(shared, PUBLISHED_COLUMNS, screen);
   const single = shared.flatMap(({ name, published }) => published?.copies === 1 ? name : []);
@@ -105,6 +123,9 @@ export function modelJson(model: PublicModel): Record<string, unknown> {
     trained_at_ms: trainedAtMs,
     labelled_frames: labelledFrames ?? null,
     error_median_px: errorMedianPx ?? null,
+    validation_frames: model.validationFrames ?? null,
+    validation_files: model.validationFiles,
+    warnings: model.warnings,
     folders,
     problem: problem ?? null,
     published: published === undefined ? null : {

@@ -18,6 +18,7 @@ import type { Priority } from "../../protocol/worker/shares.ts";
 import type { InputFile, UnpackedArchive } from "../../sleap/labels/input_bundle.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
+import type { SplitInfo } from "./provenance.ts";
 import type { ResultLayout } from "./result_layout.ts";
 import type { WorkerConstraints } from "./worker_choice.ts";
 
@@ -34,7 +35,7 @@ export interface OriginalJob
   /** Set if `modelJob` is a publication. */
   readonly published?: Publication | undefined;
   /** Set for a training. */
-  readonly models?: { readonly labelledFrames: number };
+  readonly models?: { readonly labelledFrames: number; readonly split?: SplitInfo | undefined };
   /** The video files on this computer that it reads. */
   readonly sources?: readonly string[];
   readonly videos?: readonly {

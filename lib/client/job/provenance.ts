@@ -8,6 +8,7 @@ import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
+import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
@@ -50,6 +51,10 @@ export const requestFactsSchema = z.object({
   model_name: z.string().exactOptional(),
   /** The number of frames that a training learns from. */
   labelled_frames: z.int().exactOptional(),
+  /** A digest of those frames' numbers in each file. sleap-nn's split depends on their order. */
+  frame_order: z.string().exactOptional(),
+  /** By model type. Absent for a model that starts anew and has validation frames of its own. */
+  validation_overlap: z.record(z.string(), overlapSchema).exactOptional(),
   /** The most epochs of each model, if a training has several. */
   model_epochs_max: z.array(z.int().nullable()).exactOptional(),
   videos: fileGroupSchema,
@@ -61,6 +66,9 @@ export const requestFactsSchema = z.object({
 });
 /** The part of the record that is known at submission. */
 export type RequestInfo = z.infer<typeof requestFactsSchema>;
+
+/** What the record says about the split of a training's frames. */
+export type SplitInfo = Pick<RequestInfo, "frame_order" | "validation_overlap">;
 
 const typesSchema = z.array(z.string()).catch([]);
 

@@ -54,7 +54,7 @@ export async function describeRequest(
     models: await describeFiles(models, job, digests),
     ...(job.modelJob && { model_job: job.modelJob }),
     ...(job.published && { model_name: job.published.name }),
-    ...(job.models && { labelled_frames: job.models.labelledFrames }),
+    ...(job.models && { labelled_frames: job.models.labelledFrames, ...job.models.split }),
     ...(pair && { model_epochs_max: epochLimits(pair).map((limit) => limit ?? null) }),
     videos: await describeFiles(videos, job, digests),
     worker_videos: (job.videos ?? []).filter(({ isNeeded, local }) => isNeeded && !local)

@@ -1,5 +1,7 @@
 /** One row of a sweep's table, with the names of the JSON output. */
 
+import type { Overlap } from "../../sleap/labels/core/validation_overlap.ts";
+
 /** A run of a sweep, and its quality on the first validation set. Null if unknown. */
 export interface SweepRow {
   /** Among the runs of its model type, from 1. Null if it has failed. */
@@ -12,6 +14,10 @@ export interface SweepRow {
   readonly recall: number | null;
   readonly error_median_px: number | null;
   readonly error_p95_px: number | null;
+  /** The frames that the error was measured on, and their file. */
+  readonly validation_frames: number | null;
+  readonly validation_file: string | null;
+  readonly validation_overlap: Overlap | null;
   /** The lowest of all epochs. */
   readonly val_loss: number | null;
   readonly folder: string | null;

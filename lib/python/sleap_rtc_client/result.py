@@ -26,6 +26,12 @@ class Metrics:
         counted: What precision and recall count: ``animals`` or ``body_parts``.
         weakest_parts: The three highest median errors by body part, worst first.
         unmatched_parts: The body parts that were never both labelled and predicted.
+        validation_file: The labels that the set was taken from.
+        validation_frames: The number of frames that the error was measured on.
+        validation_overlap: Whether the model was trained on its validation frames, which makes
+            its figures too good: ``none``, ``unknown`` or ``some``.
+        all_sets: If the model has several sets, their joint ``validation_frames``,
+            ``error_median_px`` and ``error_p95_px``.
     """
 
     model: Path
@@ -39,11 +45,15 @@ class Metrics:
     counted: str | None
     weakest_parts: dict[str, float]
     unmatched_parts: list[str]
+    validation_file: str | None = None
+    validation_frames: int | None = None
+    validation_overlap: str | None = None
+    all_sets: dict[str, float | None] | None = None
 
 
 def metrics_of(row: dict[str, Any], folder: Path) -> Metrics:
     """Converts one row of ``metrics`` in the JSON output of a job that is in ``folder``."""
-    values = {each.name: row[each.name] for each in fields(Metrics)}
+    values = {each.name: row[each.name] for each in fields(Metrics) if each.name in row}
     values["model"] = folder / row["model"]
     values["weakest_parts"] = {part["name"]: part["error_median_px"] for part in row["weakest_parts"]}
     return Metrics(**values)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from pathlib import Path
+from pathlib import Path, PureWindowsPath
 from typing import NamedTuple
 
 from .program import Event
@@ -34,10 +34,13 @@ class TrainedModel:
         type: Its pipeline, such as ``topdown``.
         trained: When its training was submitted, or the start of 1970 if it records no date.
         labelled_frames: The number of frames that it was trained on.
-        error_median_px: Its median error on the validation frames.
+        error_median_px: Its median error on all validation frames.
         folders: Its folders on this computer. A published model has none.
         published: Set if it is a published model.
         problem: Why no name means it, such as a failed training or a missing half of a pair.
+        validation_frames: The number of frames that its error was measured on.
+        validation_files: The labels files that those frames are from.
+        warnings: Sentences that say why its error is too good or missing.
     """
 
     name: str
@@ -50,6 +53,9 @@ class TrainedModel:
     folders: tuple[Path, ...]
     published: Publication | None
     problem: str | None = None
+    validation_frames: int | None = None
+    validation_files: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
 
     @property
     def arguments(self) -> list[str]:
@@ -62,7 +68,8 @@ class ModelTable(Table[TrainedModel]):
 
     def rows(self) -> list[list[str]]:
         """Returns the cells, the header first."""
-        return [["name", "trained", "type", "frames", "error", "published"]] + [
+        head = ["name", "trained", "type", "frames", "error", "published", "measured on", "warnings"]
+        return [head] + [
             [
                 model.name,
                 f"{model.trained:%Y-%m-%d %H:%M}" if model.trained.timestamp() else "-",
@@ -70,6 +77,8 @@ class ModelTable(Table[TrainedModel]):
                 "-" if model.labelled_frames is None else str(model.labelled_frames),
                 "-" if model.error_median_px is None else f"{model.error_median_px:.1f} px",
                 f"by {model.published.by}, {model.published.state}" if model.published else "-",
+                _measured_on(model),
+                " ".join(model.warnings) or "-",
             ]
             for model in self
         ]
@@ -92,7 +101,18 @@ def trained_model(row: Event) -> TrainedModel:
             shared["by"], _local_time(shared["at_ms"]), shared["copies"], shared["state"]
         ),
         problem=row.get("problem"),
+        validation_frames=row.get("validation_frames"),
+        validation_files=tuple(row.get("validation_files", ())),
+        warnings=tuple(row.get("warnings", ())),
     )
+
+
+def _measured_on(model: TrainedModel) -> str:
+    frames = model.validation_frames
+    amount = f"{frames} frame{'' if frames == 1 else 's'}" if frames else ""
+    # This class accepts the separators of all systems.
+    names = ", ".join(PureWindowsPath(file).name for file in model.validation_files)
+    return " of ".join(filter(None, [amount, names])) or "-"
 
 
 def _local_time(at_ms: float) -> datetime:

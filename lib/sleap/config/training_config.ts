@@ -1,6 +1,6 @@
 /**
  * Validates a sleap-nn configuration before a job uses a GPU: its sections, model, numbers and
- * files, and whether its body parts are in the skeleton.
+ * files, and whether its body parts are those of the skeleton.
  */
 
 import { z } from "zod";
@@ -105,6 +105,16 @@ export function readTrainingConfig(
       message: `${path.join(".")} names ${
         quote(unknownPart.part)
       }, which is not in the skeleton. Use one of: ${nodes?.join(", ")}.`,
+    };
+  }
+  const parts = head?.confmaps?.part_names;
+  // sleap-nn makes one confidence map for each node of the skeleton, whatever the head names.
+  if (nodes && parts && JSON.stringify(parts) !== JSON.stringify(nodes)) {
+    const path = ["model_config", "head_configs", modelType, "confmaps", "part_names"];
+    return {
+      line: read.lineOf(path),
+      message: `${path.join(".")} must name all body parts in the skeleton's order: ` +
+        `${nodes.join(", ")}. Set it to null to use the skeleton.`,
     };
   }
   const batchSize = trainer?.train_data_loader?.batch_size;

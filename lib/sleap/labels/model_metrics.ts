@@ -8,9 +8,13 @@ import { z } from "zod";
 import { readText, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
+import { readSavedTraining, type SavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";
 import { readYaml } from "../config/yaml_text.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
+import { distinctSets } from "./core/metrics_overview.ts";
+import type { ErrorFigures, ModelMetrics } from "./core/metrics_row.ts";
+import { overlapOf, type SplitRecord } from "./core/validation_overlap.ts";
 
 /** The file in which sleap-nn saves a model's complete configuration. */
 export const TRAINING_CONFIG = "training_config.yaml";
@@ -32,40 +36,22 @@ const metricsSchema = z.object({
     p95: figure,
     /** A row of body parts for each matched animal, or one distance for each centroid. */
     dists: z.array(z.union([z.array(z.number().nullable()), z.number().nullable()])).default([]),
+    /** The place of each row. */
+    frame_idxs: z.array(z.unknown()).catch([]),
+    video_paths: z.array(z.unknown()).catch([]),
   }).optional(),
   voc_metrics: z.object({ "oks_voc.mAP": figure }).optional(),
   detection_metrics: ratesSchema.optional(),
   visibility_metrics: ratesSchema.optional(),
 });
 
+type SavedMetrics = z.infer<typeof metricsSchema>;
+
 const skeletonsSchema = z.object({
   data_config: z.object({
     skeletons: z.array(z.object({ nodes: z.array(z.object({ name: z.coerce.string() })) })),
   }),
 });
-
-/** A model's quality on one validation set, with the names of the JSON output. Null if unknown. */
-export interface ModelMetrics {
-  /** The model's folder within the results; `.` for the results folder itself. */
-  readonly model: string;
-  readonly type: string | null;
-  /** Counted from 0. Null if the model has no metrics. */
-  readonly validation_set: number | null;
-  readonly error_median_px: number | null;
-  readonly error_p95_px: number | null;
-  /** Mean average precision by object keypoint similarity. */
-  readonly map: number | null;
-  readonly precision: number | null;
-  readonly recall: number | null;
-  /** What precision and recall count: detected animals, or the visible parts of matched animals. */
-  readonly counted: "animals" | "body_parts" | null;
-  /** The body parts with the highest median error, worst first. */
-  readonly weakest_parts: readonly { readonly name: string; readonly error_median_px: number }[];
-  /** The body parts that were never both labelled and predicted. */
-  readonly unmatched_parts: readonly string[];
-  /** Why the model has no metrics, if that is known. */
-  readonly missing_reason?: "not_evaluated" | "old_sleap_nn";
-}
 
 /** Downloaded results. Paths are relative to the folder, with forward slashes. */
 export interface ResultFiles {
@@ -100,10 +86,12 @@ export function modelFoldersIn({ files }: ResultFiles): string[] {
  * Returns the metrics of each model and validation set. A model without any has one row of nulls.
  *
  * @param unread Called with the error for each file that cannot be read.
+ * @param recordOf Gets a model's folder within the results, and its type.
  */
 export async function readModelMetrics(
   results: ResultFiles,
   unread: (reason: string) => void,
+  recordOf: (model: string, type: string | undefined) => Promise<SplitRecord>,
 ): Promise<ModelMetrics[]> {
   const read = (path: string, kind: typeof CONFIG_TEXT) =>
     readResultText(results, path, kind).catch((error: unknown) => {
@@ -113,8 +101,13 @@ export async function readModelMetrics(
   const all: ModelMetrics[] = [];
   for (const folder of modelFoldersIn(results)) {
     const config = await read(`${folder}${TRAINING_CONFIG}`, CONFIG_TEXT) ?? "";
-    const model = { model: folder.slice(0, -1) || ".", type: modelTypeIn(config) ?? null };
-    const rows: ModelMetrics[] = [];
+    const [name, type] = [folder.slice(0, -1) || ".", modelTypeIn(config)];
+    const training = readSavedTraining(config);
+    const model = { model: name, type: type ?? null };
+    const validation_overlap = overlapOf(training, await recordOf(name, type));
+    const sets:
+      (Pick<ModelMetrics, "model" | "validation_file"> & { set: number; saved: SavedMetrics })[] =
+        [];
     for (const { path } of results.files.filter(({ path }) => path.startsWith(folder))) {
       const [, set] = /^metrics\.val\.(\d+)\.json$/.exec(path.slice(folder.length)) ?? [];
       const text = set === undefined ? undefined : await read(path, METRICS_TEXT);
@@ -123,15 +116,58 @@ export async function readModelMetrics(
       if (!decoded.ok) {
         unread(`Invalid metrics in ${join(results.folder, path)}: ${decoded.reason}`);
       } else {
-        const figures = figuresOf(decoded.value, partNames(config));
-        rows.push({ ...model, validation_set: Number(set), ...figures });
+        const validation_file = validationFiles(training)[Number(set)] ?? null;
+        sets.push({ model: name, validation_file, set: Number(set), saved: decoded.value });
       }
     }
+    const distinct = distinctSets(sets).map(({ saved }) => saved);
+    const total = distinct.length > 1 && { all_sets: pooledError(distinct) };
+    const rows = sets.toSorted((one, other) => one.set - other.set).map((one): ModelMetrics => ({
+      ...{ ...model, validation_set: one.set, ...figuresOf(one.saved, partNames(config)) },
+      ...{ validation_file: one.validation_file, validation_overlap, ...total },
+    }));
     const hasFiles = results.files.some(({ path }) => path.startsWith(`${folder}metrics.val.`));
     const none = { validation_set: null, ...figuresOf({}, []), ...missingReason(config, hasFiles) };
-    all.push(...rows.length > 0 ? rows : [{ ...model, ...none }]);
+    all.push(
+      ...rows.length > 0
+        ? rows
+        : [{ ...model, ...none, validation_file: null, validation_overlap }],
+    );
   }
   return all;
+}
+
+function validationFiles(training: SavedTraining): readonly string[] {
+  const { validationFiles, trainingFiles, validatesOnTraining } = training;
+  return validationFiles.length === 0 || validatesOnTraining ? trainingFiles : validationFiles;
+}
+
+/** Returns the error of all points of several sets, as sleap-nn computes it for one. */
+function pooledError(sets: readonly SavedMetrics[]): ErrorFigures {
+  const distances = sets.flatMap(({ distance_metrics }) => distance_metrics?.dists.flat() ?? [])
+    .filter((distance) => distance !== null);
+  const frames = sets.map(measuredFrames);
+  return {
+    validation_frames: frames.reduce(
+      (sum, own) => sum === null || own === null ? null : sum + own,
+      0,
+    ),
+    error_median_px: percentile(distances, 50) ?? null,
+    error_p95_px: percentile(distances, 95) ?? null,
+  };
+}
+
+function measuredFrames({ distance_metrics: distances }: SavedMetrics): number | null {
+  if (distances === undefined || distances.frame_idxs.length !== distances.dists.length) {
+    return null;
+  }
+  const { dists, frame_idxs: frames, video_paths: videos } = distances;
+  const places = dists.flatMap((row, at) =>
+    [row].flat().some((distance) => distance !== null)
+      ? JSON.stringify([videos[at], frames[at]])
+      : []
+  );
+  return new Set(places).size;
 }
 
 function missingReason(config: string, hasFiles: boolean): Pick<ModelMetrics, "missing_reason"> {
@@ -142,16 +178,16 @@ function missingReason(config: string, hasFiles: boolean): Pick<ModelMetrics, "m
 }
 
 function figuresOf(
-  metrics: z.infer<typeof metricsSchema>,
+  metrics: SavedMetrics,
   names: readonly string[],
-): Omit<ModelMetrics, "model" | "type" | "validation_set"> {
+): Omit<ModelMetrics, "model" | "type" | `validation_${"set" | "file" | "overlap"}`> {
   const { distance_metrics: distances, detection_metrics: animals, visibility_metrics } = metrics;
   const rates = animals ?? visibility_metrics;
   const rows = distances?.dists.filter((row) => Array.isArray(row)) ?? [];
   const isNamed = rows.length > 0 && rows.every(({ length }) => length === names.length);
   const parts = (isNamed ? names : []).map((name, column) => ({
     name,
-    error: median(rows.flatMap((row) => row[column] ?? [])),
+    error: percentile(rows.flatMap((row) => row[column] ?? []), 50),
   }));
   return {
     error_median_px: distances?.p50 ?? null,
@@ -164,6 +200,7 @@ function figuresOf(
       .flatMap(({ name, error }) => error === undefined ? [] : { name, error_median_px: error })
       .toSorted((one, other) => other.error_median_px - one.error_median_px).slice(0, WEAKEST_MAX),
     unmatched_parts: parts.filter(({ error }) => error === undefined).map(({ name }) => name),
+    validation_frames: measuredFrames(metrics),
   };
 }
 
@@ -176,8 +213,11 @@ function partNames(config: string): string[] {
   return others.length > 0 ? [] : skeleton?.nodes.map(({ name }) => name) ?? [];
 }
 
-function median(values: readonly number[]): number | undefined {
+/** Interpolates between neighbours, as NumPy does. */
+function percentile(values: readonly number[], percent: number): number | undefined {
   const sorted = values.toSorted((one, other) => one - other);
-  const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
-  return low === undefined || high === undefined ? undefined : (low + high) / 2;
+  const place = (sorted.length - 1) * percent / 100;
+  const [low, high] = [sorted[Math.floor(place)], sorted[Math.ceil(place)]];
+  const weight = place % 1;
+  return low === undefined || high === undefined ? undefined : low * (1 - weight) + high * weight;
 }

@@ -103,8 +103,8 @@ export interface PageTraining {
 
 /** The quality of one model on one validation set, as names and formatted values. */
 export interface PageMetrics {
-  /** Counted from 0. */
-  readonly validationSet: number;
+  /** Empty if the model has only one set. */
+  readonly setName: string;
   /** Empty if the trainer saved no metrics. */
   readonly figures: readonly (readonly [name: string, value: string])[];
 }

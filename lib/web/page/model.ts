@@ -163,6 +163,10 @@ export interface PageTrainedModel {
   readonly trainedAtMs: number;
   readonly frames: string;
   readonly error: string;
+  /** The frames and files that the error was measured on. */
+  readonly measuredOn: string;
+  /** Why the error is too good or missing. */
+  readonly warning: string;
   /** Where it is, and who has published it. */
   readonly place: string;
 }

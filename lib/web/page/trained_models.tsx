@@ -36,13 +36,24 @@ export function TrainedModelsPanel({ isLive }: { readonly isLive: boolean }): VN
       )}
       {shown.length > 0 && (
         <Table
-          heads={["Model", "Type", "Trained", "Labelled frames", "Error", "Location"]}
-          rows={shown.map(({ name, jobId, type, trainedAtMs, frames, error, place }) => [
+          heads={[
+            "Model",
+            "Type",
+            "Trained",
+            "Labelled frames",
+            "Error",
+            "Measured on",
+            "Location",
+          ]}
+          rows={shown.map((
+            { name, jobId, type, trainedAtMs, frames, error, measuredOn, warning, place },
+          ) => [
             jobId === null ? name : <JobLink key={jobId} id={jobId}>{name}</JobLink>,
             type,
             trainedAtMs ? <Time key="trained" atMs={trainedAtMs} /> : "-",
             frames,
-            error,
+            warning === "" ? error : `${error} (Warning: ${warning})`,
+            measuredOn,
             place,
           ])}
         />

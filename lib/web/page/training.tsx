@@ -18,8 +18,8 @@ function lowestLoss({ curve }: ShownModel): string {
 }
 
 /** Returns the heading of a model's metrics on one validation set. */
-export function metricsTitle({ name }: ShownModel, { validationSet }: PageMetrics): string {
-  return [name, validationSet > 0 && `validation set ${validationSet}`].filter(Boolean).join(", ");
+export function metricsTitle({ name }: ShownModel, { setName }: PageMetrics): string {
+  return [name, setName].filter(Boolean).join(", ");
 }
 
 /** One row for each model. It links to the page of the model's task, unless that is page `id`. */

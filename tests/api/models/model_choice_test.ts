@@ -11,6 +11,7 @@ import { localRow, publishedRows } from "../../../lib/api/public/model_rows.ts";
 import { runTimestamp } from "../../../lib/api/requests/result_place.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
+import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
 import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/client/core/job_state.ts";
 import type { JobRecord } from "../../../lib/client/job/job_records.ts";
 import { JobRecords } from "../../../lib/client/job/job_records.ts";
@@ -218,6 +219,30 @@ test("a pair is one row, with the error of its second step", async (project) => 
   ]);
   equal(rows[3]?.errorMedianPx, "a.centered_instance.n=22".length);
   deepEqual(project.notes, []);
+});
+
+test("the table says what an error rests on, and warns of a missing or flattering one", async (project) => {
+  project.trainPair(FIRST, "stopped_early", ...pair("a"));
+  await Deno.remove(
+    join(project.folder, "models", "a.centered_instance.n=22", "metrics.val.0.json"),
+  );
+  const resumed = "b.bottomup.n=22";
+  project.train(SECOND, resumed);
+  project.write(
+    resumed,
+    "training_config.yaml",
+    "model_config: { head_configs: { bottomup: {} } }\ntrainer_config: { resume_ckpt_path: a.ckpt }\n" +
+      "data_config: { train_labels_path: [/lab/mice.slp, /lab/fixes.slp] }",
+  );
+  for (const [set, dists] of [[1, 2], [9]].entries()) {
+    const distance_metrics = { p50: dists[0], dists, frame_idxs: dists };
+    project.write(resumed, `metrics.val.${set}.json`, JSON.stringify({ distance_metrics }));
+  }
+  const rows = (await project.local.list(project.folder)).map(localRow);
+  const table = modelTableLines(rows, { columns: 80, isColored: false }).join("\n");
+  match(table, /^b .*\* 2\.0 px +3 in mice\.slp, fixes\.slp/m);
+  match(table, /^\* Warning for b: Its figures may be too good/m);
+  match(table, /^\* Warning for a: Its centered_instance model has no metrics\./m);
 });
 
 test("latest, a name and a job each choose one training, and say so", async (project) => {

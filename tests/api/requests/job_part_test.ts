@@ -133,5 +133,5 @@ Deno.test("sweep: duplicate or empty combinations are refused", () => {
 Deno.test("sweep: text in the table cannot become a formula", async () => {
   const run = { setting: '=A1,"x"', job_id: "job-1", failure: "-1", results: undefined };
   const [, row] = sweepCsv(await rankSweep([run], () => {})).split("\r\n");
-  equal(row, `,"'=A1,""x""",,,,,,,,,"job-1","'-1"`);
+  equal(row, `,"'=A1,""x""",,,,,,,,,"job-1","'-1",,,`);
 });

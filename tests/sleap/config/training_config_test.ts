@@ -177,6 +177,12 @@ const faults: [string, string, number, RegExp][] = [
     /part_names names "wing"/,
   ],
   [
+    "only some of the skeleton's parts",
+    config(["sigma: 1.5", "part_names: [head]"]),
+    10,
+    /part_names must name all body parts in the skeleton's order: head, thorax/,
+  ],
+  [
     "two backbones",
     config(["backbone_config: unet", "backbone_config: {unet: {}, swint: {}}"]),
     4,

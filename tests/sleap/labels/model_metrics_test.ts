@@ -1,9 +1,11 @@
 /** Tests reading model metrics from files that sleap-nn's evaluation wrote. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { metricsLines } from "../../../lib/cli/view/metrics_text.ts";
+import type { SplitRecord } from "../../../lib/sleap/labels/core/validation_overlap.ts";
 import { readModelMetrics } from "../../../lib/sleap/labels/model_metrics.ts";
+import { pageMetricsOf } from "../../../lib/web/model_figures.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -13,7 +15,7 @@ const MODEL = {
   "m/training_config.yaml": saved("single_instance-training_config.yaml"),
 };
 
-async function read(contents: Readonly<Record<string, string>>) {
+async function read(contents: Readonly<Record<string, string>>, record: SplitRecord = {}) {
   const unread: string[] = [];
   const rows: Awaited<ReturnType<typeof readModelMetrics>> = [];
   await withFolder(async (folder) => {
@@ -22,20 +24,26 @@ async function read(contents: Readonly<Record<string, string>>) {
       await Deno.writeTextFile(join(folder, path), text);
     }
     const files = Object.keys(contents).map((path) => ({ path }));
-    rows.push(...await readModelMetrics({ folder, files }, (reason) => unread.push(reason)));
+    rows.push(
+      ...await readModelMetrics(
+        { folder, files },
+        (reason) => unread.push(reason),
+        () => Promise.resolve(record),
+      ),
+    );
   });
   return { rows, unread, lines: metricsLines(rows) };
 }
 
 const cases = {
   close: [
-    "Error: median 0.19 px, 95th percentile 0.25 px",
+    "Error: median 0.19 px, 95th percentile 0.25 px, measured on 2 frames",
     "mAP: 0.527",
     "Body parts found: precision 1.000, recall 1.000",
     "Weakest body parts: tail (0.25 px), head (0.13 px)",
   ],
   tailless: [
-    "Error: median 0.25 px, 95th percentile 0.25 px",
+    "Error: median 0.25 px, 95th percentile 0.25 px, measured on 2 frames",
     "mAP: 0.000",
     "Body parts found: precision 1.000, recall 0.500",
     "Weakest body parts: head (0.25 px)",
@@ -43,7 +51,7 @@ const cases = {
   ],
   unmatched: ["Error: unknown, because no predicted point matches a label", "mAP: 0.000"],
   centroid: [
-    "Error: median 7.8 px, 95th percentile 7.8 px",
+    "Error: median 7.8 px, 95th percentile 7.8 px, measured on 2 frames",
     "Animals found: precision 1.000, recall 0.750",
   ],
 };
@@ -55,7 +63,7 @@ for (const [name, figures] of Object.entries(cases)) {
       "m/metrics.val.0.json": saved(`${name}-metrics.json`),
     });
     deepEqual([unread, lines.map((line) => line.trim())], [[], [
-      "Quality of the single_instance model on the validation frames:",
+      "Quality of the single_instance model on the validation frames of flies.pkg.slp:",
       ...figures,
     ]]);
   });
@@ -79,9 +87,79 @@ Deno.test("model metrics: each validation set has a row, with exact values", asy
     counted: "body_parts",
     weakest_parts: [{ name: "head", error_median_px: 0.25 }],
     unmatched_parts: ["tail"],
+    validation_frames: 2,
+    validation_file: null,
+    validation_overlap: "none",
+    all_sets: { validation_frames: 2, error_median_px: 0.25, error_p95_px: 0.25 },
   });
-  equal(lines[0], "Quality of the single_instance model on validation set 0:");
+  ok(lines.includes("Quality of the single_instance model on validation set 1:"));
 });
+
+/** A model with these settings, whose sets have one distance for each animal, at these frames. */
+function modelWith(settings: string, ...sets: [frame: number, distance: number | null][][]) {
+  const files = sets.map((set, at) => {
+    const distance_metrics = {
+      ...{ p50: set[0]?.[1], p95: 9, dists: set.map(([, distance]) => distance) },
+      ...{ frame_idxs: set.map(([frame]) => frame), video_paths: set.map(() => "cage.mp4") },
+    };
+    return [`metrics.val.${at}.json`, JSON.stringify({ distance_metrics })] as const;
+  });
+  const config = `model_config: { head_configs: { centroid: {} } }\n${settings}`;
+  return { "best.ckpt": "", "training_config.yaml": config, ...Object.fromEntries(files) };
+}
+
+Deno.test("model metrics: each set names its file, and the total pools their points", async () => {
+  const { rows, lines } = await read(modelWith(
+    "data_config: { train_labels_path: [/lab/mice.slp, 'C:\\lab\\fixes.slp'] }",
+    [[0, 1], [0, 2], [5, 3], [6, null]],
+    [[0, 13]],
+  ));
+  deepEqual(lines, [
+    "Quality of the centroid model on the validation frames of mice.slp:",
+    "  Error: median 1.0 px, 95th percentile 9.0 px, measured on 2 frames",
+    "Quality of the centroid model on the validation frames of fixes.slp:",
+    "  Error: median 13.0 px, 95th percentile 9.0 px, measured on 1 frame",
+    "Quality of the centroid model on all its validation frames:",
+    "  Error: median 2.5 px, 95th percentile 11.5 px, measured on 3 frames",
+  ]);
+  deepEqual(pageMetricsOf(rows).map(({ setName, figures }) => [setName, figures.at(-1)?.[1]]), [
+    ["all files", "3 frames of mice.slp, fixes.slp"],
+    ["mice.slp", "2 frames of mice.slp"],
+    ["fixes.slp", "1 frame of fixes.slp"],
+  ]);
+});
+
+Deno.test("model metrics: a repeated file counts once, and equal names get their paths", async () => {
+  const trainedOn = "train_labels_path: [/a/labels.slp, /b/labels.slp]";
+  const repeated = await read(
+    modelWith(`data_config: { ${trainedOn}, val_labels_path: [v.slp, v.slp] }`, [[0, 1]], [[0, 1]]),
+  );
+  deepEqual(repeated.rows.map(({ all_sets }) => all_sets), [undefined, undefined]);
+  deepEqual([repeated.lines.length, pageMetricsOf(repeated.rows).length], [2, 1]);
+  const { lines } = await read(modelWith(`data_config: { ${trainedOn} }`, [[0, 1]], [[0, 1]]));
+  match(lines.join(), /frames of \/a\/labels\.slp:.*frames of \/b\/labels\.slp:/);
+});
+
+const RESUMED = "trainer_config: { resume_ckpt_path: /lab/best.ckpt }";
+const overlaps: [string, SplitRecord, string, RegExp | undefined][] = [
+  ["", {}, "none", undefined],
+  [RESUMED, { overlap: "none" }, "none", undefined],
+  [RESUMED, { overlap: "some" }, "some", /are too good/],
+  [RESUMED, {}, "unknown", /may be too good/],
+  ["data_config: { use_same_data_for_val: true }", {}, "some", /are too good/],
+  ["trainer_config: { seed: null }", { hasMoved: true }, "unknown", /may be too good/],
+  ["trainer_config: { seed: 1 }", { hasMoved: true }, "none", undefined],
+];
+for (const [settings, record, overlap, warning] of overlaps) {
+  Deno.test(`model metrics: the overlap of {${settings}} with ${JSON.stringify(record)}`, async () => {
+    const { rows, lines } = await read(modelWith(settings, [[0, 1]]), record);
+    equal(rows[0]?.validation_overlap, overlap);
+    for (const shown of [lines.join(), JSON.stringify(pageMetricsOf(rows))]) {
+      if (warning === undefined) doesNotMatch(shown, /too good/);
+      else match(shown, warning);
+    }
+  });
+}
 
 Deno.test("model metrics: a pickle is not read, and a damaged file is named", async () => {
   for (const [name, problems] of [["npz", 0], ["json", 1]] as const) {
@@ -102,7 +180,7 @@ Deno.test("model metrics: body parts are not named by a skeleton that does not f
 });
 
 Deno.test("model metrics: missing ones are explained by the trainer's version", async () => {
-  match((await read(MODEL)).lines.join(), /It found no animals in the validation frames/);
+  match((await read(MODEL)).lines.join(), /It found no animals in its validation frames/);
   const old = MODEL["m/training_config.yaml"].replace(/^(sleap_nn_version:).*/m, "$1 0.3.1");
   const { lines } = await read({ ...MODEL, "m/training_config.yaml": old });
   match(lines.join(), /needs sleap-nn 0\.3\.2 or newer/);

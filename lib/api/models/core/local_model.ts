@@ -3,6 +3,8 @@
 import type { JobId } from "../../../base/id.ts";
 import type { TrainingOutcome } from "../../../client/core/job_state.ts";
 import { areSameStage, isSecondStep } from "../../../sleap/config/model_pipeline.ts";
+import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
+import { type Overlap, overlapWarning } from "../../../sleap/labels/core/validation_overlap.ts";
 
 /** One trained model in its folder. */
 export interface ModelStep {
@@ -25,7 +27,12 @@ export interface ModelStep {
   /** Whether its job was to train both steps of a pair. */
   readonly isOfPair: boolean;
   readonly labelledFrames: number | undefined;
+  /** On all its validation sets together. */
   readonly errorMedianPx: number | undefined;
+  /** The frames that the error was measured on, and their files. */
+  readonly validationFrames: number | undefined;
+  readonly validationFiles: readonly string[];
+  readonly overlap: Overlap;
   /** Whether its evaluation found nothing to measure. */
   readonly isUnmeasured: boolean;
 }
@@ -42,6 +49,9 @@ export interface LocalModel extends
     | "trainedAtMs"
     | "labelledFrames"
     | "errorMedianPx"
+    | "validationFrames"
+    | "validationFiles"
+    | "overlap"
   > {
   readonly steps: readonly ModelStep[];
 }
@@ -69,6 +79,18 @@ export function modelFault({ steps }: LocalModel, allowsHalf = false): string | 
 export function halfFault([type = "", ...others]: readonly string[]): string | undefined {
   const isHalf = others.length === 0 && (type === "centroid" || isSecondStep(type));
   return isHalf ? `it is only the ${type} half of a pair` : undefined;
+}
+
+/** Returns sentences that say why a usable model's error is missing or too good. */
+export function modelWarnings({ steps, errorMedianPx, overlap }: LocalModel): string[] {
+  const unmeasured = steps.filter((step) => step.isUnmeasured && stepFault(step) === undefined);
+  const flattering = errorMedianPx === undefined ? undefined : overlapWarning(overlap);
+  return [
+    ...unmeasured.map(({ type }) =>
+      `${steps.length > 1 ? `Its ${type} model` : "It"} has no metrics. ${UNMEASURED_REASON}`
+    ),
+    ...flattering === undefined ? [] : [flattering],
+  ];
 }
 
 function stepFault({ outcome }: ModelStep): string | undefined {
@@ -141,7 +163,8 @@ export function modelOf(given: readonly ModelStep[]): LocalModel | undefined {
   const { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx } = last;
   const { trainedAtMs } = steps.toSorted(compareAges).at(-1) ?? last;
   const info = { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx };
-  return { ...info, trainedAtMs, steps };
+  const { validationFrames, validationFiles, overlap } = last;
+  return { ...info, validationFrames, validationFiles, overlap, trainedAtMs, steps };
 }
 
 function compareAges(one: ModelStep | LocalModel, other: ModelStep | LocalModel): number {

@@ -11,6 +11,7 @@
 import type { JobId } from "../../../base/id.ts";
 import { isPublicationId, LATEST_MODEL } from "../../../protocol/job/publication.ts";
 import { pipelineName } from "../../../sleap/config/model_pipeline.ts";
+import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
 import { halfFault, type LocalModel, modelFault } from "./local_model.ts";
 
 /** Candidates that a message lists. */
@@ -201,7 +202,7 @@ function measureWarning(model: LocalModel, { models }: NameInfo): string[] {
     modelFault(one) === undefined
   );
   return [
-    `Warning: ${model.name} has no metrics. It found no animals in its validation frames, or its ` +
-    `training was cut off.${measured ? ` The last measured model is ${measured.name}.` : ""}`,
+    `Warning: ${model.name} has no metrics. ${UNMEASURED_REASON}` +
+    (measured ? ` The last measured model is ${measured.name}.` : ""),
   ];
 }

@@ -28,6 +28,11 @@ export interface LabelledFrame extends Omit<DataFrame, "file" | "picture"> {
   readonly isNegative: boolean;
 }
 
+/** Returns whether a person has labelled an animal in the frame. */
+export function isLabelled({ isPredicted, isNegative }: LabelledFrame): boolean {
+  return !isPredicted && !isNegative;
+}
+
 /**
  * Returns the frames that a person has labelled, or marked as showing no animal.
  *

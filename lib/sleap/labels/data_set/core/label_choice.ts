@@ -52,15 +52,24 @@ export function isAgreed({ earlier, later }: Repeat): boolean {
  * both parts. They are evenly spaced in the largest file. If each file has one frame, it is the last
  * file's. None if no file has that problem, or if there is only one frame in all.
  */
-export function holdOut(frames: readonly DataFrame[], fraction: number): DataFrame[] {
+export function holdOut<Frame extends DataFrame>(
+  frames: readonly Frame[],
+  fraction: number,
+): Frame[] {
   const files = [...Map.groupBy(frames, ({ file }) => file).values()]
     .toSorted((one, other) => other.length - one.length);
   const [largest = []] = files;
   if (files.at(-1)?.length !== 1) return [];
   if (largest.length === 1) return frames.slice(1).slice(-1);
   const wanted = Math.min(largest.length - 1, Math.max(1, Math.round(frames.length * fraction)));
-  return Array.from({ length: wanted }, (_, at) => Math.floor((at + 0.5) * largest.length / wanted))
-    .flatMap((at) => largest[at] ?? []);
+  return evenlySpaced(largest, wanted);
+}
+
+/** Returns `wanted` of the frames, or all if there are fewer. */
+export function evenlySpaced<Frame>(frames: readonly Frame[], wanted: number): Frame[] {
+  const length = Math.min(wanted, frames.length);
+  return Array.from({ length }, (_, at) => Math.floor((at + 0.5) * frames.length / length))
+    .flatMap((at) => frames[at] ?? []);
 }
 
 function choose(ranked: readonly DataFrame[], copies: ReadonlySet<string>): LabelChoice {

@@ -1,0 +1,94 @@
+/** Reads what a configuration says about a training's labels, its split and its starting weights. */
+
+import { z } from "zod";
+import { writerVersion } from "./writer_version.ts";
+import { editYaml, readYaml } from "./yaml_text.ts";
+
+/** sleap-nn's default. */
+export const VALIDATION_FRACTION = 0.1;
+/** The default of recent versions of sleap-nn. */
+export const DEFAULT_SEED = 42;
+
+const pathsSchema = z.union([z.string().min(1).transform((path) => [path]), z.array(z.string())])
+  .catch([]);
+
+const dataSchema = z.object({
+  train_labels_path: pathsSchema,
+  val_labels_path: pathsSchema,
+  validation_fraction: z.number().catch(VALIDATION_FRACTION),
+  use_same_data_for_val: z.boolean().catch(false),
+  user_instances_only: z.boolean().catch(true),
+  split: z.unknown().optional(),
+});
+const headSchema = z.object({
+  confmaps: z.object({ part_names: z.array(z.coerce.string()) }).optional().catch(undefined),
+  pafs: z.object({ edges: z.array(z.array(z.coerce.string())) }).optional().catch(undefined),
+});
+const modelSchema = z.object({
+  pretrained_backbone_weights: pathsSchema,
+  pretrained_head_weights: pathsSchema,
+  head_configs: z.record(z.string(), headSchema.nullable()).catch({}),
+});
+const trainerSchema = z.object({
+  resume_ckpt_path: pathsSchema,
+  seed: z.int().nullable().catch(DEFAULT_SEED),
+});
+const sectionsSchema = z.record(z.string(), z.unknown()).catch({});
+
+/** The settings of a training. Those that its configuration omits have sleap-nn's defaults. */
+export interface SavedTraining {
+  readonly trainingFiles: readonly string[];
+  /** Empty if sleap-nn draws the validation frames from the training files. */
+  readonly validationFiles: readonly string[];
+  readonly validationFraction: number;
+  readonly validatesOnTraining: boolean;
+  /** Whether the frames are split by video or identity instead of at random. */
+  readonly isGrouped: boolean;
+  readonly usesPredictions: boolean;
+  /** Null if each run draws another split. */
+  readonly seed: number | null;
+  /** The checkpoint that it resumed, or else its pretrained weights. */
+  readonly startingWeights: readonly string[];
+  /** The body parts that the model predicts, in order, if it names them. */
+  readonly parts: readonly string[] | undefined;
+  /** The edges by which a bottom-up model groups them. */
+  readonly edges: readonly (readonly string[])[] | undefined;
+}
+
+/** Reads a configuration, usually one that sleap-nn has saved with a model. */
+export function readSavedTraining(text: string): SavedTraining {
+  const read = readYaml(text);
+  const sections = sectionsSchema.parse("value" in read ? read.value : {});
+  const data = dataSchema.parse(sectionsSchema.parse(sections["data_config"]));
+  const model = modelSchema.parse(sectionsSchema.parse(sections["model_config"]));
+  const trainer = trainerSchema.parse(sectionsSchema.parse(sections["trainer_config"]));
+  const head = Object.values(model.head_configs).find(Boolean);
+  return {
+    trainingFiles: data.train_labels_path,
+    validationFiles: data.val_labels_path,
+    validationFraction: data.validation_fraction,
+    validatesOnTraining: data.use_same_data_for_val,
+    isGrouped: Boolean(data.split),
+    usesPredictions: !data.user_instances_only,
+    seed: trainer.seed,
+    startingWeights: trainer.resume_ckpt_path.length > 0
+      ? trainer.resume_ckpt_path
+      : [...new Set([...model.pretrained_backbone_weights, ...model.pretrained_head_weights])],
+    parts: head?.confmaps?.part_names,
+    edges: head?.pafs?.edges,
+  };
+}
+
+/**
+ * Removes the validation files of a trained model's configuration if they are its training files.
+ * Only some of their frames were held out, and another training would validate on all of them.
+ */
+export function withoutHeldOutFiles(text: string): string {
+  if (writerVersion(text) === undefined || /\bval_labels_path: null$/m.test(text)) return text;
+  const { trainingFiles, validationFiles } = readSavedTraining(text);
+  const isHeldOut = validationFiles.length > 0 &&
+    validationFiles.every((file) => trainingFiles.includes(file));
+  return isHeldOut
+    ? editYaml(text, [{ path: ["data_config", "val_labels_path"], yaml: "null" }])
+    : text;
+}

@@ -1,0 +1,63 @@
+/** Combines a model's validation sets, and words the frames and files that its figures rest on. */
+
+import { count } from "../../../base/text/amount.ts";
+import { nameOf } from "../../runner/foreign_path.ts";
+import type { ErrorFigures, ModelMetrics } from "./metrics_row.ts";
+
+/** What is said of a model whose evaluation has found nothing to measure. */
+export const UNMEASURED_REASON =
+  "It found no animals in its validation frames, or its training was cut off.";
+
+/** A model's error on all its validation frames. */
+export interface OverallError extends ErrorFigures {
+  readonly validation_files: readonly string[];
+}
+
+/** Drops repeated sets. sleap-nn evaluates a single validation file once for each training file. */
+export function distinctSets<Row extends Pick<ModelMetrics, "model" | "validation_file">>(
+  rows: readonly Row[],
+): Row[] {
+  return rows.filter(({ model, validation_file: file }, at) =>
+    file === null ||
+    rows.findIndex((one) => one.model === model && one.validation_file === file) === at
+  );
+}
+
+/** Returns the overall error from the rows of one model, or `undefined` if there are none. */
+export function overallError(rows: readonly ModelMetrics[]): OverallError | undefined {
+  const [first] = rows;
+  if (first === undefined) return undefined;
+  const { validation_frames, error_median_px, error_p95_px } = first.all_sets ?? first;
+  const validation_files = distinctSets(rows).filter((row) => row.error_median_px !== null)
+    .flatMap((row) => row.validation_file ?? []);
+  return { validation_frames, error_median_px, error_p95_px, validation_files };
+}
+
+/** Returns the name of a set's file, or its path if another of the model's sets has that name. */
+export function setName(row: ModelMetrics, rows: readonly ModelMetrics[]): string | undefined {
+  const { model, validation_file: file } = row;
+  if (file === null) return undefined;
+  const isShared = rows.some((other) =>
+    other.model === model && other.validation_file !== file &&
+    nameOf(other.validation_file ?? "") === nameOf(file)
+  );
+  return isShared ? file : nameOf(file);
+}
+
+/**
+ * Words what an error rests on, as far as that is known.
+ *
+ * @example
+ * ```ts
+ * import { equal } from "node:assert/strict";
+ * equal(validationText(7, ["/lab/mice.slp", "/lab/fixes.slp"]), "7 frames of mice.slp, fixes.slp");
+ * equal(validationText(undefined, []), "");
+ * ```
+ */
+export function validationText(
+  frames: number | null | undefined,
+  files: readonly string[],
+): string {
+  const names = files.length > 2 ? count(files.length, "file") : files.map(nameOf).join(", ");
+  return [frames ? count(frames, "frame") : "", names].filter(Boolean).join(" of ");
+}
