@@ -30,6 +30,14 @@ export interface QualityFlag {
   readonly ranges: readonly QualityRange[];
 }
 
+/** A stretch in which the tracker may have exchanged identities. It is a place to check, not a flag. */
+export interface PossibleSwap {
+  /** Two animals touch, their paths cross, or an animal returns after it was missing. */
+  readonly kind: "contact" | "crossing" | "reappearance";
+  /** The frames to look at. */
+  readonly range: QualityRange;
+}
+
 /** The measurements of one video. A figure is null if it does not apply. */
 export interface QualityFigures {
   /** The requested frames that the video's header promises. */
@@ -52,6 +60,12 @@ export interface QualityFigures {
   readonly trackBreaks: number | null;
   /** Set if an older worker has left frames out of these figures, as blank or frozen. */
   readonly framesLeftOut?: number;
+  /** The share of frames that have all animals, from 0 to 1. Older workers do not measure it. */
+  readonly completeFrames?: number | null;
+  /** How many detected animals the tracker has dropped. Older workers do not count them. */
+  readonly droppedDetections?: number | null;
+  /** The number of places where identities may have swapped. Older workers do not look for them. */
+  readonly possibleSwaps?: number | null;
 }
 
 /** The quality of the predictions on one video. */
@@ -70,6 +84,8 @@ export interface VideoQuality {
   readonly unmeasured: string | undefined;
   /** Most serious first. */
   readonly flags: readonly QualityFlag[];
+  /** In the order of their frames. Absent if it has no tracks, or an older worker measured it. */
+  readonly possibleSwaps?: readonly PossibleSwap[];
   /** Higher is worse, and 0 means no flags. Only for sorting. */
   readonly severity: number;
 }
