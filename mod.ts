@@ -48,6 +48,7 @@ export type {
   DownloadOptions,
   GetModelOptions,
   JobStatus,
+  PossibleSwap,
   PublicHandOver as HandOver,
   PublicJob as Job,
   PublicJobEvent as JobEvent,

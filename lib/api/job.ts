@@ -47,6 +47,7 @@ import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
 import { findView, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
 import type { JobQuality } from "./tasks/job_quality.ts";
+import type { ListedFlags } from "./tasks/listed_flags.ts";
 import { findTasks, knownTasks, subscribeToJobs, taskIds } from "./tasks/job_tasks.ts";
 import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
@@ -63,19 +64,22 @@ export class Job implements PublicJob {
   /** The ID of the job, or of one task. */
   readonly id: JobId;
   readonly #room: RoomConnection;
+  readonly #flags: ListedFlags;
   #submitter: JobSubmitter | undefined;
   #quality: JobQuality | undefined;
 
   /** @param source An earlier job's ID, or a plan that {@linkcode follow} or {@linkcode detach} submits. */
-  constructor(source: JobId | PreparedPlan, room: RoomConnection) {
+  constructor(source: JobId | PreparedPlan, room: RoomConnection, flags: ListedFlags) {
     this.#room = room;
+    this.#flags = flags;
     if (typeof source === "string") this.id = source;
     else this.id = (this.#submitter = new JobSubmitter(source)).jobId;
   }
 
-  readonly status = async (): Promise<JobStatus> => publicStatus(await this.view());
+  readonly status = async (): Promise<JobStatus> => publicStatus(await this.#flaggedView());
 
-  readonly tasks = async (): Promise<TaskStatus[]> => (await this.view()).tasks.map(taskStatus);
+  readonly tasks = async (): Promise<TaskStatus[]> =>
+    (await this.#flaggedView()).tasks.map(taskStatus);
 
   readonly events = (options: DownloadOptions = {}): AsyncIterable<PublicJobEvent> =>
     streamEvents((emit, signal) => this.#download({ ...options, signal }, emit), options.signal);
@@ -124,6 +128,12 @@ export class Job implements PublicJob {
     const view = viewWithId(await subscribedJobs(context), this.id);
     if (view.missing !== undefined) return view;
     return { ...view, missing: await findMissingModels(jobOfRunId(this.id), context) };
+  }
+
+  async #flaggedView(): Promise<JobView> {
+    const view = await this.view();
+    const [flagged = view] = await this.#flags.addTo([view]);
+    return flagged;
   }
 
   /** Returns the job's view from cached records, for a room whose jobs are being watched. */

@@ -9,6 +9,7 @@ import { parentJobId } from "../protocol/job/task.ts";
 import { recordedStatus } from "./local/core/local_state.ts";
 import type { SavedRun } from "./local/local_tasks.ts";
 import { LocalStore } from "./local/local_store.ts";
+import type { TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
@@ -47,6 +48,11 @@ export class LocalJobs {
     const task = submission?.tasks.find((task) => task.id === jobOfRunId(id));
     if (task?.request_facts?.options["kind"] !== "track") return undefined;
     return submission?.is_batch ? task.name : task.package;
+  }
+
+  /** Returns the quality flags of a job's tasks, as far as a download or a list has read them. */
+  flags(id: JobId): Promise<TaskFlags> {
+    return this.#store.flags.read(parentJobId(id));
   }
 
   /** Returns the local record of a job's run. */

@@ -50,6 +50,7 @@ import {
 import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
 import { watchedJobs } from "./tasks/job_watch.ts";
+import { ListedFlags } from "./tasks/listed_flags.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
 import { resultOf } from "./view/follow_result.ts";
 import { onlyProgress } from "./view/job_event.ts";
@@ -67,6 +68,7 @@ export class Room implements PublicRoom {
   readonly #closed = new AbortController();
   readonly #settings: PlanSettings;
   readonly #localModels: LocalModels;
+  readonly #flags: ListedFlags;
   #closing: Promise<void> | undefined;
 
   /** @param settings By default, no path is mapped or mounted, and notes go to the log. */
@@ -74,6 +76,7 @@ export class Room implements PublicRoom {
     const signal = AbortSignal.any([options.signal, this.#closed.signal]);
     this.id = options.room.roomId;
     this.#connection = new RoomConnection({ ...options, signal });
+    this.#flags = new ListedFlags(this.#connection);
     this.#settings = settings ?? {
       maps: [],
       mounts: MountTable.none,
@@ -105,7 +108,7 @@ export class Room implements PublicRoom {
   };
 
   readonly jobs = async (filter: PublicJobFilter = {}): Promise<JobStatus[]> =>
-    (await this.list(filter)).map(publicStatus);
+    (await this.withFlags(await this.list(filter))).map(publicStatus);
 
   readonly models = async ({ project }: PublicModelFilter = {}): Promise<PublicModel[]> => {
     const published = publishedRows(await listPublished((await this.#open()).keeper));
@@ -148,7 +151,8 @@ export class Room implements PublicRoom {
 
   readonly close = (): Promise<void> => {
     this.#closed.abort(new Error("The room was closed"));
-    return this.#closing ??= this.#connection[Symbol.asyncDispose]();
+    return this.#closing ??= this.#connection[Symbol.asyncDispose]()
+      .finally(() => this.#flags.settled());
   };
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -166,7 +170,7 @@ export class Room implements PublicRoom {
 
   /** Returns the job or task with this ID, without asking whether it exists. */
   jobWithId(id: JobId): Job {
-    return new Job(id, this.#connection);
+    return new Job(id, this.#connection, this.#flags);
   }
 
   /**
@@ -177,6 +181,14 @@ export class Room implements PublicRoom {
    */
   async list(query: JobQuery = {}): Promise<JobView[]> {
     return await listJobs(await this.#open(), query);
+  }
+
+  /**
+   * Adds the quality flags of this person's finished predictions, downloaded or not. Those that take
+   * longer than `waitMs` to read are added by a later call.
+   */
+  withFlags(jobs: readonly JobView[], waitMs?: number): Promise<JobView[]> {
+    return this.#flags.addTo(jobs, waitMs);
   }
 
   /**
@@ -231,7 +243,7 @@ export class Room implements PublicRoom {
    * that.
    */
   newJob(plan: PreparedPlan): Job {
-    return new Job(plan, this.#connection);
+    return new Job(plan, this.#connection, this.#flags);
   }
 
   /**

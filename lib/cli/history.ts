@@ -7,10 +7,13 @@ import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { formatDuration } from "../base/time.ts";
 import { METER_MS } from "../mesh/ledger/accounting.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
+import { parentJobId } from "../protocol/job/task.ts";
 import { matchNames } from "../protocol/name/name_encoding.ts";
 import { namesAmong, workersNamed } from "../protocol/name/peer_name.ts";
 import { cleanText, fitText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { LedgerRecord, RunRecord } from "../protocol/record/ledger_record.ts";
+import { orderedKinds, type QualityFlagKind } from "../sleap/quality/video_quality.ts";
 import { defineCommand } from "./command/command.ts";
 import { ledgerFor, recordOptions } from "./record/ledger_access.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
@@ -43,7 +46,7 @@ export const historyCommand = defineCommand({
   async run(flags, io) {
     const { records, staleBecause } = await ledgerFor(flags, io);
     const runs = pastRuns(records, flags, Date.now());
-    const jobs = runs.slice(0, flags.last);
+    const jobs = await withFlags(runs.slice(0, flags.last), io);
     if (flags.json) {
       io.out(jsonText({ jobs, total: runs.length, stale: staleBecause !== undefined }));
     } else for (const line of historyLines(jobs, runs.length, io)) io.out(line);
@@ -54,7 +57,26 @@ export const historyCommand = defineCommand({
 /** A run; `unknown` if its worker stopped reporting while it ran. */
 type PastRun = Omit<RunRecord, "kind" | "written_at_ms" | "state"> & {
   readonly state: RunRecord["state"] | "unknown";
+  /** The quality flags of its predictions, or of its batch, if this computer has read them. */
+  readonly flag_names?: readonly QualityFlagKind[];
 };
+
+async function withFlags(runs: readonly PastRun[], io: Io): Promise<PastRun[]> {
+  const { installationFolder } = await import("../settings/config.ts");
+  const { jobsFolderIn, LocalJobs } = await import("../api/local_jobs.ts");
+  const local = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const flagged: PastRun[] = [];
+  for (const run of runs) {
+    const saved = await local.flags(run.job_id);
+    const own = isSummary(run)
+      ? [...saved.keys()]
+      : [jobOfRunId(run.job_id), parentJobId(run.job_id)];
+    const known = own.map((id) => saved.get(id) ?? null).filter((kinds) => kinds !== null);
+    const isKnown = known.length > 0 && (isSummary(run) || run.state === "done");
+    flagged.push(isKnown ? { ...run, flag_names: orderedKinds(known.flat()) } : run);
+  }
+  return flagged;
+}
 
 /** The runs that match, newest first. */
 export function pastRuns(
@@ -102,8 +124,13 @@ function jobCell({ job_id, batch }: PastRun): string {
   return batch === undefined || batch.runs < 2 ? job_id : `${job_id} +${batch.runs - 1}`;
 }
 
-function stateCell({ state, batch }: PastRun): string {
-  const isSummary = batch !== undefined && batch.runs > 1 && state !== "running" &&
-    state !== "unknown";
-  return isSummary ? `${batch.succeeded}/${batch.runs} done` : state;
+function stateCell(run: PastRun): string {
+  const { state, batch, flag_names: flags = [] } = run;
+  const text = batch && isSummary(run) ? `${batch.succeeded}/${batch.runs} done` : state;
+  return flags.length > 0 ? `${text}, flagged` : text;
+}
+
+/** Returns whether the record stands for several finished runs of a batch. */
+function isSummary({ state, batch }: PastRun): boolean {
+  return batch !== undefined && batch.runs > 1 && state !== "running" && state !== "unknown";
 }

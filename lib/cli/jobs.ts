@@ -78,7 +78,8 @@ export const jobsCommand = defineCommand({
     const { ProgressPoll } = await import("./watch/progress_poll.ts");
     return await withRoom(flags, io, async (room) => {
       await using poll = new ProgressPoll(room.options);
-      const complete = async (jobs: JobView[]) => json ? jobs : await poll.addTo(jobs);
+      const complete = async (jobs: JobView[]) =>
+        await room.withFlags(json ? jobs : await poll.addTo(jobs));
       if (flags.watch) {
         const { watchJobs } = await import("./watch/jobs_watch.ts");
         return await watchJobs({ json, query, complete, lines }, room, io);

@@ -76,7 +76,7 @@ export const statusCommand = defineCommand({
           : [],
       ]);
       const queued = all.filter((job) => stateLabel(job) === "waiting").length;
-      const jobs = ownJobs(all);
+      const jobs = await client.withFlags(ownJobs(all));
       const single = singleCopies(models, all, onlineWorkers(list));
       const now = Date.now();
       if (flags.json) {

@@ -224,7 +224,7 @@ export async function pruneClientFolder(
   }
 }
 
-const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed"];
+const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags"];
 
 /** A record of a job, or the folder with a task's inputs and checkpoints. */
 interface TaskFile {

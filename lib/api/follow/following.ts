@@ -10,6 +10,7 @@ import type { ResultTarget } from "../local/local_tasks.ts";
 import { awaitFailureReports, findTasks, isBatch, isShard } from "../tasks/job_tasks.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { BatchDelivery, type BatchObserver, type BatchSelection } from "./batch_delivery.ts";
+import { saveDownloadedFlags } from "./downloaded_flags.ts";
 import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
 import { partTarget } from "./part_results.ts";
@@ -29,6 +30,7 @@ export class Following implements AsyncDisposable {
   readonly delivery: BatchDelivery | JoinedDelivery;
   readonly #follower: JobFollower;
   readonly #reportFailures: () => Promise<void>;
+  readonly #saveFlags: (end: FollowResult) => Promise<void>;
 
   /**
    * @param target The destination of the results. A batch has none, because each video has its own.
@@ -55,6 +57,7 @@ export class Following implements AsyncDisposable {
     this.#follower = new JobFollower(context, settings);
     this.#reportFailures = () =>
       awaitFailureReports(parentJobId(id), context.keeper, settings.signal);
+    this.#saveFlags = (end) => saveDownloadedFlags(id, end, context.store, context.options.log);
     this.delivery = isBatch
       ? new BatchDelivery(id, context, this.#follower, options)
       : new JoinedDelivery(id, context, this.#follower, {
@@ -73,7 +76,9 @@ export class Following implements AsyncDisposable {
   async end(isSubmitted = (): boolean => true): Promise<FollowResult> {
     await this.#follower.run(async () => await this.delivery.step() && isSubmitted());
     await this.#reportFailures();
-    return await this.delivery.conclude();
+    const end = await this.delivery.conclude();
+    await this.#saveFlags(end);
+    return end;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

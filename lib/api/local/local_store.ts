@@ -22,16 +22,19 @@ import {
   submittedTaskSchema,
 } from "../view/submission_record.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
+import { SavedFlags } from "./saved_flags.ts";
 
 const taskSchemaFor = compiledForMany(submittedTaskSchema);
 
 /** The jobs of one installation. A submission is a file of JSON lines: its header, then its tasks. */
 export class LocalStore {
   readonly tasks: LocalTasks;
+  readonly flags: SavedFlags;
   readonly #folder: string;
 
   constructor(folder: string) {
     this.tasks = new LocalTasks(folder);
+    this.flags = new SavedFlags(folder);
     this.#folder = join(folder, "submitted");
   }
 

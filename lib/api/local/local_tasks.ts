@@ -169,6 +169,11 @@ export class LocalTasks {
     this.#records.save({ ...record, standing });
   }
 
+  /** Returns the task that made a predictions file, if its provenance says so. */
+  maker(predictions: string): Promise<JobId | undefined> {
+    return makerOf(predictions);
+  }
+
   /** Records that a watch has yet to add a task to its quality table. */
   markUnassessed(id: JobId): void {
     const path = this.#markerOf(id);
@@ -212,8 +217,13 @@ async function isStaged({ stagingFolder }: ResultFolder): Promise<boolean> {
 
 async function originOf(place: VideoPlace, id: JobId): Promise<PredictionsOrigin> {
   if (!await place.isFilled()) return "absent";
-  const provenance = await readProvenance(provenancePathOf(place.predictions));
+  const maker = await makerOf(place.predictions);
+  if (maker === undefined) return "unrecorded";
+  return maker === id ? "own" : "foreign";
+}
+
+async function makerOf(predictions: string): Promise<JobId | undefined> {
+  const provenance = await readProvenance(provenancePathOf(predictions));
   const runId = jobIdSchema.safeParse(provenance?.job_id).data;
-  if (runId === undefined) return "unrecorded";
-  return jobOfRunId(runId) === id ? "own" : "foreign";
+  return runId && jobOfRunId(runId);
 }

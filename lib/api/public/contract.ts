@@ -3,6 +3,7 @@
 import type { QualityFlagKind, VideoQuality } from "../../sleap/quality/video_quality.ts";
 
 export type {
+  PossibleSwap,
   QualityFigures,
   QualityFlag,
   QualityFlagKind,
@@ -439,6 +440,8 @@ export interface JobStatus {
    * The models of a pair that were not trained, because the job was stopped or one of them failed.
    */
   readonly missingModels: readonly string[];
+  /** The quality flags of its finished predictions, most serious first. Absent if they are not known. */
+  readonly flags?: readonly QualityFlagKind[];
 }
 
 /** One task of a job at one moment. */
@@ -457,6 +460,8 @@ export interface TaskStatus {
   readonly failure: string | undefined;
   /** The IDs of the unfinished tasks whose results it needs. */
   readonly waitsFor: readonly string[];
+  /** The quality flags of its predictions, most serious first. Absent if they are not known. */
+  readonly flags?: readonly QualityFlagKind[];
 }
 
 /** One step of a job. In a batch, `input` names the video that it belongs to. */

@@ -30,8 +30,9 @@ import type {
 
 /** Returns the public form of a task. */
 export function taskStatus(task: TaskView): TaskStatus {
-  const { jobId, state, input, worker, position, failure, waitsFor = [] } = task;
-  return { id: jobOfRunId(jobId), name: input, state, worker, position, failure, waitsFor };
+  const { jobId, state, input, worker, position, failure, waitsFor = [], flags } = task;
+  const id = jobOfRunId(jobId);
+  return { id, name: input, state, worker, position, failure, waitsFor, ...flags && { flags } };
 }
 
 /** Returns the public form of a job. */
@@ -48,6 +49,7 @@ export function publicStatus(job: JobView): JobStatus {
     tasks: "queued" in tasks ? tasks : undefined,
     failure,
     missingModels: missing?.names ?? [],
+    ...job.flags && { flags: job.flags },
   };
 }
 

@@ -8,6 +8,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
 import { saveBatchQuality } from "../follow/batch_quality.ts";
+import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
@@ -48,7 +49,9 @@ export async function submitAndFollow(
     const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
     const table = { log: connection.options.log, study: studyOf(submitter.plan.description) };
     const quality = await saveBatchQuality(submitter.jobId, videos, places, table);
-    return { type: "videos", jobId: undefined, videos, quality };
+    const end = { type: "videos", jobId: undefined, videos, quality } as const;
+    await saveDownloadedFlags(submitter.jobId, end, connection.store, table.log);
+    return end;
   }
   let hasStarted = false;
   const watch = (given: ObservedEvent) => {

@@ -15,9 +15,10 @@ import {
   RESULTS_GONE,
   withoutResults,
 } from "../../sleap/quality/result_quality.ts";
-import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import type { TaskFlags } from "../local/saved_flags.ts";
 import { studyOf } from "../requests/study.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import type { Submission } from "../view/submission_record.ts";
@@ -48,6 +49,7 @@ export class JobQuality {
   readonly #store: LocalStore;
   readonly #subscribe: () => Promise<JobContext>;
   readonly #downloaded = new Map<string, ResultQuality>();
+  /** The answers of workers that asking again would not change. */
   readonly #peeked = new Map<JobId, QualityRecord>();
 
   /** @param subscribe Connects to the room. It is not called if all results are on this computer. */
@@ -64,19 +66,37 @@ export class JobQuality {
    * @throws {Failure} If the room is needed and unreachable, or the job is unknown.
    */
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
+    return (await this.#assess(options)).rows;
+  }
+
+  /**
+   * Returns the flags of the tasks that have succeeded, except those whose workers do not answer.
+   *
+   * @throws {Error} As {@linkcode rows}.
+   */
+  async taskFlags(options: QualityOptions): Promise<TaskFlags> {
+    const { rows, settled } = await this.#assess(options);
+    const byTask = Map.groupBy(rows, ({ taskId }) => taskId);
+    return new Map(settled.map((id) => [id, flagKinds(byTask.get(id) ?? [])]));
+  }
+
+  async #assess(options: QualityOptions): Promise<{ rows: VideoQuality[]; settled: JobId[] }> {
     let subscribing: Promise<JobContext> | undefined;
     const subscribe = () => subscribing ??= this.#subscribe();
     const submission = await this.#store.submission(parentJobId(this.#id));
     const inputs: QualityInput[] = [];
+    const settled: JobId[] = [];
     for (const prediction of await this.#list(submission, subscribe, options.output)) {
+      options.signal?.throwIfAborted();
       const { video, taskId, source, isRejected } = prediction;
       const found = isRejected
         ? withoutResults("failed")
         : await this.#readDownloaded(prediction, options.output) ??
           await this.#readRemote(source, await subscribe(), options);
       inputs.push({ video, taskId, ...found });
+      if (found.predictions !== undefined || this.#peeked.has(source)) settled.push(taskId);
     }
-    return assessQuality(inputs, studyOf(submission?.description).ignoredFlags);
+    return { rows: assessQuality(inputs, studyOf(submission?.description).ignoredFlags), settled };
   }
 
   async #list(
@@ -140,18 +160,22 @@ export class JobQuality {
     const peek = new RunPeek(id, context);
     try {
       const { results } = await peek.overview(signal);
-      if (results === undefined) return { unmeasured: RESULTS_GONE };
-      const record = await readQualityRecord({
-        folder: id,
-        files: results.map((path) => ({ path })),
-        readText: async (path, { bytesMax }) =>
-          new TextDecoder().decode(await peek.result(path, bytesMax, signal)),
-      });
+      const record = results === undefined
+        ? { unmeasured: RESULTS_GONE }
+        : await readQualityRecord({
+          folder: id,
+          files: results.map((path) => ({ path })),
+          readText: async (path, { bytesMax }) =>
+            new TextDecoder().decode(await peek.result(path, bytesMax, signal)),
+        });
       this.#peeked.set(id, record);
       return record;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      return { unmeasured: `its results are not on this computer (${error.message})` };
+      const record = { unmeasured: `its results are not on this computer (${error.message})` };
+      // The worker no longer has the results.
+      if (error.kind === "job_refused") this.#peeked.set(id, record);
+      return record;
     }
   }
 }

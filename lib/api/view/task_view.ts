@@ -10,6 +10,7 @@ import { jobAccess, type JobParty } from "../../protocol/member/job_access.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
+import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import type { JobModel, MissingModels } from "./job_models.ts";
 
 /**
@@ -82,6 +83,8 @@ export interface TaskView {
   readonly trouble?: string;
   /** The tasks whose results it needs, and that are unfinished or have them only on offline workers. */
   readonly waitsFor?: readonly JobId[];
+  /** The quality flags of its predictions, most serious first. Absent if they are not known. */
+  readonly flags?: readonly QualityFlagKind[];
 }
 
 /** The tasks of a job by state. */
@@ -95,6 +98,8 @@ export interface JobView extends TaskView {
   readonly tasks: readonly TaskView[];
   /** Absent if the job is its only task. */
   readonly counts?: TaskCounts;
+  /** For a batch whose flags are known, how many of its tasks have any. */
+  readonly flaggedTasks?: number;
   /** The models that it trains, as far as this computer knows them. */
   readonly models?: readonly JobModel[];
   /** Set if it has finished without some of its models. */

@@ -1,6 +1,6 @@
 /** Summarizes a finished batch: the results for each video, the failures, and the next steps. */
 
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { BatchQuality } from "../../api/view/follow_result.ts";
 import { errorMessage } from "../../base/error_message.ts";
@@ -17,6 +17,7 @@ import {
   joinCounts,
 } from "../../sleap/labels/prediction_summary.ts";
 import { isAnyMeasured, qualityJson } from "../../sleap/quality/quality_table.ts";
+import { flagKinds } from "../../sleap/quality/video_quality.ts";
 import type { Io } from "../terminal/io.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
@@ -45,11 +46,25 @@ const COLUMNS: readonly Column<BatchVideoView>[] = [
   { head: "PREDICTIONS", droppedAt: 1, cell: predictionsText },
 ];
 
+/** Returns the column that names each video's flags, if any video has one. */
+function flagColumns(rows: BatchQuality["rows"]): Column<BatchVideoView>[] {
+  if (!flagKinds(rows)?.length) return [];
+  const byFile = Map.groupBy(rows, ({ predictions }) => predictions && resolve(predictions));
+  const cell = ({ predictions }: BatchVideoView) =>
+    flagKinds(byFile.get(resolve(predictions)) ?? [])?.join(" ") || "-";
+  return [{ head: "FLAGS", droppedAt: 0, cell }];
+}
+
 /** Prints the results table, then advice for videos that failed or have no animals. */
-export function printBatchSummary(videos: readonly BatchVideoView[], io: Io): void {
+export function printBatchSummary(
+  videos: readonly BatchVideoView[],
+  io: Io,
+  rows: BatchQuality["rows"] = [],
+): void {
+  const table = COLUMNS.toSpliced(-1, 0, ...flagColumns(rows));
   // Paths are only truncated on a terminal.
   const columns = io.isTerminal ? io.columns : Infinity;
-  for (const line of tableLines(videos, COLUMNS, { columns, isColored: io.isColored })) {
+  for (const line of tableLines(videos, table, { columns, isColored: io.isColored })) {
     io.out(line);
   }
   const empty = videos.filter(({ found }) => found?.animals === 0);

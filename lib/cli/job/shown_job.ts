@@ -87,7 +87,7 @@ export async function printJobEnd(
       const { videos, jobId, quality } = end;
       const reason = batchStartError(videos);
       if (reason !== undefined) throw reason;
-      if (!json) printBatchSummary(videos, io);
+      if (!json) printBatchSummary(videos, io, quality?.rows);
       if (quality !== undefined) printBatchQuality(quality, json, io);
       if (videos.some(({ state }) => state !== "succeeded")) throw batchFailure(videos, jobId);
       requireBatchExports(videos);

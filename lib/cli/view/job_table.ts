@@ -27,6 +27,8 @@ export function jobJson(job: JobView, now: number): Readonly<Record<string, unkn
     expires_at_ms: job.expiresAtMs ?? null,
     workers: (queueStatus?.obstacles ?? []).map(obstacleJson),
     ...taskJson(job),
+    flag_names: job.flags ?? null,
+    flagged_tasks: job.flaggedTasks ?? null,
   };
 }
 
@@ -67,7 +69,7 @@ export function jobLines(
   const columns: readonly Column<JobView>[] = [
     { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobId },
     { head: "STATE", droppedAt: 0, cell: stateText },
-    ...ifUsed("TASKS", 1, ({ counts }) => counts && countsText(counts, ["failed"])),
+    ...ifUsed("TASKS", 1, tasksText),
     { head: "WORKER", droppedAt: 1, cell: ({ worker }) => worker ? nameOf(worker) : "-" },
     {
       head: noun === "job" ? "RUN" : "INPUT",
@@ -123,8 +125,14 @@ function epochsText(job: JobView): string {
   return fitText(epochs.join(", "), EPOCHS_COLUMNS) || "-";
 }
 
+function tasksText({ counts, flaggedTasks }: JobView): string | undefined {
+  const flagged = flaggedTasks ? `, ${flaggedTasks} flagged` : "";
+  return counts && countsText(counts, ["failed"]) + flagged;
+}
+
 function stateText(job: JobView): string {
-  const [standing, { position, missing }] = [stateLabel(job), job];
+  const [standing, { position, missing, flags = [] }] = [stateLabel(job), job];
+  if (flags.length > 0 && job.state === "succeeded") return `${standing}, flagged`;
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
   return position === undefined ? standing : `${standing} (${position})`;
 }

@@ -45,9 +45,10 @@ export async function watchJobs(display: JobsWatchOptions, room: Room, io: Io): 
     for await (const listed of room.watch({ ...display.query, unread }, note)) {
       const jobs = await display.complete(listed);
       const state = JSON.stringify(jobs.map((job) => {
-        const { jobId, worker, position, counts, keepers, tasks } = job;
+        const { jobId, worker, position, counts, keepers, tasks, flags, flaggedTasks } = job;
         const epochs = display.json ? job.epochs : tasks.map((task) => task.epochs);
-        return [jobId, stateLabel(job), worker, position, epochs, counts, keepers];
+        const quality = [flags, flaggedTasks];
+        return [jobId, stateLabel(job), worker, position, epochs, counts, keepers, quality];
       }));
       if (area !== undefined) {
         // The table fits the screen, but the sentences below it may need wrapping.

@@ -23,6 +23,7 @@ class JobInfo:
         mine: Whether it is yours.
         tasks: For a batch, the number of tasks in each state, and their ``total``.
         details: All fields of ``sleap-rtc jobs --json``.
+        flags: The names of the quality flags of its predictions, or ``None`` if they are not known.
     """
 
     id: str
@@ -33,6 +34,7 @@ class JobInfo:
     mine: bool
     tasks: dict[str, int | None] | None
     details: Event = field(repr=False)
+    flags: list[str] | None = None
 
 
 class JobTable(Table[JobInfo]):
@@ -40,10 +42,12 @@ class JobTable(Table[JobInfo]):
 
     def rows(self) -> list[list[str]]:
         """Returns the cells, the header first."""
-        return [["job", "state", "name", "input", "owner"]] + [
-            [job.id, job.state, job.name or "-", job.input or "-", job.details["owner"] or "-"]
-            for job in self
-        ]
+
+        def cells(job: JobInfo) -> list[str]:
+            state = f"{job.state}, flagged" if job.flags else job.state
+            return [job.id, state, job.name or "-", job.input or "-", job.details["owner"] or "-"]
+
+        return [["job", "state", "name", "input", "owner"], *map(cells, self)]
 
 
 class TaskFailure(NamedTuple):
@@ -100,6 +104,7 @@ def job_info(row: Event) -> JobInfo:
         mine=row["ours"],
         tasks=row["tasks"],
         details=row,
+        flags=row.get("flag_names"),
     )
 
 

@@ -90,6 +90,18 @@ export interface VideoQuality {
   readonly severity: number;
 }
 
+/** Returns each kind once, most serious first. */
+export function orderedKinds(kinds: readonly QualityFlagKind[]): QualityFlagKind[] {
+  return QUALITY_FLAG_KINDS.filter((kind) => kinds.includes(kind));
+}
+
+/** Returns the kinds of flag that some videos have, or null if none of the videos was measured. */
+export function flagKinds(rows: readonly VideoQuality[]): QualityFlagKind[] | null {
+  const measured = rows.filter(({ figures }) => figures !== undefined);
+  if (measured.length === 0) return null;
+  return orderedKinds(measured.flatMap(({ flags }) => flags.map(({ kind }) => kind)));
+}
+
 /** Returns whether a flag's frames are not worth labelling, unless animals were found in them. */
 export function isPictureFault({ kind }: Pick<QualityFlag, "kind">): boolean {
   return kind === "truncated" || kind === "blank" || kind === "frozen";

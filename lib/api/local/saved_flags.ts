@@ -1,0 +1,55 @@
+/**
+ * Remembers which quality flags a job's tasks have, so that a list of jobs need not read all their
+ * measurements. Each file is only a cache, and is written again if it is missing or damaged.
+ */
+
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import type { JobId } from "../../base/id.ts";
+import { replaceText } from "../../client/job/staging_file.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { jobIdSchema } from "../../protocol/name/name.ts";
+import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+
+/** The flags of each task, or null if it has no measurements. Shards count as one, under their job. */
+export type TaskFlags = ReadonlyMap<JobId, readonly QualityFlagKind[] | null>;
+
+const savedSchema = z.array(z.tuple([jobIdSchema, z.array(z.enum(QUALITY_FLAG_KINDS)).nullable()]));
+
+/** The flags that one installation knows. */
+export class SavedFlags {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = join(folder, "flags");
+  }
+
+  async read(jobId: JobId): Promise<TaskFlags> {
+    try {
+      const saved = decodeJson(await Deno.readTextFile(this.#pathOf(jobId)), savedSchema);
+      return new Map(saved.ok ? saved.value : []);
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return new Map();
+      throw error;
+    }
+  }
+
+  /**
+   * Replaces the flags of some tasks. A task keeps its flags if its measurements have since gone.
+   *
+   * @throws {Error} If the disk fails.
+   */
+  async add(jobId: JobId, flags: TaskFlags): Promise<void> {
+    const [path, old] = [this.#pathOf(jobId), await this.read(jobId)];
+    const all = new Map(old);
+    for (const [id, kinds] of flags) all.set(id, kinds ?? old.get(id) ?? null);
+    const text = JSON.stringify([...all]);
+    if (text === JSON.stringify([...old])) return;
+    await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await replaceText(path, text);
+  }
+
+  #pathOf(jobId: JobId): string {
+    return join(this.#folder, `${jobId}.json`);
+  }
+}
