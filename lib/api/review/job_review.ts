@@ -11,7 +11,7 @@ import { withStagingFile } from "../../client/job/staging_file.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { chooseFrames } from "../../sleap/labels/review/core/frame_choice.ts";
+import { chooseFrames, countDistinctDoubts } from "../../sleap/labels/review/core/frame_choice.ts";
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "../public/contract.ts";
@@ -63,6 +63,8 @@ export async function reviewJob(
     const message = `Cannot write ${output} (${errorMessage(cause)}). Choose another --output.`;
     throw new Failure("no_place", message, { cause });
   }
+  const useful = countDistinctDoubts(chosen, ({ entry }) => entry);
+  if (useful < chosen.length / 2) warnings.push(surplusWarning(useful, chosen.length));
   const absent = [...new Set(chosen.map(({ path }) => path))]
     .filter((path) => !existsSync(resolve(dirname(file), path)));
   if (absent.length > 0) {
@@ -75,6 +77,12 @@ export async function reviewJob(
     frames: chosen.map(({ path: video, frame, reason }) => ({ video, frame, reason })),
     warnings,
   };
+}
+
+function surplusWarning(useful: number, chosen: number): string {
+  if (useful === 0) return "No frame looks wrong, so the review's frames were chosen for variety.";
+  return `The ${chosen} frames show only ${count(useful, "doubtful moment")}. The others repeat ` +
+    `those or look right, so --frames ${useful} may be enough.`;
 }
 
 function newProjectPath(output: string): string {

@@ -7,7 +7,7 @@ import type { RequestInfo } from "../../client/job/provenance.ts";
 import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
 import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";
-import type { ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
+import { MOVES, type ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
 import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import type { ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
@@ -59,7 +59,11 @@ export async function reviewableFrames(
       }
       for (const one of own) {
         const frame = numberOf === undefined ? one.frame : numberOf(one.frame);
-        if (frame !== undefined) frames.push({ ...one, ...video, frame });
+        // The quality table counts only jumps of a whole, tracked animal, and must not be contradicted.
+        const reason = one.reason === MOVES.jump && figures?.jumps === 0
+          ? MOVES.change
+          : one.reason;
+        if (frame !== undefined) frames.push({ ...one, ...video, frame, reason });
       }
     }
     predicted.push({ path: source.file, frames });

@@ -51,8 +51,9 @@ Deno.test("flagged frames are preferred, and a faulty picture removes none that 
       { kind: "blank", reason: "blank", ranges: [[0, 79]] },
       { kind: "low_scores", reason: "unsure", ranges: [[81, 89]] },
     );
-    const { frames } = await review(join(folder, "r.slp"), 200, flagged);
+    const { frames, warnings } = await review(join(folder, "r.slp"), 200, flagged);
     equal(frames.length, 100);
+    match(warnings.join(), /The 100 frames show only (\d+) doubtful moments.* --frames \1 /);
     ok(frames.every(({ reason }) => reason !== "blank"));
     ok(frames.slice(0, 2).some(({ reason }) => reason === "unsure"));
   }));
@@ -209,7 +210,8 @@ Deno.test({
         const record = { format: 1, job_id: "job-1", request, worker: { id: "" }, results: [] };
         await Deno.writeTextFile(provenancePathOf(even), JSON.stringify(record));
         const { frames, warnings } = await review(join(folder, name), 100, row(even));
-        return [frames.length, Math.min(...frames.map(({ frame }) => frame)), warnings.length];
+        const aboutLabels = warnings.filter((text) => !text.startsWith("No frame looks wrong"));
+        return [frames.length, Math.min(...frames.map(({ frame }) => frame)), aboutLabels.length];
       };
       const path = join(folder, "model/best.ckpt");
       const files = [{ path, bytes: 0, modified: null, fingerprint: "", sha256: null }];

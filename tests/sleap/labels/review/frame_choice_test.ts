@@ -3,6 +3,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import {
   chooseFrames,
+  countDistinctDoubts,
   type FrameSurroundings,
   rateFrame,
   type ReviewCandidate,
@@ -29,6 +30,7 @@ Deno.test("each kind of mistake makes a frame more doubtful, and is named", () =
     ["low scores", [animal(0, 0.3)]],
     ["a jump", [animal(90)]],
     ["a jump", [{ ...animal(0), points: [tail, head] }]],
+    ["a sudden change", [animal(12)]],
     ["flagged", [animal(0)], { flag: "flagged" }],
   ];
   for (const [reason, animals, around] of cases) {
@@ -51,6 +53,22 @@ Deno.test("the worst frame comes first, and its neighbours and look-alikes last"
     chosen(3, [0, 101, 50, 1.9], [0, 100, 0, 2], [0, 900, 0, 1.9], [0, 500, 90, 1], [1, 0, 0, 0.5]),
     ["0:100", "0:500", "1:0"],
   );
+});
+
+Deno.test("neighbouring frames are one doubt, and frames that look right are none", () => {
+  const rows = [[0, 7, "a jump"], [0, 9, "low scores"], [1, 7, "a jump"], [
+    0,
+    50,
+    "variety",
+  ]] as const;
+  const frames = rows.map(([video, frame, reason]) => ({
+    video,
+    frame,
+    reason,
+    animals: [],
+    doubt: 1,
+  }));
+  equal(countDistinctDoubts(frames, ({ video }) => String(video)), 2);
 });
 
 Deno.test("a frame is chosen once, even if more are wanted than there are", () => {

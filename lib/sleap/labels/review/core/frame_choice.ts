@@ -11,6 +11,13 @@ const FLOOR = 0.1;
 /** Below a flag's weight, since the usual number is wrong if an animal is mostly missed. */
 const COUNT_WEIGHT = 0.6;
 
+/** Frames that are closer are one moment, and a second of them is hardly worth correcting. */
+const REPEAT_FRAMES = 5;
+
+/** The reasons for a frame that differs from the one before it, by a whole body or by less. */
+export const MOVES = { jump: "a jump", change: "a sudden change" } as const;
+const VARIETY = "variety";
+
 const poseSchema = z.object({
   skeleton: z.int().min(0),
   /** The name of its track. */
@@ -54,6 +61,7 @@ export function rateFrame(
 ): Pick<ReviewCandidate, "doubt" | "reason"> {
   const worst = (rate: (animal: ReviewPose) => number) =>
     animals.reduce((most, animal) => Math.max(most, Math.min(1, rate(animal))), 0);
+  const moved = before.length === 0 ? 0 : worst((animal) => distanceToNearest(animal, before));
   const parts: [string, number][] = [
     [flag ?? "", flag === undefined ? 0 : 1],
     ["too few animals", animals.length < Math.max(1, usual) ? COUNT_WEIGHT : 0],
@@ -61,11 +69,11 @@ export function rateFrame(
     ["missing body parts", worst((animal) => 1 - found(animal).length / animal.points.length || 0)],
     ["low scores", worst((animal) => 1 - mean(found(animal).map(([, , score]) => score), 1))],
     // Squared, so that ordinary movement hardly counts.
-    ["a jump", before.length === 0 ? 0 : worst((animal) => distanceToNearest(animal, before) ** 2)],
+    [moved < 1 ? MOVES.change : MOVES.jump, moved ** 2],
   ];
   const [reason, largest] = parts.reduce((most, part) => part[1] > most[1] ? part : most);
   const doubt = parts.reduce((sum, [, part]) => sum + part, 0);
-  return { doubt, reason: largest < 2 * FLOOR ? "variety" : reason };
+  return { doubt, reason: largest < 2 * FLOOR ? VARIETY : reason };
 }
 
 /**
@@ -98,6 +106,21 @@ export function chooseFrames<Candidate extends ReviewCandidate>(
     }
   }
   return chosen;
+}
+
+/** Returns how many of the chosen frames are doubtful, and not next to one that comes before them. */
+export function countDistinctDoubts<Candidate extends ReviewCandidate>(
+  chosen: readonly Candidate[],
+  videoOf: (candidate: Candidate) => string,
+): number {
+  const distinct: Candidate[] = [];
+  for (const one of chosen.filter(({ reason }) => reason !== VARIETY)) {
+    const isRepeat = distinct.some((other) =>
+      videoOf(other) === videoOf(one) && Math.abs(other.frame - one.frame) < REPEAT_FRAMES
+    );
+    if (!isRepeat) distinct.push(one);
+  }
+  return distinct.length;
 }
 
 /** Returns how unlike two frames of one video are, from 0 to 1. */
