@@ -5,7 +5,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from sleap_rtc_client import QualityFlag, Room, SleapRtcError
+from sleap_rtc_client import PossibleSwap, QualityFlag, Room, SleapRtcError
 
 FIGURES = "frames_expected frames_read animals_per_frame missing_points score_mean score_p5 jumps"
 GOOD = {
@@ -37,6 +37,12 @@ class QualityTest(unittest.TestCase):
         (row,) = quality_after({"event": "done", "job": {**job, "quality": [GOOD]}})
         self.assertEqual((row.file, row.frames_read), (Path("/p/a.slp"), 2))
         self.assertEqual(quality_after({"event": "done", "job": job}), [])
+
+    def test_a_row_has_the_places_of_possible_swaps_if_they_were_measured(self):
+        found = {"possible_swaps": 1, "swap_places": [{"kind": "contact", "range": [4, 9]}]}
+        new, old = quality_after({"event": "quality", "videos": [{**GOOD, **found}, GOOD]}, FAILED)
+        self.assertEqual((new.possible_swaps, new.swap_places), (1, [PossibleSwap("contact", (4, 9))]))
+        self.assertEqual((old.complete_frames, old.swap_places), (None, None))
 
     def test_a_job_that_has_failed_as_a_whole_raises(self):
         with self.assertRaisesRegex(SleapRtcError, "c.mp4 failed"):

@@ -43,8 +43,15 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
     ]);
     assert.equal(rows[0].predictions, undefined);
 
+    // The results are still only on the worker.
+    const jobs = await endsWith(stage.lab.start(["jobs"]), 0, STEP_MS);
+    assert.match(jobs.stdout, /2\/3 done, 1 failed, 1 flagged/);
+    const tasks = await endsWith(stage.lab.start(["jobs", id]), 0, STEP_MS);
+    assert.deepEqual(tasks.stdout.match(/t\d(?= +done, flagged)/g), ["t2"]);
+
     const results = stage.lab.start(["results", id]);
     assert.notEqual((await results.exited(STEP_MS)).code, 0);
+    assert.match(results.text.stdout, /^clip2\.mp4 .* blank /m);
     const table = path("predictions/quality.csv");
     assert.match(
       results.text.stderr,

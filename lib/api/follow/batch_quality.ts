@@ -11,9 +11,9 @@ import { infoIfPresent } from "../../os/folder_content.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import {
+  columnsOf,
   isAnyMeasured,
   QUALITY_TABLE,
-  type QualityColumns,
   qualityCsv,
 } from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
@@ -118,11 +118,6 @@ export async function appendQualityTable(
   return path;
 }
 
-/** Tables of earlier releases lack the last column. */
-function columnsOf(table: string): QualityColumns {
-  return { hasFlagNames: table.startsWith(qualityCsv([])) };
-}
-
 async function readTable(path: string): Promise<string | undefined> {
   const info = await infoIfPresent(path);
   return info?.isFile && info.size <= TABLE_BYTES_MAX ? await Deno.readTextFile(path) : undefined;
@@ -133,7 +128,7 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
   const [lines, columns] = [old.split("\r\n").slice(1), columnsOf(old)];
   // Turning off a rule that flags no video changes nothing, so every absent one may have been off.
   const names = new Set(
-    lines.flatMap((line) => /,"([a-z_ ]+)"$/.exec(line)?.[1]?.split(" ") ?? []),
+    lines.flatMap((line) => /,"([a-z_ ]+)"[\d.,]*$/.exec(line)?.[1]?.split(" ") ?? []),
   );
   const ignored = QUALITY_FLAG_KINDS.filter((kind) => columns.hasFlagNames && !names.has(kind));
   const tableOf = (some: readonly QualityInput[]) =>

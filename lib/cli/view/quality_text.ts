@@ -7,6 +7,9 @@ import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 
 /** Maximum videos with a line of their own. The table lists them all. */
 const LISTED_MAX = 10;
+const UNCHECKED = "Accuracy itself is not checked, so compare some predictions with the video.";
+
+type CountedFigure = "droppedDetections" | "possibleSwaps";
 
 /** Returns a line for each of the worst videos. Those without predictions are reported elsewhere. */
 export function flaggedLines(rows: readonly VideoQuality[]): string[] {
@@ -28,6 +31,7 @@ export function qualityLines(rows: readonly VideoQuality[], file?: string): stri
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
   return [
     ...flaggedLines(rows),
+    ...figureLines(rows),
     ...[...unmeasured].map(([reason, { length }]) =>
       `Quality was not measured for ${count(length, "video")}: ${reason}.`
     ),
@@ -36,7 +40,27 @@ export function qualityLines(rows: readonly VideoQuality[], file?: string): stri
       "blank or frozen, which may only be dark or quiet. Upgrade it and track again for full figures.",
     ],
     ...hasVerdict ? [`Quality: ${verdict}${file === undefined ? "" : `, table in ${file}`}`] : [],
+    ...measured > 0 && flagged === 0 ? [UNCHECKED] : [],
   ];
+}
+
+/** Returns the figures that deserve a look, although they raise no flag. */
+function figureLines(rows: readonly VideoQuality[]): string[] {
+  const total = (some: readonly VideoQuality[], key: CountedFigure, noun: string) => {
+    const found = some.flatMap(({ figures }) => figures?.[key] || []);
+    const where = rows.length > 1 ? ` in ${count(found.length, "video")}` : "";
+    return found.length > 0 && count(found.reduce((sum, one) => sum + one), noun) + where;
+  };
+  // That flag has the number in its reason.
+  const unflagged = rows.filter(({ flags }) => flags.every(({ kind }) => kind !== "extra_animal"));
+  const dropped = total(unflagged, "droppedDetections", "detection");
+  const swaps = total(rows, "possibleSwaps", "place");
+  const share = rows.length === 1 ? rows[0]?.figures?.completeFrames ?? 1 : 1;
+  return [
+    share > 0 && share < 1 && `${Math.floor(1_000 * share) / 10}% of the frames have all animals.`,
+    dropped && `The tracker dropped ${dropped}.`,
+    swaps && `Identities may have swapped at ${swaps}. \`sleap-rtc top --web\` shows where.`,
+  ].filter((line) => line !== false);
 }
 
 function flaggedRows(rows: readonly VideoQuality[]): VideoQuality[] {

@@ -9,7 +9,7 @@
 from .error import SleapRtcError
 from .job import Job
 from .model import Epoch, ModelProgress
-from .quality import QualityFlag, QualityTable, VideoQuality
+from .quality import PossibleSwap, QualityFlag, QualityTable, VideoQuality
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
 from .review import Review, ReviewFrame
@@ -28,6 +28,7 @@ __all__ = [
     "ModelProgress",
     "ModelTable",
     "Publication",
+    "PossibleSwap",
     "QualityFlag",
     "QualityTable",
     "Result",

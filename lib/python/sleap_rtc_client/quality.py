@@ -26,6 +26,19 @@ class QualityFlag:
 
 
 @dataclass(frozen=True)
+class PossibleSwap:
+    """A stretch in which the tracker may have exchanged identities. It is not a flag.
+
+    Attributes:
+        kind: ``contact``, ``crossing`` or ``reappearance``.
+        range: Its first and last frame.
+    """
+
+    kind: str
+    range: tuple[int, int]
+
+
+@dataclass(frozen=True)
 class VideoQuality:
     """One row of ``quality.csv``. A figure is ``None`` if it does not apply or was not measured.
 
@@ -34,6 +47,10 @@ class VideoQuality:
         file: Its predictions, if it has any.
         flags: Most serious first.
         unmeasured: Why it was not measured, if so.
+        complete_frames: The share of frames that have all animals.
+        dropped_detections: Those that the tracker removed, or left without a track.
+        possible_swaps: The number of places where identities may have swapped.
+        swap_places: At most 1,000 of those places, in the order of their frames.
     """
 
     video: str
@@ -49,6 +66,10 @@ class VideoQuality:
     track_breaks: int | None
     flags: list[QualityFlag]
     unmeasured: str | None
+    complete_frames: float | None = None
+    dropped_detections: int | None = None
+    possible_swaps: int | None = None
+    swap_places: list[PossibleSwap] | None = None
 
 
 class QualityTable(Table[VideoQuality]):
@@ -74,10 +95,13 @@ def quality_table(rows: list[dict[str, Any]]) -> QualityTable:
 
 
 def _video_quality(row: dict[str, Any]) -> VideoQuality:
-    values = {each.name: row[each.name] for each in fields(VideoQuality)}
+    # An older program prints fewer keys.
+    values = {each.name: row[each.name] for each in fields(VideoQuality) if each.name in row}
     values["file"] = row["file"] and Path(row["file"])
     values["flags"] = [
         QualityFlag(flag["kind"], flag["reason"], [(first, last) for first, last in flag["ranges"]])
         for flag in row["flags"]
     ]
+    if (places := row.get("swap_places")) is not None:
+        values["swap_places"] = [PossibleSwap(one["kind"], tuple(one["range"])) for one in places]
     return VideoQuality(**values)

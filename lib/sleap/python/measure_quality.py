@@ -2,7 +2,8 @@
 
 `quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault. JSON has
 `range`, the requested frames of a video file, or null if only the predictions say which frames were
-read, and `keeps_empty_frames`. NAMES lists the job's files. No other video is opened, because
+read, and `keeps_empty_frames`. It may have the job's `max_tracks`, and `may_omit_frames` if another
+program has made the predictions. NAMES lists the job's files. No other video is opened, because
 labels can name any file.
 
 Stretches are found by position among the predicted frames, which need not be consecutive.
@@ -22,22 +23,29 @@ if TYPE_CHECKING:
     # At run time, the text of these files precedes this one.
     from exact_frames import LAST_FRAME, open_exactly  # noqa: TC004
     from memory_request import QUALITY_COST, admit_stage  # noqa: TC004
+    from possible_swaps import find_possible_swaps  # noqa: TC004
+    from tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO  # noqa: TC004
 
 BLOCK_ROWS = 20_000
 RANGES_MAX = 20
-COUNTS_MAX = 32
-# Predictions that stand in for poses, as those of segmentation and centroid models.
-OTHER_TABLES = ("masks", "bboxes", "centroids")
-# Counts and scores are median-filtered, and shorter stretches than this are flicker.
+# Numbers of animals that are further from the usual one count as this far. A record holds 32.
+COUNT_REACH = 15
+# Scores are median-filtered, and shorter stretches than this are flicker.
 LASTING_FRAMES = 9
-# Flicker counts after all if this share of the frames has an unusual number of animals.
-UNSTEADY_SHARE = 1 / 3
+# So many consecutive frames are judged as a clip would be. `quality_rules.ts` has the same number.
+WINDOW_FRAMES = 1_000
+# A window with fewer extra tracks is not fragmented. `quality_rules.ts` has the same number.
+WINDOW_BREAKS = 3
+# A longer gap between existing predictions may lie between two ranges that were predicted.
+OMITTED_FRAMES_MAX = 100
 # Jumps or track breaks that are at most this many frames apart form one stretch.
 CLUSTER_FRAMES = 30
 # Evenly spaced samples. Each may cost a seek, which decodes up to a few hundred frames.
 SAMPLES = 32
 # Stretches of still animals, and of an unusual count, that are sampled too.
 SUSPECTS = 6
+# Each whole window adds as many, up to this number. Higher: a long video takes longer to measure.
+MORE_SUSPECTS_MAX = 60
 STILL_PX = 0.25
 THUMBNAIL_PX = 128
 # Gray levels. A featureless thumbnail spans at most so many, and frozen ones differ by so many.
@@ -107,8 +115,8 @@ def describe_poses(instances: Any, table: Any) -> Any:
     return np.array([*means[:2], size, means[2], 1 - found / lengths], np.float32)
 
 
-def read_animals(file: Any, frames: Any) -> Animals:
-    """Reads the points in blocks, since a day of them would not fit in memory."""
+def read_animals(file: Any, frames: Any) -> tuple[Animals, str]:
+    """Also returns their kind. Reads the points in blocks, since a day of them would not fit in memory."""
     blocks = []
     for start in range(0, len(file["instances"]), BLOCK_ROWS):
         rows = file["instances"][start : start + BLOCK_ROWS]
@@ -118,13 +126,24 @@ def read_animals(file: Any, frames: Any) -> Animals:
             place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
             blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file["pred_points"])))
     if blocks:
-        return Animals(*map(np.concatenate, zip(*blocks)))
+        return Animals(*map(np.concatenate, zip(*blocks))), "poses"
     video = frame = track = np.zeros(0, np.int64)
-    for name in OTHER_TABLES:
-        if name in file and len(file[name]) > 0 and len(video) == 0:
-            video, frame, track = (file[name][key][:] for key in ("video", "frame_idx", "track"))
+    # These stand in for poses in the predictions of segmentation, box and centroid models.
+    kind = next((name for name in DETECTION_KINDS[1:] if len(file.get(name, ())) > 0), "poses")
+    if kind != "poses":
+        video, frame, track = (file[kind][key][:] for key in ("video", "frame_idx", "track"))
     unknown = np.full(len(frame), np.nan)
-    return Animals(video, frame.astype(np.int64), track, *[unknown] * 5)
+    return Animals(video, frame.astype(np.int64), track, *[unknown] * 5), kind
+
+
+def read_tracker_input(predictions: str, kind: str, videos: int) -> Any:
+    """Returns the video, frame and number of detections of each frame that the tracker was given."""
+    path = os.path.join(os.path.dirname(predictions), TRACKER_INPUT_NAME)
+    numbers = np.fromfile(path, np.int32) if os.path.exists(path) else np.zeros(0, np.int32)
+    rows = numbers.reshape(-1, 2 + len(DETECTION_KINDS))[:, [0, 1, 2 + DETECTION_KINDS.index(kind)]]
+    if videos == 1:
+        rows[rows[:, 0] == UNKNOWN_VIDEO, 0] = 0
+    return rows
 
 
 def runs_of(mask: Any, least: int = 1) -> Runs:
@@ -138,6 +157,12 @@ def runs_of(mask: Any, least: int = 1) -> Runs:
 def stretches(runs: Runs, frames: Any) -> dict[str, Any]:
     ranges = [[int(frames[first]), int(frames[last])] for first, last in runs[:RANGES_MAX]]
     return {"frames": sum(last - first + 1 for first, last in runs), "ranges": ranges}
+
+
+def peak(events: Any) -> int:
+    """Returns the most events in any window. `events` has their number in each frame."""
+    before = np.concatenate([np.zeros(WINDOW_FRAMES, np.int64), np.cumsum(events)])
+    return int((before[WINDOW_FRAMES:] - before[:-WINDOW_FRAMES]).max(initial=0))
 
 
 def clusters(events: Any) -> dict[str, Any]:
@@ -261,6 +286,11 @@ def sample_positions(still: Runs, is_leap: Any, counts: Any) -> list[int]:
     unusual = runs_of(counts != usual_count(counts), 3)
     suspects = still[:SUSPECTS] + sudden[:SUSPECTS] + unusual[:SUSPECTS]
     chosen = {at for first, last in suspects for at in (first, (first + last) // 2, last)}
+    # The longest few of a long video would hide a fault that a clip of it shows.
+    more = min(MORE_SUSPECTS_MAX, SUSPECTS * (len(counts) // WINDOW_FRAMES))
+    for first, last in sudden[SUSPECTS : SUSPECTS + more] + runs_of(counts == 0, 3)[:more]:
+        # The frame after it keeps two faults from being joined into one.
+        chosen |= {first, last, min(last + 1, len(counts) - 1)}
     return sorted(chosen | set(np.linspace(0, len(counts) - 1, SAMPLES).astype(int).tolist()))
 
 
@@ -326,7 +356,22 @@ def best_lit(samples: dict[int, Sample], blank: Any, counts: Any) -> list[Sample
     return [samples[at] for at in [at for at in lit if counts[at] > 0] or lit]
 
 
-def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[str, Any]:
+def least_covered(tracked: Animals, frames: Any, usual: int) -> float:
+    """Returns the lowest share of animals in the main tracks, among the windows with extra tracks."""
+    order = np.argsort(tracked.frame, kind="stable")
+    tracks, step = tracked.track[order], WINDOW_FRAMES // 10
+    edges = np.append(np.searchsorted(tracked.frame[order], frames), len(tracks))
+    last = max(0, len(frames) - WINDOW_FRAMES)
+    least = 1.0
+    for start in [*range(0, last, step), last]:
+        window = tracks[edges[start] : edges[min(len(frames), start + WINDOW_FRAMES)]]
+        lengths = np.sort(np.unique(window, return_counts=True)[1])[::-1]
+        if len(lengths) >= usual + WINDOW_BREAKS:
+            least = min(least, float(lengths[:usual].sum() / len(window)))
+    return least
+
+
+def measure_motion(animals: Animals, frames: Any, usual: int, body: "float | None") -> Any:
     """Returns the jumps and track breaks. A single animal needs no track to be followed."""
     tracked = animals.where(animals.track >= 0)
     _, starts, lengths = np.unique(tracked.track, return_index=True, return_counts=True)
@@ -334,6 +379,7 @@ def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[s
     if len(lengths) > 0:
         covered = np.sort(lengths)[::-1][:usual].sum() / lengths.sum()
         breaks = {**clusters(np.sort(tracked.frame[starts])[usual:]), "covered": float(covered)}
+        breaks["least_covered"] = least_covered(tracked, frames, usual)
     elif usual == 1:
         _, firsts, numbers = np.unique(animals.frame, return_index=True, return_counts=True)
         tracked = animals.where(firsts[numbers == 1])
@@ -343,42 +389,91 @@ def measure_motion(animals: Animals, usual: int, body: "float | None") -> dict[s
     typical = summary(steps, np.median)
     if body and typical is not None:
         # In a time-lapse recording, every step is longer than the animal.
-        is_jump = steps > max(body, 5 * typical)
-        jumps = {**clusters(tracked.frame[1:][is_step][is_jump]), "steps": len(steps)}
+        events = tracked.frame[1:][is_step][steps > max(body, 5 * typical)]
+        most = peak(np.bincount(np.searchsorted(frames, events)))
+        jumps = {**clusters(events), "peak": most, "steps": len(steps)}
     return {"jumps": jumps, "track_breaks": breaks}
 
 
-def measure_animals(animals: Animals, frames: Any, is_usable: Any) -> dict[str, Any]:
+def count_stretches(counts: Any, frames: Any, is_usable: Any) -> list[dict[str, Any]]:
+    """Returns the frames that have each number of animals, however briefly."""
+    usual = usual_count(counts)
+    counts = counts.clip(usual - COUNT_REACH, usual + COUNT_REACH)
+    return [
+        {
+            "animals": int(number),
+            **stretches(runs_of((counts == number) & is_usable), frames),
+            "peak": peak((counts == number) & is_usable),
+            "peak_at_most": peak((counts <= number) & is_usable),
+            "peak_at_least": peak((counts >= number) & is_usable),
+        }
+        for number in np.unique(counts[is_usable])
+    ]
+
+
+def measure_tracking(animals: Animals, offered: Any, frames: Any, body: "float | None") -> Any:
+    """Returns what the tracker has dropped, and where it may have exchanged identities."""
+    positions = np.searchsorted(frames, animals.frame)
+    is_tracked = animals.track >= 0
+    detected = np.bincount(positions, minlength=len(frames))
+    dropped = swaps = None
+    if len(offered) > 0 and np.isin(animals.frame, offered[:, 1]).all():
+        kept = np.bincount(positions[is_tracked], minlength=len(frames))
+        given = np.bincount(np.searchsorted(frames, offered[:, 1]), offered[:, 2], len(frames))
+        detected = np.maximum(detected, given.astype(np.int64))
+        dropped = {
+            "detections": int((given - kept).clip(0).sum()),
+            "detected_counts": count_stretches(detected, frames, np.ones(len(frames), bool)),
+        }
+    is_placed = is_tracked & np.isfinite(animals.x)
+    usual = usual_count(detected)
+    # A lone animal has no other to be mistaken for, and a stray detection is none.
+    if is_placed.any() and usual < 2 and np.sum(detected > 1) < LASTING_FRAMES:
+        swaps = {"count": 0, "places": []}
+    elif is_placed.any():
+        columns = (one[is_placed] for one in (positions, animals.track, animals.x + 1j * animals.y))
+        swaps = find_possible_swaps(frames, np.maximum(detected, usual), body, *columns)
+    return {"dropped": dropped, "possible_swaps": swaps}
+
+
+def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any) -> dict[str, Any]:
     """No animal counts as lost in a frame that is not usable."""
     tracks = len(np.unique(animals.track[animals.track >= 0]))
     is_usable = is_usable if is_usable.any() else ~is_usable
     positions = np.searchsorted(frames, animals.frame)
     counts = np.bincount(positions, minlength=len(frames))
     usual = usual_count(counts)
-    unusual = np.sum(counts[is_usable] != usual)
-    is_unsteady = unusual >= max(LASTING_FRAMES, UNSTEADY_SHARE * is_usable.sum())
-    numbers = []
-    for number in np.argsort(-np.bincount(counts[is_usable]))[:COUNTS_MAX]:
-        mask = counts == number if is_unsteady else is_mostly(counts == number)
-        runs = runs_of(mask & is_usable, 1 if is_unsteady else LASTING_FRAMES)
-        numbers += [{"animals": int(number), **stretches(runs, frames)}] if runs else []
     scores = np.bincount(positions, animals.score, len(frames)) / np.where(counts, counts, np.nan)
     is_low = is_mostly(scores < (summary(scores, np.median) or 0) / 2)
+    low = runs_of(is_low & is_usable, LASTING_FRAMES)
+    is_lastingly_low = np.zeros(len(frames), bool)
+    for first, last in low:
+        is_lastingly_low[first : last + 1] = True
     body = summary(animals.size, np.median)
     return {
         "animals_per_frame": usual,
-        "animal_counts": numbers,
+        "animal_counts": count_stretches(counts, frames, is_usable),
         "missing_points": summary(animals.missing, np.mean),
         "score_mean": summary(animals.score, np.mean),
         "score_p5": summary(animals.score, lambda values: np.percentile(values, 5)),
-        "low_scores": stretches(runs_of(is_low & is_usable, LASTING_FRAMES), frames),
+        "low_scores": {**stretches(low, frames), "peak": peak(is_lastingly_low)},
         "body_px": body,
         "tracks": tracks,
-        **measure_motion(animals, usual, body),
+        **measure_motion(animals, frames, usual, body),
+        **measure_tracking(animals, offered, frames, body),
     }
 
 
-def measure_video(video: Any, listed: Any, animals: Animals, order: Any) -> dict[str, Any]:
+def with_omitted_frames(listed: Any) -> Any:
+    """Fills the short gaps among consecutive frames, since many files omit those without animals."""
+    gaps = np.diff(listed) - 1
+    if len(gaps) == 0 or np.median(gaps) > 0:
+        return listed
+    short = np.flatnonzero((gaps > 0) & (gaps <= OMITTED_FRAMES_MAX))
+    return np.sort(np.concatenate([listed, *(np.arange(listed[at] + 1, listed[at + 1]) for at in short)]))
+
+
+def measure_video(video: Any, listed: Any, animals: Animals, offered: Any, order: Any) -> Any:
     """`video` is None if it must not be opened. `listed` has the frames in the predictions."""
     start, end = order["range"] or (0, int(listed[-1]))
     end = LAST_FRAME if end is None else end
@@ -423,7 +518,9 @@ def measure_video(video: Any, listed: Any, animals: Animals, order: Any) -> dict
         "is_file_cut": is_cut,
         "picture": picture,
         "counts_all_animals": True,
-        **measure_animals(animals, frames, is_usable),
+        "counts_every_frame": True,
+        "max_tracks": order.get("max_tracks"),
+        **measure_animals(animals, offered, frames, is_usable),
     }
 
 
@@ -446,17 +543,21 @@ def measure(text: str, source: str, predictions: str, names: str, output: str) -
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
         frames = file["frames"][:]
-        animals = read_animals(file, frames)
+        animals, kind = read_animals(file, frames)
     videos = read_videos(predictions, open_backend=False)
     if order["range"] is not None:
         # Predictions without frames may list no video.
         videos = videos or [sio.Video(source, open_backend=False)]
     used = set(frames["video"].tolist()) if len(frames) > 0 else set()
+    tracker_input = read_tracker_input(predictions, kind, len(videos))
     records = []
     for index, (video, number) in enumerate(zip(videos, video_ids(videos, used))):
         own = animals.where(animals.video == number)
         shown = frames["frame_idx"][frames["video"] == number] if number in used else own.frame
-        listed = np.union1d(shown.astype(np.int64), own.frame)
+        offered = tracker_input[tracker_input[:, 0] == index]
+        # The tracker has also seen the empty frames that the file may omit.
+        listed = np.union1d(np.union1d(shown.astype(np.int64), offered[:, 1]), own.frame)
+        listed = with_omitted_frames(listed) if order.get("may_omit_frames") else listed
         if len(listed) == 0 and order["range"] is None:
             continue
         paths = video.filename if isinstance(video.filename, list) else [video.filename]
@@ -466,7 +567,7 @@ def measure(text: str, source: str, predictions: str, names: str, output: str) -
         )
         video.open_backend = True
         name = paths[0].replace("\\", "/").split("/")[-1]
-        measures = measure_video(video if is_given else None, listed, own, order)
+        measures = measure_video(video if is_given else None, listed, own, offered, order)
         records.append({"name": name, "index": index, **measures})
     if not records:
         return print("There are no predicted frames to measure")

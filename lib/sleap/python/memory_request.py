@@ -32,7 +32,7 @@ class Size(NamedTuple):
 
 # Measured with sleap-io 0.9.5, and rounded up. The first is for loading all frames and saving them.
 LABELS_COST = Size(frames=2_000, animals=1_200, points=500)
-QUALITY_COST = Size(frames=100, animals=200, points=10)
+QUALITY_COST = Size(frames=100, animals=300, points=10)
 
 
 def size_of_file(path: str) -> Size:

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from required_gpus import require_gpus  # noqa: TC004
     from shard_frames import create_without_frames, packed_blocks  # noqa: TC004
     from spool_writer import SpoolWriter  # noqa: TC004
+    from tracker_input import record_tracker_input  # noqa: TC004
     from tracking_forks import import_for_forks, track_beside  # noqa: TC004
 
 # What is the same in all shards, apart from paths and times.
@@ -131,6 +132,7 @@ def track_loaded(shards: list[dict[str, Any]], video: str, merged: str, args: li
     if exact := open_for_tracker(video, shards[-1]["stop"], args):
         replace_reader(exact, compares=False)
     score_frames_at_once()
+    record_tracker_input("predict", merged)
     run_sleap_nn(args)
 
 
@@ -159,6 +161,7 @@ def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: l
     create_without_frames(shards, video, merged)
     import_for_forks()
     score_frames_at_once()
+    record_tracker_input("predict", merged)
     track_beside(fill, args)
 
 
@@ -189,6 +192,7 @@ def main(text: str, video: str, output: str, parent: str, *options: str) -> None
         require_gpus()
         if order["tracking"] is not None:
             score_frames_at_once()
+            record_tracker_input("predict", output)
         predict_exactly(["predict", "--data_path", video, "-o", output, *options])
         return
     give_up_gpu()

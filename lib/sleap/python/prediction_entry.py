@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from frame_scores import collect_garbage_rarely, score_frames_at_once  # noqa: TC004
     from memory_request import LABELS_COST, admit_stage  # noqa: TC004
     from required_gpus import require_gpus  # noqa: TC004
+    from tracker_input import record_tracker_input  # noqa: TC004
 
 
 def read_frames_file(path: str) -> list[int]:
@@ -41,6 +42,7 @@ def main(predict: Callable[[list[str]], object]) -> None:
     importlib.import_module("sleap_nn.cli")
     if "--tracking" in args:
         score_frames_at_once()
+        record_tracker_input(args[0], value_of(args, "-o") or "")
     gc.freeze()
     gc.enable()
     frames = value_of(args, "--frames") or ""

@@ -9,13 +9,24 @@ import { isQualityFile } from "../runner/result_files.ts";
 
 const RECORD_TEXT = { what: "quality record", bytesMax: 16 * 1024 ** 2 };
 const amount = z.int().min(0);
+const rangeSchema = z.tuple([amount, amount]);
 
 /** The frames with some property: how many they are, and their worst stretches, worst first. */
 const stretchesSchema = z.object({
   frames: amount,
-  ranges: z.array(z.tuple([amount, amount])).max(20),
+  ranges: z.array(rangeSchema).max(20),
+  /** The most of them in any window of consecutive frames. Older workers do not measure it. */
+  peak: amount.optional(),
 });
 export type Stretches = z.infer<typeof stretchesSchema>;
+
+/** The frames that have each number of animals. */
+const countsSchema = z.array(stretchesSchema.extend({
+  animals: amount,
+  /** The peak of the frames with at most, and with at least, so many animals. */
+  peak_at_most: amount.optional(),
+  peak_at_least: amount.optional(),
+})).max(32);
 
 const measuresSchema = z.object({
   /** The video's file name, and its index in the predictions. */
@@ -30,8 +41,26 @@ const measuresSchema = z.object({
   animals_per_frame: amount,
   /** Absent if an older worker has left the animals in blank and frozen frames out of all figures. */
   counts_all_animals: z.boolean().optional(),
-  /** Where each number of animals lasts. Omits rare flicker, and empty blank and frozen frames. */
-  animal_counts: z.array(stretchesSchema.extend({ animals: amount })).max(32),
+  /** Absent if an older worker has left short stretches out of `animal_counts`. */
+  counts_every_frame: z.boolean().optional(),
+  /** Omits empty blank and frozen frames. */
+  animal_counts: countsSchema,
+  /** The job's option, which is usually the true number of animals. */
+  max_tracks: amount.nullish(),
+  /** Null if the job did not track, or the tracker's input is not known. */
+  dropped: z.object({
+    /** Those that the tracker removed, or left without a track. */
+    detections: amount,
+    /** As `animal_counts`, before tracking. */
+    detected_counts: countsSchema,
+  }).nullish(),
+  /** Null without tracked poses. `places` has only the likeliest if there are very many. */
+  possible_swaps: z.object({
+    count: amount,
+    places: z.array(
+      z.object({ kind: z.enum(["contact", "crossing", "reappearance"]), range: rangeSchema }),
+    ).max(1_000),
+  }).nullish(),
   missing_points: z.number().nullable(),
   score_mean: z.number().nullable(),
   score_p5: z.number().nullable(),
@@ -43,7 +72,11 @@ const measuresSchema = z.object({
   jumps: stretchesSchema.extend({ steps: amount }).nullable(),
   tracks: amount,
   /** `frames` counts the breaks. `covered` is the share of animals in the main tracks. */
-  track_breaks: stretchesSchema.extend({ covered: z.number() }).nullable(),
+  track_breaks: stretchesSchema.extend({
+    covered: z.number(),
+    /** The lowest such share in any window with several breaks. */
+    least_covered: z.number().optional(),
+  }).nullable(),
   /** From sampled frames. Null if the worker could not open the video. */
   picture: z.object({
     width: amount,

@@ -20,6 +20,11 @@ const UNREAD_SHARE_MIN = 0.1;
 const BLANK_FRAMES_MIN = 3;
 /** Lower: frames that a recorder repeats to keep its rate flag its videos. */
 const FROZEN_FRAMES_MIN = 10;
+/**
+ * A rule that asks for a share also applies to any window of so many consecutive frames, so that a
+ * long recording does not dilute a fault. `measure_quality.py` has the same number.
+ */
+const WINDOW_FRAMES = 1_000;
 /** Animals hide each other now and then, so a fault must last for this share or this many frames. */
 const LASTING = { share: 0.1, frames: 900 };
 const JUMPS_MIN = { jumps: 5, share: 0.01 };
@@ -77,16 +82,17 @@ export function assessQuality(
           ? video ?? measures.name
           : `${video}: ${measures.name}`,
         videoIndex: measures.index,
-        figures: figuresOf(measures),
+        figures: figuresOf(measures, batch),
         unmeasured: undefined,
         flags,
+        ...measures.possible_swaps && { possibleSwaps: measures.possible_swaps.places },
         severity: severityOf(flags, measures.frames_expected),
       };
     });
   });
 }
 
-function figuresOf(video: VideoMeasures): QualityFigures {
+function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {
   const { picture, counts_all_animals: isComplete } = video;
   const framesLeftOut = isComplete || !picture ? 0 : picture.blank.frames + picture.frozen.frames;
   return {
@@ -100,7 +106,30 @@ function figuresOf(video: VideoMeasures): QualityFigures {
     tracks: video.tracks,
     trackBreaks: video.track_breaks?.frames ?? null,
     ...framesLeftOut > 0 && { framesLeftOut },
+    completeFrames: video.counts_every_frame ? completeShare(video, batch) : null,
+    droppedDetections: video.dropped?.detections ?? null,
+    possibleSwaps: video.possible_swaps?.count ?? null,
   };
+}
+
+/** Rounds down, so that 1 means every frame. */
+function completeShare(video: VideoMeasures, batch: Batch): number {
+  const wanted = Math.max(1, expectedAnimals(video, batch));
+  const { frames } = joinStretches(video.animal_counts.filter(({ animals }) => animals >= wanted));
+  return Math.floor(1e4 * frames / Math.max(1, video.frames_read)) / 1e4;
+}
+
+/** An animal that is lost for most of a video must not make the others look like extra ones. */
+function expectedAnimals(video: VideoMeasures, batch: Batch): number {
+  const isCommon = (animals: number | null | undefined) =>
+    video.animal_counts.some((one) => one.animals === animals && isLasting(one, video));
+  const stated = (video.max_tracks ?? 0) > video.animals_per_frame ? video.max_tracks : undefined;
+  return [batch.animals, stated].find(isCommon) ?? video.animals_per_frame;
+}
+
+function isLasting({ frames, peak = 0 }: Stretches, { frames_read: read }: VideoMeasures): boolean {
+  return peak >= LASTING.share * WINDOW_FRAMES ||
+    (frames > 0 && frames >= Math.min(LASTING.share * read, LASTING.frames));
 }
 
 /** Ranks by the most serious flag, and then by the share of frames that it affects. */
@@ -120,7 +149,7 @@ function flagsOf(
   batch: Batch,
   ignored: readonly QualityFlagKind[],
 ): QualityFlag[] {
-  const own = [...fileFlags(video), ...animalFlags(video, batch.animals), ...trackFlags(video)];
+  const own = [...fileFlags(video), ...animalFlags(video, batch), ...trackFlags(video)];
   const kept = own.filter(({ kind }) => !ignored.includes(kind));
   // A fault of its own explains why a video differs from the others.
   if (kept.length > 0 || ignored.includes("unlike_batch")) return kept;
@@ -150,43 +179,60 @@ function fileFlags(video: VideoMeasures): QualityFlag[] {
   return flags;
 }
 
-function animalFlags(video: VideoMeasures, batchAnimals: number | undefined): QualityFlag[] {
-  const { animal_counts: counts, frames_read: read, low_scores: low } = video;
-  const isLasting = ({ frames }: Stretches) =>
-    frames > 0 && frames >= Math.min(LASTING.share * read, LASTING.frames);
+function animalFlags(video: VideoMeasures, batch: Batch): QualityFlag[] {
+  const { animal_counts: counts, low_scores: low, dropped } = video;
   if (video.animals_per_frame === 0) return [flag("no_animals", "no animal was found")];
-  // An animal that is lost for most of a video must not make the others look like extra ones.
-  const usual = counts.find((one) => one.animals === batchAnimals && isLasting(one))?.animals ??
-    video.animals_per_frame;
-  const fewer = joinStretches(counts.filter(({ animals }) => animals < usual));
-  const more = joinStretches(counts.filter(({ animals }) => animals > usual));
-  const animals = count(usual, "animal");
+  const usual = expectedAnimals(video, batch);
+  const fewer = joinStretches(
+    counts.filter(({ animals }) => animals < usual).map((one) => ({
+      ...one,
+      peak: one.peak_at_most,
+    })),
+  );
+  // Some trackers keep the animals beyond `--max-tracks`, but without a track.
+  const most = dropped?.detections ? Math.min(usual, video.max_tracks || usual) : usual;
+  const more = joinStretches(
+    (dropped?.detected_counts ?? counts).filter(({ animals }) => animals > most)
+      .map((one) => ({ ...one, peak: one.peak_at_least })),
+  );
+  const loss = dropped?.detections
+    ? `, and the tracker dropped ${count(dropped.detections, "detection")}`
+    : "";
   const rules = [
-    ["lost_animal", usual === 1 ? "no animal" : `fewer than ${animals}`, fewer],
-    ["extra_animal", `more than ${animals}`, more],
-    ["low_scores", "unusually low scores", low],
+    ["lost_animal", usual === 1 ? "no animal" : `fewer than ${count(usual, "animal")}`, fewer, ""],
+    ["extra_animal", `more than ${count(most, "animal")}`, more, loss],
+    ["low_scores", "unusually low scores", low, ""],
   ] as const;
-  return rules.filter(([, , stretches]) => isLasting(stretches))
-    .map(([kind, what, { frames, ranges }]) =>
-      flag(kind, `${what} in ${count(frames, "frame")}`, ranges)
+  return rules.filter(([, , stretches]) => isLasting(stretches, video))
+    .map(([kind, what, { frames, ranges }, end]) =>
+      flag(kind, `${what} in ${count(frames, "frame")}${end}`, ranges)
     );
 }
 
+/** The largest peak must be that of all the stretches together. */
 function joinStretches(all: readonly Stretches[]): Stretches {
   const ranges = all.flatMap(({ ranges }) => ranges)
     .toSorted(([first, last], [otherFirst, otherLast]) => otherLast - otherFirst - (last - first));
-  return { frames: all.reduce((sum, { frames }) => sum + frames, 0), ranges: ranges.slice(0, 20) };
+  return {
+    frames: all.reduce((sum, { frames }) => sum + frames, 0),
+    ranges: ranges.slice(0, 20),
+    peak: Math.max(0, ...all.map(({ peak = 0 }) => peak)),
+  };
 }
 
 function trackFlags(video: VideoMeasures): QualityFlag[] {
   const { track_breaks: breaks, jumps } = video;
   const flags: QualityFlag[] = [];
-  if (breaks && breaks.frames >= FRAGMENTED.breaks && breaks.covered < FRAGMENTED.covered) {
+  const covered = Math.min(breaks?.covered ?? 1, breaks?.least_covered ?? 1);
+  if (breaks && breaks.frames >= FRAGMENTED.breaks && covered < FRAGMENTED.covered) {
     const reason = `the tracks are fragmented: ${video.tracks} tracks for ` +
       count(video.animals_per_frame, "animal");
     flags.push(flag("fragmented_tracks", reason, breaks.ranges));
   }
-  if (jumps && jumps.frames >= Math.max(JUMPS_MIN.jumps, JUMPS_MIN.share * jumps.steps)) {
+  const areMany = (found: number, steps: number) =>
+    found >= Math.max(JUMPS_MIN.jumps, JUMPS_MIN.share * steps);
+  const windowSteps = video.animals_per_frame * WINDOW_FRAMES;
+  if (jumps && (areMany(jumps.frames, jumps.steps) || areMany(jumps.peak ?? 0, windowSteps))) {
     const reason = `animals jump by more than their own size ${jumps.frames} times`;
     flags.push(flag("jumps", reason, jumps.ranges));
   }

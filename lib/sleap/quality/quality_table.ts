@@ -18,6 +18,13 @@ const FIGURES = [
   ["track_breaks", "trackBreaks"],
 ] as const satisfies readonly (readonly [string, keyof QualityFigures])[];
 
+/** The figures whose columns follow `flag_names`. */
+const LATER_FIGURES = [
+  ["complete_frames", "completeFrames"],
+  ["dropped_detections", "droppedDetections"],
+  ["possible_swaps", "possibleSwaps"],
+] as const satisfies readonly (readonly [string, keyof QualityFigures])[];
+
 /** Returns each flag's reason and worst range, such as `the picture is blank … (frames 10-49)`. */
 export function flagsText(flags: readonly QualityFlag[]): string {
   return flags.map(({ reason, ranges: [worst, ...others] }) =>
@@ -30,13 +37,27 @@ export function flagsText(flags: readonly QualityFlag[]): string {
 /** The columns that a table has besides those of every release. */
 export interface QualityColumns {
   readonly hasFlagNames: boolean;
+  readonly hasLaterFigures: boolean;
+}
+
+const ALL_COLUMNS: QualityColumns = { hasFlagNames: true, hasLaterFigures: true };
+const EARLIER_COLUMNS: readonly QualityColumns[] = [
+  { hasFlagNames: true, hasLaterFigures: false },
+  { hasFlagNames: false, hasLaterFigures: false },
+];
+
+/** Returns the columns of a table that an earlier release has written, or else the current ones. */
+export function columnsOf(table: string): QualityColumns {
+  return EARLIER_COLUMNS.find((columns) => table.startsWith(qualityCsv([], columns))) ??
+    ALL_COLUMNS;
 }
 
 /** Returns the table as CSV. The worst range has two columns: spreadsheets read `1-12` as a date. */
 export function qualityCsv(
   rows: readonly VideoQuality[],
-  { hasFlagNames }: QualityColumns = { hasFlagNames: true },
+  { hasFlagNames, hasLaterFigures } = ALL_COLUMNS,
 ): string {
+  const later = hasLaterFigures ? LATER_FIGURES : [];
   const head = [
     "video",
     ...FIGURES.map(([name]) => name),
@@ -45,6 +66,7 @@ export function qualityCsv(
     "worst_last",
     "unmeasured",
     ...hasFlagNames ? ["flag_names"] : [],
+    ...later.map(([name]) => name),
   ];
   const body = rows.map(({ video, figures, flags, unmeasured }) =>
     [
@@ -54,6 +76,7 @@ export function qualityCsv(
       ...flags.flatMap(({ ranges }) => ranges)[0] ?? [null, null],
       unmeasured ?? null,
       ...hasFlagNames ? [flags.map(({ kind }) => kind).join(" ") || null] : [],
+      ...later.map(([, key]) => figures?.[key] ?? null),
     ].map(csvCell)
   );
   return [head, ...body].map((cells) => `${cells.join(",")}\r\n`).join("");
@@ -64,8 +87,11 @@ export function qualityJson(row: VideoQuality): Readonly<Record<string, unknown>
   return {
     video: row.video,
     file: row.predictions ?? null,
-    ...Object.fromEntries(FIGURES.map(([name, key]) => [name, row.figures?.[key] ?? null])),
+    ...Object.fromEntries(
+      [...FIGURES, ...LATER_FIGURES].map(([name, key]) => [name, row.figures?.[key] ?? null]),
+    ),
     flags: row.flags,
+    swap_places: row.possibleSwaps ?? null,
     unmeasured: row.unmeasured ?? null,
   };
 }

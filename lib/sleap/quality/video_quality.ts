@@ -62,7 +62,7 @@ export interface QualityFigures {
   readonly framesLeftOut?: number;
   /** The share of frames that have all animals, from 0 to 1. Older workers do not measure it. */
   readonly completeFrames?: number | null;
-  /** How many detected animals the tracker has dropped. Older workers do not count them. */
+  /** The detections that the tracker removed, or left without a track. Null if that is not known. */
   readonly droppedDetections?: number | null;
   /** The number of places where identities may have swapped. Older workers do not look for them. */
   readonly possibleSwaps?: number | null;
@@ -84,7 +84,10 @@ export interface VideoQuality {
   readonly unmeasured: string | undefined;
   /** Most serious first. */
   readonly flags: readonly QualityFlag[];
-  /** In the order of their frames. Absent if it has no tracks, or an older worker measured it. */
+  /**
+   * At most 1,000, in the order of their frames. Absent if it has no tracked poses, or an older
+   * worker measured it.
+   */
   readonly possibleSwaps?: readonly PossibleSwap[];
   /** Higher is worse, and 0 means no flags. Only for sorting. */
   readonly severity: number;

@@ -20,6 +20,7 @@ import ENTRY from "../python/sleap_nn_entry.py" with { type: "text" };
 import RANK from "../python/sleap_rtc_rank.py" with { type: "text" };
 import SPOOL_TRACKER from "../python/spool_tracker.py" with { type: "text" };
 import SPOOL_WRITER from "../python/spool_writer.py" with { type: "text" };
+import TRACKER_INPUT from "../python/tracker_input.py" with { type: "text" };
 import TRACKING from "../python/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "../python/tracking_forks.py" with { type: "text" };
 
@@ -34,11 +35,13 @@ export const SLEAP_NN_ENTRY = IGNORE_CWD + QUICK_EXIT + RESUMABLE_FIT + LIVE_PRO
 export const PREDICTION_PRELUDE = IGNORE_CWD + REQUIRED_GPUS + EXACT_FRAMES + QUICK_EXIT;
 
 /** The program for `python -c` that predicts. The arguments of sleap-nn follow it. */
-export const PREDICTION_ENTRY = PREDICTION_PRELUDE + FRAME_SCORES + MEMORY_REQUEST + PREDICTION +
+export const PREDICTION_ENTRY = PREDICTION_PRELUDE + FRAME_SCORES + TRACKER_INPUT + MEMORY_REQUEST +
+  PREDICTION +
   "run_and_exit(lambda: main(predict_here))\n";
 
 /** The start of each program that tracks frames as they arrive. */
-export const TRACKING_PRELUDE = PREDICTION_PRELUDE + FRAME_SCORES + GIVE_UP_GPU + MEMORY_REQUEST +
+export const TRACKING_PRELUDE = PREDICTION_PRELUDE + FRAME_SCORES + TRACKER_INPUT + GIVE_UP_GPU +
+  MEMORY_REQUEST +
   POSE_TABLES + SPOOL + SPOOL_WRITER + SPOOL_TRACKER + TRACKING_FORKS;
 
 /** A program that is a file of the job, because it would not fit in a command line on Windows. */

@@ -4,6 +4,8 @@ import { frameRanges } from "../../base/frames.ts";
 import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
 import MEASURE_QUALITY from "../python/measure_quality.py" with { type: "text" };
 import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
+import POSSIBLE_SWAPS from "../python/possible_swaps.py" with { type: "text" };
+import TRACKER_INPUT from "../python/tracker_input.py" with { type: "text" };
 import { programArgs, type ProgramFile } from "./python_entry.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
@@ -16,7 +18,7 @@ import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 /** The program that measures. */
 export const QUALITY_PROGRAM: ProgramFile = {
   name: "measure_quality.py",
-  text: EXACT_FRAMES + MEMORY_REQUEST + MEASURE_QUALITY,
+  text: EXACT_FRAMES + MEMORY_REQUEST + TRACKER_INPUT + POSSIBLE_SWAPS + MEASURE_QUALITY,
 };
 
 /** Returns whether a job's results are to be measured. */
@@ -39,6 +41,8 @@ export function qualityStages(
     range: isListed ? null : [range?.from ?? 0, range?.to ?? null],
     keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
       spec.options?.["no_empty_frames"] !== true,
+    may_omit_frames: spec.models.length === 0 && (spec.frames ?? spec.frame_filter) === undefined,
+    max_tracks: spec.options?.["max_tracks"],
   };
   const record = `${output}/${QUALITY_NAME}`;
   const args = [inputOf(spec.package), `${output}/${PREDICTIONS_NAME}`, names, record];

@@ -39,6 +39,9 @@ export function isQualityFile(path: string): boolean {
   return /(?:^|[/.])sleap-rtc-quality(?:\.job-[a-z0-9]+)?\.json$/.test(path);
 }
 
+/** What `tracker_input.py` leaves in the output for the measurements. It is not one of the results. */
+export const TRACKER_INPUT_NAME = ".tracker-input";
+
 /** Returns the results that programs are told about. Records of a job are not among them. */
 export function listedFiles<File extends { readonly path: string }>(
   files: readonly File[],

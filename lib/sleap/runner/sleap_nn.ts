@@ -31,6 +31,7 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
+import { TRACKER_INPUT_NAME } from "./result_files.ts";
 import { MERGE_PROGRAM, SHARD_PROGRAM, shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
@@ -215,6 +216,7 @@ function trainingJob(spec: Training): RunnerJob {
       return [...trainings, ...predictions, ...after];
     },
     deviceIn,
+    workFiles: [TRACKER_INPUT_NAME],
     // A stopped training keeps its models, but not a prediction that was cut short, or its exports.
     mayBeUnfinished: (name) => name.startsWith(PREDICTIONS_NAME.replace(/slp$/, "")),
     lacking: (files) => {
@@ -278,6 +280,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     },
     deviceIn,
     needsCleanExit: true,
+    workFiles: [TRACKER_INPUT_NAME],
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

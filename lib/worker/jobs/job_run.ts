@@ -6,6 +6,7 @@ import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
@@ -292,6 +293,7 @@ export class JobRun {
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
+    await this.#removeWorkFiles(spec);
     // A cancelled job has no results.
     const crash = request === "cancel" ? undefined : await this.#rewritePaths();
     const hasNotStarted = end.type === "lost" && request === undefined &&
@@ -338,6 +340,16 @@ export class JobRun {
         messageOf(error)
       }`;
       return failed(judged.exitCode, reason);
+    }
+  }
+
+  async #removeWorkFiles(spec: JobSpec): Promise<void> {
+    try {
+      for (const name of runnerJobOf(spec).workFiles ?? []) {
+        await removeIfPresent(join(this.#folder.output, name));
+      }
+    } catch (error) {
+      this.#options.handlers.warned(`Cannot remove the job's work files: ${messageOf(error)}`);
     }
   }
 

@@ -75,7 +75,18 @@ Deno.test("a released table gets the new column when resumed, and keeps its own 
       `${RELEASED}"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,\r\n`,
     );
     equal(await save(folder, NEST, A, B), "quality.csv");
-    match(await Deno.readTextFile(path), /,flag_names\r\n"nest.*,0,299,,"lost_animal"\r\n/);
+    match(await Deno.readTextFile(path), /,possible_swaps\r\n"nest.*,0,299,,"lost_animal",0,,\r\n/);
+  }));
+
+Deno.test("a table that ends with the flag names is appended to, and resumed", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "quality.csv");
+    const [head, row] = RELEASED.split("\r\n");
+    await Deno.writeTextFile(path, `${head},flag_names\r\n${row},"lost_animal"\r\n`);
+    equal(await appendQualityTable(path, "job-1", [A]), path);
+    match(await Deno.readTextFile(path), /"lost_animal"\r\n"a\.mp4".*,2,0,,,,,\r\n$/);
+    equal(await save(folder, NEST, A, B), "quality.csv");
+    match(await Deno.readTextFile(path), /,flag_names,complete_frames,/);
   }));
 
 Deno.test("an unedited table is replaced when a rule is turned off or on", () =>

@@ -12,6 +12,7 @@ import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import { PATHS } from "../runner/runner_scene.ts";
+import LONG_TRACKS from "./long_tracks.py" with { type: "text" };
 import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
 
 const JOB: Tracking = {
@@ -131,6 +132,31 @@ Deno.test(
       });
     }),
 );
+
+Deno.test("a short episode in a long recording is counted, flagged and located", {
+  ignore: lacks("sleap-io"),
+}, () =>
+  withFolder(async (folder) => {
+    await sleapPython(LONG_TRACKS, folder);
+    const rows = await measure(folder, { package: "mice.slp", models: [] }, []);
+    deepEqual(rows.map(({ flags }) => flags.map(({ reason }) => reason).join()), [
+      "fewer than 2 animals in 148 frames",
+      "animals jump by more than their own size 40 times",
+      "the tracks are fragmented: 12 tracks for 2 animals",
+      ...["", "", "", ""],
+    ]);
+    partialDeepStrictEqual(rows[0]?.figures, {
+      completeFrames: 0.9753,
+      droppedDetections: null,
+      possibleSwaps: 37,
+    });
+    partialDeepStrictEqual(rows[6]?.figures, { framesRead: 5_800, completeFrames: 0.9965 });
+    deepEqual(rows.slice(3, 6).map(({ possibleSwaps }) => possibleSwaps), [
+      [{ kind: "contact", range: [3_043, 3_052] }],
+      [{ kind: "crossing", range: [2_999, 3_000] }, { kind: "crossing", range: [3_499, 3_500] }],
+      [{ kind: "reappearance", range: [3_029, 3_030] }],
+    ]);
+  }));
 
 Deno.test("shards, a training's prediction and a wrapped trainer are not measured", () => {
   const count = (change: Partial<Tracking>) =>

@@ -7,7 +7,7 @@ import {
   type VideoMeasures,
 } from "../../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
-import { flagsText, qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
+import { flagsText, qualityCsv, qualityJson } from "../../../lib/sleap/quality/quality_table.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import type { QualityFlagKind } from "../../../lib/sleap/quality/video_quality.ts";
 import { framesFrom, measured, PICTURE } from "./sample_measures.ts";
@@ -18,6 +18,8 @@ const counted = (animals: number, first: number, last: number) => ({
   animals,
   ...framesFrom(first, last),
 });
+
+const LONG = { frames_expected: 1e5, frames_read: 1e5 };
 
 const ALONE: readonly Case[] = [
   ["a faultless video", {}, ""],
@@ -72,6 +74,49 @@ const ALONE: readonly Case[] = [
     "animals jump by more than their own size 40 times (frames 5-44)",
   ],
   ["a dark video", { picture: { ...PICTURE, brightness: 30 } }, ""],
+  [
+    "a third animal that the tracker has dropped",
+    { max_tracks: 2, dropped: { detections: 1_000, detected_counts: [counted(3, 0, 999)] } },
+    "more than 2 animals in 1000 frames, and the tracker dropped 1000 detections (frames 0-999)",
+  ],
+  [
+    "a third animal that the tracker has left without a track",
+    {
+      ...{ max_tracks: 2, animals_per_frame: 3, animal_counts: [counted(3, 0, 999)] },
+      dropped: { detections: 1_000, detected_counts: [counted(3, 0, 999)] },
+    },
+    "more than 2 animals in 1000 frames, and the tracker dropped 1000 detections (frames 0-999)",
+  ],
+  [
+    "one of two tracks that is mostly empty",
+    {
+      max_tracks: 2,
+      animals_per_frame: 1,
+      animal_counts: [counted(1, 300, 999), counted(2, 0, 299)],
+    },
+    "fewer than 2 animals in 700 frames (frames 300-999)",
+  ],
+  ["more tracks than are needed", { max_tracks: 5 }, ""],
+  [
+    "a short loss in a long video",
+    { ...LONG, animal_counts: [{ ...counted(1, 0, 149), peak_at_most: 150 }] },
+    "fewer than 2 animals in 150 frames (frames 0-149)",
+  ],
+  [
+    "scattered losses in a long video",
+    { ...LONG, animal_counts: [{ ...counted(1, 0, 149), peak_at_most: 20 }] },
+    "",
+  ],
+  [
+    "briefly low scores in a long video",
+    { ...LONG, low_scores: { ...framesFrom(0, 199), peak: 200 } },
+    "unusually low scores in 200 frames (frames 0-199)",
+  ],
+  [
+    "scattered jumps in a long video",
+    { ...LONG, jumps: { ...framesFrom(5, 44), steps: 2e5, peak: 4 } },
+    "",
+  ],
 ];
 
 const UNLIKE = "unlike the rest of the batch:";
@@ -156,11 +201,12 @@ Deno.test("the table has a row for each video, and no name in it is a formula", 
   ]);
   deepEqual(qualityCsv(rows).split("\r\n"), [
     "video,frames_expected,frames_read,animals_per_frame,missing_points,score_mean,score_p5,jumps," +
-    "tracks,track_breaks,flags,worst_first,worst_last,unmeasured,flag_names",
-    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,,"blank"`,
-    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,,',
-    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,',
-    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed","no_predictions"`,
+    "tracks,track_breaks,flags,worst_first,worst_last,unmeasured,flag_names,complete_frames," +
+    "dropped_detections,possible_swaps",
+    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,,"blank",1,,`,
+    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,,,1,,',
+    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,,1,,',
+    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed","no_predictions",,,`,
     "",
   ]);
   equal(rows[2]?.videoIndex, 3);
@@ -180,6 +226,28 @@ Deno.test("the summary names the worst video first, and says what was not measur
   match(lost, /^Check lost\.mp4: fewer than 2 animals/);
   match(old, /^Quality was not measured for 1 video: the worker is older/);
   equal(verdict, "Quality: 2 of 3 videos flagged, table in /out/quality.csv");
+});
+
+Deno.test("a summary without flags has the doubts that remain, which an older worker lacks", () => {
+  const change = {
+    animal_counts: [counted(2, 60, 999), counted(1, 0, 59)],
+    dropped: { detections: 3, detected_counts: [counted(3, 500, 502)] },
+    possible_swaps: { count: 1, places: [{ kind: "contact", range: [4, 9] }] },
+  } satisfies Partial<VideoMeasures>;
+  deepEqual(qualityLines(assessQuality([measured("a.mp4", change)])), [
+    "94% of the frames have all animals.",
+    "The tracker dropped 3 detections.",
+    "Identities may have swapped at 1 place. `sleap-rtc top --web` shows where.",
+    "Quality: no flags",
+    "Accuracy itself is not checked, so compare some predictions with the video.",
+  ]);
+  const older = measured("b.mp4", { counts_every_frame: undefined });
+  const keys = ["complete_frames", "dropped_detections", "possible_swaps", "swap_places"];
+  deepEqual(
+    assessQuality([measured("a.mp4", change), older]).map(qualityJson)
+      .map((row) => keys.map((key) => row[key])),
+    [[0.94, 3, 1, change.possible_swaps.places], [null, null, null, null]],
+  );
 });
 
 Deno.test("a record of another format is reported, and gives no figures", async () => {

@@ -39,6 +39,7 @@ export function measured(video: string, ...changes: Partial<VideoMeasures>[]): Q
     track_breaks: { ...NO_FRAMES, covered: 1 },
     picture: PICTURE,
     counts_all_animals: true,
+    counts_every_frame: true,
     ...change,
   }));
   return { video, taskId: undefined, predictions: `/out/${video}.slp`, record: { videos } };

@@ -47,6 +47,6 @@ Deno.test("a stage that loads a long recording waits for memory by its size", {
     deepEqual(asked, {
       "Restoring the video paths": 18_792_000_000,
       "Writing nwb": 18_792_000_000,
-      "Measuring the quality": 820_800_000,
+      "Measuring the quality": 1_036_800_000,
     });
   }));

@@ -9,6 +9,8 @@ import { z } from "zod";
 import { shardParts } from "../../../lib/api/requests/video_shards.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
+import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
+import { QUALITY_NAME, TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import {
@@ -26,6 +28,8 @@ import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
 const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
+const TRACKED = `import h5py, sys
+print((h5py.File(sys.argv[1])["instances"]["track"] >= 0).sum())`;
 const FAST = /^Scoring whole frames/m;
 const BATCH_SIZE = 25;
 const answerSchema = z.object({ code: z.int(), output: z.string() });
@@ -73,16 +77,35 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
     await generatedModel(at("poses"), poses);
     await generatedModel(at("classes"), { ...poses, has_classes: true });
 
-    const runJob = async (spec: JobSpec, name: string) => {
+    const stagesOf = (spec: JobSpec, name: string, version = "0.3.5") =>
+      runnerJobOf(spec).stages(
+        { inputOf: at, output: at(name), texts: folder, names: at("names.json") },
+        {
+          programs: { "sleap-nn": { path, python, version } },
+          self: { executable: "", leading: [] },
+        },
+      );
+    const runJob = async (spec: JobSpec, name: string, version?: string) => {
       await removeTree(at(name));
       await Deno.mkdir(at(name), { recursive: true });
-      const job = runnerJobOf(spec);
-      for (const { name, text } of job.texts) await Deno.writeTextFile(at(name), text);
-      const [stage] = job.stages({ inputOf: at, output: at(name), texts: folder, names: "" }, {
-        programs: { "sleap-nn": { path, python, version: "0.3.5" } },
-        self: { executable: "", leading: [] },
-      });
+      for (const { name, text } of runnerJobOf(spec).texts) {
+        await Deno.writeTextFile(at(name), text);
+      }
+      const [stage] = stagesOf(spec, name, version);
       return await forks.run(...stage?.command.args.slice(1) ?? []);
+    };
+
+    /** Runs the last stage on the output of `runJob`, and compares it with the animals that are left. */
+    const checkDropped = async (spec: JobSpec, detections: number) => {
+      await Deno.writeTextFile(at("names.json"), "[]");
+      await forks.run(...stagesOf(spec, "job").at(-1)?.command.args.slice(1) ?? []);
+      const record = await readQualityRecord({
+        folder: at("job"),
+        files: [{ path: QUALITY_NAME }],
+      });
+      const dropped = "videos" in record ? record.videos[0]?.dropped?.detections : undefined;
+      equal(dropped, detections - Number(await forks.run(TRACKED, at("job/predictions.slp"))));
+      return dropped;
     };
 
     for (const { options: given, isWhole = false, model = "poses", shards } of CASES) {
@@ -102,7 +125,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
           doesNotMatch(output, /has failed/);
           equal(FAST.test(output), !("tracker" in given), output);
           equal(/needed\n.*Started tracking.*Finished tracking/s.test(output), isWhole, output);
-          deepEqual(await namesIn(at("job")), ["predictions.slp"]);
+          deepEqual((await namesIn(at("job"))).toSorted(), [TRACKER_INPUT_NAME, "predictions.slp"]);
           await forks.run(
             EQUAL_PREDICTIONS,
             at("job/predictions.slp"),
@@ -113,14 +136,38 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
         const output = await runJob(spec, "job");
         await compare(output);
         match(output, /Inference complete \| frames=1000 \| instances=[1-9]/);
+        const detections = Number(/Inference complete .* instances=(\d+)/.exec(output)?.[1]);
+        await checkDropped(spec, detections);
         if (shards === undefined) return;
         const parts = shardParts(spec, shards).map((part) => part.spec);
         for (const [index, part] of parts.slice(0, -1).entries()) {
           doesNotMatch(await runJob(part, `shards/${index + 1}`), /has failed/);
         }
         await compare(await runJob(parts.at(-1) ?? spec, "job"), "provenance_json");
+        await checkDropped(parts.at(-1) ?? spec, detections);
       });
     }
+
+    await test.step("the animal that has no track is counted in every other way of tracking", async () => {
+      await generatedModel(at("trio"), { rate: 1e9, parts: 13, is_patchy: false, animals: 3 });
+      const job = { kind: "track", runner: "sleap-nn", run_name: "run" };
+      const predicting = { ...job, package: "clip1.mp4", models: ["trio"], frames: "0-19" };
+      await runJob(predicting, "untracked");
+      const existing = { ...job, package: "untracked/predictions.slp", models: [] };
+      const two = { tracking: true, max_tracks: 2 };
+      const ways: readonly (readonly [JobSpec, version?: string])[] = [
+        [{ ...predicting, options: two }],
+        [{ ...existing, options: two }],
+        [{ ...existing, options: { ...two, tracker: "bytetrack" } }],
+        [{ ...existing, options: { tracking: true, tracking_clean_instance_count: 2 } }],
+        // That version has only `sleap-nn track`, which later ones still offer.
+        [{ ...existing, options: two }, "0.2.0"],
+      ];
+      for (const [spec, version] of ways) {
+        await runJob(spec, "job", version);
+        equal(await checkDropped(spec, 60), 20, JSON.stringify([spec, version]));
+      }
+    });
   }));
 
 /** `run` returns a program's output, and throws if it fails. */

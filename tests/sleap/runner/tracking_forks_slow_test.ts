@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import { GRANTS_VARIABLE, memoryRequestIn } from "../../../lib/sleap/runner/memory_request.ts";
 import { programArgs, TRACKING_PROGRAM } from "../../../lib/sleap/runner/python_entry.ts";
+import { TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, withFolder } from "../../support/condition.ts";
@@ -32,6 +33,10 @@ Deno.test("tracking forks", {
     const dump = (name: string) => pythonOutput(PYTHON, ANIMALS, "dump", at(name));
     await pythonOutput(program, ...options, "--tracking", "-o", at("direct.slp"));
     const direct = await dump("direct.slp");
+
+    // The worker removes that file.
+    const results = async () =>
+      (await namesIn(at("job"))).filter((name) => name !== TRACKER_INPUT_NAME);
 
     /** `limit` is a shell command that runs first. */
     const start = async (limit = ":") => {
@@ -88,7 +93,7 @@ Deno.test("tracking forks", {
       const { code, text } = await job.ended();
       equal(code, 1);
       match(text, /^MemoryError: The tracker was killed.* Download untracked\.slp /m);
-      deepEqual(await namesIn(at("job")), ["untracked.slp"]);
+      deepEqual(await results(), ["untracked.slp"]);
       equal(await dump("job/untracked.slp"), direct.replaceAll(/"track_\d+"/g, "null"));
     });
 
@@ -98,13 +103,13 @@ Deno.test("tracking forks", {
       await job.said(new RegExp(`(${GPU_UNNEEDED})`));
       job.child.kill("SIGINT");
       equal((await job.ended()).signal, "SIGINT");
-      deepEqual(await namesIn(at("job")), []);
+      deepEqual(await results(), []);
     });
 
     await test.step("a file that cannot grow fails the job, and leaves no part of it", async () => {
       const { code, text } = await (await start("ulimit -f 32")).ended();
       notEqual(code, 0);
       match(text, /File too large/);
-      deepEqual(await namesIn(at("job")), []);
+      deepEqual(await results(), []);
     });
   }));
