@@ -71,9 +71,9 @@ def record_results(room: JobRoom, title: str, folder: Path) -> None:
     def contents(path: Path, digest: str) -> object:
         if path.suffix == ".csv":
             lines = path.read_bytes().decode().split("\r\n")
-            # Older releases lack this column, whose cells have no commas.
-            is_wider = lines[0].endswith(",flag_names")
-            return [line.rpartition(",")[0] for line in lines] if is_wider else lines
+            # Older releases lack the columns after this one, whose cells have no commas.
+            later = lines[0].partition(",unmeasured")[2].count(",")
+            return [line.rsplit(",", later)[0] for line in lines]
         return json.loads(path.read_text()) if path.suffix == ".json" else digest
 
     found = room.outputs(folder).items()
