@@ -7,7 +7,7 @@ import type { SavedResults } from "../../client/job/result_folder.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
 /** The destination of one video's results. */
@@ -48,6 +48,21 @@ export class VideoPlace {
     const listed = record?.results ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
     return { folder, files: listed.filter(({ path }) => existsSync(join(folder, path))) };
+  }
+
+  /**
+   * Returns the files that may be handed to others. The provenance record is in a folder that other
+   * people may write to, so only the names of this video's exports are taken from it.
+   */
+  async predictionsAndExports(): Promise<ResultFiles> {
+    const { folder, files } = await this.results();
+    const prefix = basename(this.pathOf("predictions."));
+    const exports: { path: string }[] = [];
+    for (const { path } of files) {
+      const isExport = path === basename(path) && path.startsWith(prefix) && isExportedFile(path);
+      if (isExport && (await infoIfPresent(join(folder, path)))?.isFile) exports.push({ path });
+    }
+    return { folder, files: [{ path: basename(this.predictions) }, ...exports] };
   }
 
   /** Returns the warnings of the job that made the predictions. */

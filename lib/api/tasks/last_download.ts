@@ -1,10 +1,10 @@
 /** Finds the last download of a task's results, without contacting a worker. */
 
-import { basename, dirname } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 import { batchVideos } from "./batch_videos.ts";
 
 /** The last download of a task's results. */
@@ -25,19 +25,22 @@ export async function lastDownload(
   if (run?.saved !== undefined) {
     return {
       key: `${run.job_id} ${run.saved.folder}`,
-      files: async () => await store.tasks.results(id) ?? await videoResults(id, context),
+      files: async () => {
+        const saved = await store.tasks.results(id);
+        const place = saved ? undefined : await filledPlace(id, context);
+        return place ? await place.predictionsAndExports() : saved;
+      },
     };
   }
-  const files = await videoResults(id, context);
-  return files && { key: id, files: () => Promise.resolve(files) };
+  const place = await filledPlace(id, context);
+  return place && { key: id, files: () => place.predictionsAndExports() };
 }
 
 /** The provenance record beside a video's predictions names the task that made them. */
-async function videoResults(id: JobId, context: JobContext): Promise<ResultFiles | undefined> {
+async function filledPlace(id: JobId, context: JobContext): Promise<VideoPlace | undefined> {
   if (id === parentJobId(id)) return undefined;
   const videos = await batchVideos(parentJobId(id), context, undefined);
   const place = videos.find((video) => video.id === id)?.place;
   const { predictions } = await context.store.tasks.read(id, { place, keeper: context.keeper });
-  if (place === undefined || predictions !== "own") return undefined;
-  return { folder: dirname(place.predictions), files: [{ path: basename(place.predictions) }] };
+  return predictions === "own" ? place : undefined;
 }
