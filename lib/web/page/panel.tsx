@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
+import { WORD_LENGTH_MAX, wrappablePieces } from "./line_breaks.ts";
 
 interface PanelProps {
   readonly id: string;
@@ -65,7 +66,15 @@ export function usePaging<Row>(rows: readonly Row[], size: number): [readonly Ro
 export function JobLink(
   { id, children }: { readonly id: string; readonly children: ComponentChildren },
 ): VNode {
-  return <a href={`/jobs/${encodeURIComponent(id)}`}>{children}</a>;
+  return <a href={`/jobs/${encodeURIComponent(id)}`}>{wrappable(children)}</a>;
+}
+
+/** Lets the long words of a text wrap, for a table, which keeps all other words whole. */
+export function wrappable(content: ComponentChildren): ComponentChildren {
+  if (typeof content !== "string") return content;
+  return wrappablePieces(content).flatMap((piece, index) =>
+    index === 0 ? [piece] : [<wbr key={index} />, piece]
+  );
 }
 
 /** Names and values. A name without a value is left out. */
@@ -91,16 +100,20 @@ interface TableProps {
 
 /** A table. In a narrow panel, each row becomes a block of labelled values. */
 export function Table({ heads, rows }: TableProps): VNode {
+  const classOf = (cell: ComponentChildren) =>
+    typeof cell === "string" && cell.length <= WORD_LENGTH_MAX ? "short" : undefined;
   return (
     <table class="stacking">
       <thead>
-        <tr>{heads.map((head, column) => <th key={column}>{head}</th>)}</tr>
+        <tr>{heads.map((head, column) => <th key={column}>{wrappable(head)}</th>)}</tr>
       </thead>
       <tbody>
         {rows.map((cells, row) => (
           <tr key={row}>
             {cells.map((cell, column) => (
-              <td key={column} data-head={heads[column]}>{cell || null}</td>
+              <td key={column} class={classOf(cell)} data-head={heads[column]}>
+                {wrappable(cell) || null}
+              </td>
             ))}
           </tr>
         ))}

@@ -1,0 +1,18 @@
+/** Finds the places where a long name may be wrapped. Pure. */
+
+/** Words up to this length are never broken. Higher: tables need more width. */
+export const WORD_LENGTH_MAX = 14;
+
+const LONG_WORD = new RegExp(`(\\S{${WORD_LENGTH_MAX + 1},})`, "u");
+const AFTER_SEPARATORS = /(?<=[./\\_=,-])(?![./\\_=,-])/u;
+const CHUNK = new RegExp(`(?:\\P{M}\\p{M}*){1,${WORD_LENGTH_MAX}}|\\p{M}+`, "gu");
+
+/**
+ * Splits a text where a line may end, besides at its spaces: after the separators in a long word, and
+ * within any part that is still too long.
+ */
+export function wrappablePieces(text: string): string[] {
+  return text.split(LONG_WORD).flatMap((part, index) =>
+    index % 2 === 0 ? part : part.split(AFTER_SEPARATORS).flatMap((one) => one.match(CHUNK) ?? [])
+  ).filter((piece) => piece !== "");
+}
