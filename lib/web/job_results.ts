@@ -1,9 +1,8 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { readModelQuality } from "../api/requests/model_quality.ts";
 import { errorMessage } from "../base/error_message.ts";
-import { infoIfPresent } from "../os/folder_content.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
@@ -13,9 +12,7 @@ import { readTrainings } from "../sleap/labels/result_contents.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { pageMetricsOf } from "./model_figures.ts";
 import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
-
-/** The containers that browsers may play. It also depends on the codec. */
-const PLAYABLE = /\.(mp4|m4v|mov|webm|mkv)$/i;
+import { type PlayedVideo, playedVideo, type SubmittedFiles } from "./played_video.ts";
 
 /** Results, and the absolute paths of the files that belong to them. */
 export interface ShownResults {
@@ -27,11 +24,8 @@ export interface ShownResults {
 
 /** What reading results needs. */
 export interface ResultContext {
-  /**
-   * The file that this computer submitted. A video path in the predictions is a worker's claim, and
-   * is never served.
-   */
-  readonly input: string | undefined;
+  /** The task's files, if this computer submitted it. No other video is served. */
+  readonly submitted: SubmittedFiles | undefined;
   readonly labels: ForeignLabels;
   /** Returns the path of a result on this computer, which may take a copy from its worker. */
   localPath(path: string): Promise<string>;
@@ -67,17 +61,17 @@ export async function readResults(
   const path = results.files.map(({ path }) => path).find(isPredictionsFile);
   const predictions = path === undefined ? undefined : await readPredictions(path, context)
     .catch((error: unknown) => unread(`Cannot show ${path}: ${errorMessage(error)}`));
-  const videoProblem = await videoProblemOf(context.input);
+  const video = predictions && await playedVideo(context.submitted, predictions.preview.videoPath);
   return {
     page: {
       folder: cleanText(results.folder),
       files: results.files.map(({ path }) => cleanText(path)),
       problems,
       trainings,
-      predictions: predictions ? pagePredictionsOf(predictions.preview, videoProblem) : null,
+      predictions: predictions && video ? pagePredictionsOf(predictions.preview, video) : null,
     },
     images,
-    video: predictions && videoProblem === "" ? context.input : undefined,
+    video: video && "path" in video ? video.path : undefined,
     predictions,
   };
 }
@@ -92,27 +86,27 @@ async function readPredictions(
   return { file, preview };
 }
 
-async function videoProblemOf(input: string | undefined): Promise<string> {
-  if (input === undefined) return "The video is not on the computer that runs this dashboard";
-  if (!PLAYABLE.test(input)) {
-    return cleanText(`Browsers cannot play ${extname(input) || "such"} files`);
-  }
-  return (await infoIfPresent(input))?.isFile
-    ? ""
-    : cleanText(`The video is no longer at ${input}`);
-}
-
-function pagePredictionsOf(preview: PredictionPreview, videoProblem: string): PagePredictions {
+function pagePredictionsOf(preview: PredictionPreview, played: PlayedVideo): PagePredictions {
   const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
+  const { tracks, trackCount } = preview;
   return {
-    note: videos > 1 ? `This is video ${video + 1} of ${videos} in the labels.` : "",
+    notes: [
+      ...videos > 1 ? [`This is video ${video + 1} of ${videos} in the labels.`] : [],
+      ...trackCount > tracks.length
+        ? [`Only the ${tracks.length} longest of ${trackCount} tracks have a bar and a name.`]
+        : [],
+    ],
     videoIndex: video,
     width,
     height,
     frames: Math.max(shape?.frames ?? 0, last + 1),
     first,
     windowFrames,
-    videoProblem,
+    videoProblem: "problem" in played ? cleanText(played.problem) : "",
     timeline: preview.timeline,
+    tracks: tracks.map((track) => ({
+      ...track,
+      name: cleanText(track.name ?? "") || `Unnamed ${track.id + 1}`,
+    })),
   };
 }

@@ -4,6 +4,7 @@ import type { Room } from "../api/room.ts";
 import type { JobId } from "../base/id.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { LogSource } from "./log_tails.ts";
+import type { SubmittedFiles } from "./played_video.ts";
 import { type ShownJob, shownJob } from "./shown_job.ts";
 
 /** A job or task, with what this computer has stored about it. */
@@ -60,10 +61,10 @@ export class JobSource {
     return await (await this.#computer.jobWithId(id).lastDownload())?.files();
   }
 
-  /** Returns the file that a task was submitted with, if that was on this computer. */
-  async input(id: JobId): Promise<string | undefined> {
+  /** Returns the files that a task was submitted with, if that was on this computer. */
+  async submitted(id: JobId): Promise<SubmittedFiles | undefined> {
     const submission = await this.#computer.jobWithId(id).submission();
-    return submission?.tasks.find((task) => task.id === id)?.package;
+    return submission?.tasks.find((task) => task.id === id);
   }
 
   async *#lines(...[id, options]: Parameters<LogSource>): AsyncGenerator<string, void> {

@@ -7,6 +7,7 @@ import { formatRate } from "../base/text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
+import { completeText } from "./page/figure_text.ts";
 import type { PageQuality } from "./page/job_model.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
@@ -40,22 +41,28 @@ export class QualityTables {
 
 function pageQualityOf(row: VideoQuality): PageQuality {
   const { taskId = "", videoIndex, figures, unmeasured = "", flags, severity } = row;
+  const { completeFrames = null, droppedDetections = null, possibleSwaps = null } = figures ?? {};
   const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;
   return {
     taskId,
     videoIndex,
     severity,
     score: figures?.scoreMean ?? null,
+    ...{ completeFrames, droppedDetections, possibleSwaps },
     figures: figures === undefined ? [] : [
       ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
       ["Animals per frame", String(figures.animalsPerFrame)],
+      ["Frames with all animals", completeFrames === null ? "" : completeText(completeFrames)],
+      ["Dropped detections", String(droppedDetections ?? "")],
       ["Mean score", figures.scoreMean === null ? "" : formatRate(figures.scoreMean)],
       ["Missing points", percent(figures.missingPoints)],
       ["Tracks", String(figures.tracks || "")],
       ["Track breaks", String(figures.trackBreaks ?? "")],
       ["Jumps", String(figures.jumps ?? "")],
+      ["Possible swaps", String(possibleSwaps ?? "")],
     ],
     unmeasured: cleanText(unmeasured),
     flags: flags.map(({ reason, ranges }) => ({ reason: cleanText(reason), ranges })),
+    swaps: row.possibleSwaps ?? [],
   };
 }

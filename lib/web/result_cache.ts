@@ -68,7 +68,7 @@ export class ResultCache implements AsyncDisposable {
       const files = downloaded ?? (mayAskWorker ? await this.#remote.results(id) : undefined);
       if (files === undefined) return undefined;
       const shown = await readResults(files, {
-        input: await this.#jobs.input(id),
+        submitted: await this.#jobs.submitted(id),
         labels: this.#labels,
         localPath: async (path) =>
           downloaded ? join(files.folder, path) : await this.#copy(id, path, cleanup),

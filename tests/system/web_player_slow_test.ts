@@ -19,6 +19,8 @@ import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 
 const SOON_MS = 60_000;
 const LONG_FRAMES = 50_000;
+const LONG_TRACKS = 400;
+const LONG_NAME = "cohort2.220516_093004.Camera0.open_field.single_instance.n=250";
 const HOSTILE = "<img src=x onerror=alert(1)>.mp4";
 
 /** The number that the bars of `dropped.mp4` spell on the canvas, and the frame of the skeletons. */
@@ -29,7 +31,21 @@ const ON_SCREEN = `(() => {
   return [bits.reduce((sum, bit) => sum + bit), Number(/\\d+/.exec(label))];
 })()`;
 
-/** Gives `long.mp4` one animal whose head has the frame's number as its x. */
+/** The words in tables that are short, and yet spread over several lines. */
+const BROKEN_WORDS = `[...document.querySelectorAll("th, td")].flatMap((cell) => {
+  const [walker, broken] = [document.createTreeWalker(cell, NodeFilter.SHOW_TEXT), []];
+  for (let node; node = walker.nextNode();) {
+    for (const { 0: word, index } of node.data.matchAll(/\\w+/g)) {
+      const range = new Range();
+      range.setStart(node, index);
+      range.setEnd(node, index + word.length);
+      if (range.getClientRects().length > 1) broken.push(word);
+    }
+  }
+  return broken;
+})`;
+
+/** Gives `long.mp4` one animal whose head has the frame's number as its x, in many short tracks. */
 async function canLongVideo({ folder }: Stage): Promise<void> {
   const numbers = (length: number, value: (at: number) => number) =>
     Array.from({ length }, (_, at) => value(at));
@@ -45,7 +61,7 @@ async function canLongVideo({ folder }: Stage): Promise<void> {
       instances: {
         ...instances,
         frame_id: numbers(LONG_FRAMES, (at) => at),
-        track: numbers(LONG_FRAMES, () => 0),
+        track: numbers(LONG_FRAMES, (at) => Math.floor(at * LONG_TRACKS / LONG_FRAMES)),
         skeleton: numbers(LONG_FRAMES, () => 0),
         point_id_start: numbers(LONG_FRAMES, (at) => 2 * at),
         point_id_end: numbers(LONG_FRAMES, (at) => 2 * at + 2),
@@ -129,6 +145,17 @@ Deno.test({
           bytes: await Deno.readFile(await download.path()),
         };
       };
+      const boxOf = async (selector: string) => {
+        const box = await page.locator(selector).first().boundingBox();
+        ok(box, selector);
+        return { ...box, middle: [box.x + box.width / 2, box.y + box.height / 2] as const };
+      };
+      const seesZoom = (zoom: number) =>
+        eventually(`a zoom of ${zoom}`, async () => {
+          const [picture, screen] = [await boxOf(".stage"), await boxOf(".viewport")];
+          const shown = Math.max(picture.width / screen.width, picture.height / screen.height);
+          return Math.abs(shown - zoom) < 0.02 || undefined;
+        }, SOON_MS);
       const inspect = async (name: string) => {
         for (const screen of ["phone", "laptop"] as const) {
           await browser.use(screen);
@@ -143,6 +170,10 @@ Deno.test({
       await canLongVideo(stage);
       await canQuality(stage, "clean.mp4", 0.8, []);
       await canQuality(stage, "onerror", 0.9, [[60, 79], [10, 14]]);
+      await Deno.writeTextFile(join(folder, "canned", "clean.mp4", "predictions.csv"), "x,y\n");
+      await Deno.mkdir(join(folder, "videos"));
+      await Deno.copyFile(fixture("dropped.mp4"), join(folder, "videos", "arena.mp4"));
+      await Deno.copyFile(fixture("predictions.slp"), join(folder, "project.slp"));
       const videos = {
         "clean.mp4": "dropped.mp4",
         [HOSTILE]: "dropped.mp4",
@@ -171,6 +202,8 @@ Deno.test({
         "day1",
       ];
       await lab.start(track, ann).exited(2 * SOON_MS);
+      const labels = ["track", "project.slp", "--model", stage.results, "--run-name", LONG_NAME];
+      await endsWith(lab.start(labels, ann), 0, SOON_MS);
       const share = (env: Record<string, string>) =>
         startDashboard(
           stage,
@@ -187,6 +220,26 @@ Deno.test({
       await browser.sees("Models", /shared-v1.*published by ann, on 1 worker/);
       await browser.sees("Models", "this computer");
       await inspect("models");
+
+      await test.step("a long name leaves the other words of the job table whole", async () => {
+        await browser.sees("Jobs", LONG_NAME);
+        for (const width of [1_920, 1_400, 1_280, 1_152, 800]) {
+          await page.setViewportSize({ width, height: 900 });
+          deepEqual(await page.evaluate(BROKEN_WORDS), [], `at ${width}`);
+          const [table, panel] = [await boxOf("#jobs table"), await boxOf("#jobs")];
+          ok(table.width < panel.width, `at ${width}`);
+        }
+        await browser.use("laptop");
+      });
+
+      await test.step("labels play with their video", async () => {
+        await open(LONG_NAME);
+        await goTo(42);
+        await seesFrame(42);
+        doesNotMatch(await page.locator("#predictions").innerText(), /Skeletons only/);
+        await page.goBack();
+      });
+
       await open("day1");
       await browser.sees("Tasks", "long.mp4");
       const id = page.url().split("/").at(-1) ?? "";
@@ -197,6 +250,7 @@ Deno.test({
           page.locator("#tasks a").allTextContents();
         await browser.sees("Tasks", /2 of 4 flagged.*blank.*no flags.*not measured/);
         deepEqual(await names(), ["broken.mp4", HOSTILE, "clean.mp4", "long.mp4"]);
+        await browser.sees("Tasks", "Accuracy itself is not checked");
         await inspect("quality");
         await page.getByLabel("Order").selectOption("Lowest score first");
         await browser.sees("Tasks", /Details\s*clean.mp4done0.800.*onerror.*0.900/);
@@ -240,6 +294,95 @@ Deno.test({
         await inspect("player");
       });
 
+      await test.step("the wheel, the mouse and the keys zoom and pan", async () => {
+        await page.locator(".viewport").scrollIntoViewIfNeeded();
+        const [x, y] = (await boxOf(".viewport")).middle;
+        await page.mouse.move(x, y);
+        for (let notch = 0; notch < 4; notch++) await page.mouse.wheel(0, -120);
+        await seesZoom(4);
+        const before = await boxOf(".stage");
+        await page.mouse.down();
+        await page.mouse.move(x + 60, y - 40, { steps: 3 });
+        await page.mouse.up();
+        const dragged = await boxOf(".stage");
+        deepEqual([dragged.x - before.x, dragged.y - before.y].map(Math.round), [60, -40]);
+        await page.keyboard.press("Shift+ArrowRight");
+        ok((await boxOf(".stage")).x < dragged.x);
+        for (const key of ["+", "+"]) await page.keyboard.press(key);
+        await seesZoom(8);
+        await page.keyboard.press("0");
+        await seesZoom(1);
+        await seesFrame(41);
+      });
+
+      await test.step("two fingers zoom, and one then pans", async () => {
+        await browser.use("phone");
+        await page.locator(".viewport").scrollIntoViewIfNeeded();
+        const session = await page.context().newCDPSession(page);
+        await session.send("Emulation.setTouchEmulationEnabled", { enabled: true });
+        const [x, y] = (await boxOf(".viewport")).middle;
+        const swipe = async (...moves: number[][]) => {
+          for (const [index, offsets] of moves.entries()) {
+            await session.send("Input.dispatchTouchEvent", {
+              type: index === 0 ? "touchStart" : "touchMove",
+              touchPoints: offsets.map((offset, id) => ({ id, x, y: y + offset })),
+            });
+          }
+          await session.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
+        };
+        await swipe([-20, 20], [-40, 40], [-60, 60]);
+        await seesZoom(3);
+        const before = await boxOf(".stage");
+        await swipe([0], [25], [50]);
+        equal(Math.round((await boxOf(".stage")).y - before.y), 50);
+        await session.detach();
+        await browser.use("laptop");
+        await click("Fit");
+      });
+
+      await test.step("a clicked animal stays in view, and its track is named", async () => {
+        await page.locator(".viewport").scrollIntoViewIfNeeded();
+        await page.mouse.click(...(await boxOf(".stage g:nth-child(2) .bones")).middle);
+        await browser.sees("Predictions", "Following track_1");
+        for (let step = 0; step < 6; step++) await page.keyboard.press("+");
+        for (const frame of [7, 59, 98]) {
+          await goTo(frame);
+          await seesFrame(frame);
+          const [x, y] = (await boxOf(".stage g:nth-child(2) .bones")).middle;
+          const { middle, height } = await boxOf(".viewport");
+          ok(Math.hypot(x - middle[0], y - middle[1]) < 0.12 * height, `frame ${frame}`);
+        }
+        deepEqual(await page.locator(".stage .name").allTextContents(), ["track_0", "track_1"]);
+        await click("track_2");
+        await seesFrame(0);
+        await page.keyboard.press("ArrowRight");
+        await browser.sees("Predictions", "Following track_2, not in this frame");
+        await page.keyboard.press("Escape");
+        await page.locator(".following").waitFor({ state: "detached" });
+      });
+
+      await test.step("steps lead from one place to check to the next, also in full screen", async () => {
+        await click("Full screen");
+        await holds("document.fullscreenElement?.matches('.player.full')");
+        await click("Next place");
+        await seesFrame(10);
+        await page.keyboard.press("n");
+        await seesFrame(60);
+        await browser.sees("Predictions", /Flag: .*blank.*Frames 60–79, place 2 of 2/);
+        await page.keyboard.press("p");
+        await seesFrame(10);
+        await page.keyboard.press("f");
+        await holds("!document.fullscreenElement && !document.querySelector('.full')");
+        // An iPhone has no full screen for a part of a page.
+        await page.evaluate(
+          "Object.defineProperty(document, 'fullscreenEnabled', { value: false }).title",
+        );
+        await page.keyboard.press("f");
+        equal((await boxOf(".player.full")).width, page.viewportSize()?.width);
+        await page.keyboard.press("Escape");
+        await page.locator(".full").waitFor({ state: "detached" });
+      });
+
       await test.step("a video is served in ranges, and files only by number", async () => {
         const task = page.url().split("/").at(-1);
         const part = await own.request(`${task}/video`, { headers: { range: "bytes=4-7" } });
@@ -272,6 +415,25 @@ Deno.test({
         await click("Play");
         await browser.sees("Predictions", `Frame ${LONG_FRAMES - 1} of ${LONG_FRAMES}, 1 animal`);
         deepEqual(windows.filter((number) => number !== "1"), ["0", "99"]);
+      });
+
+      await test.step("of hundreds of tracks, those of this frame or of a name can be listed", async () => {
+        const listed = page.getByRole("list", { name: "Tracks" }).getByRole("button");
+        await browser.sees("Predictions", `${LONG_TRACKS} tracks`);
+        equal(await listed.count(), 50);
+        await inspect("many_tracks");
+        await page.getByLabel("Tracks to list").selectOption("In this frame");
+        deepEqual(await listed.allTextContents(), [`Unnamed ${LONG_TRACKS}`]);
+        await page.getByLabel("Tracks to list").selectOption("Earliest first");
+        await page.getByLabel("Find a track").fill("named 201");
+        await listed.click();
+        await browser.sees("Predictions", `Frame ${LONG_FRAMES / 2} of`);
+      });
+
+      await test.step("a downloaded video of a batch links to its exports", async () => {
+        await page.goto(own.at(`${batch}t1`));
+        const { name, bytes } = await save(/\.csv$/);
+        deepEqual([name, new TextDecoder().decode(bytes)], ["clean.predictions.csv", "x,y\n"]);
       });
 
       await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {

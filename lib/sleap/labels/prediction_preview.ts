@@ -2,15 +2,18 @@
 
 import type { File } from "h5wasm/node";
 import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
+import { PresenceTimeline } from "./presence_timeline.ts";
 import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
 import { isLabels } from "./training_package/signature.ts";
-import { skeletonEdges } from "./training_package/skeleton_list.ts";
+import { skeletonEdges, trackNames } from "./training_package/skeleton_list.ts";
 import { videosIn } from "./training_package/video_list.ts";
 
-/** Points of the timeline. In longer videos each is the mean of several frames. */
-const TIMELINE_MAX = 1_000;
+/** The tracks that are described. Higher: a larger answer for a badly fragmented video. */
+const TRACKS_MAX = 2_000;
+/** Longer names of tracks are cut off. */
+const NAME_LENGTH_MAX = 100;
 /** Limits on what is drawn of one frame. */
 const ANIMALS_MAX = 100;
 const NODES_MAX = 200;
@@ -20,12 +23,6 @@ const WINDOW_POINTS = 50_000;
 
 type Rows = readonly [start: number, end: number];
 const ALL: Rows = [0, Infinity];
-
-/** The frames of one video. A frame's ID is its row in the table. */
-interface FrameRow {
-  readonly id: number;
-  readonly frame: number;
-}
 
 /**
  * Returns a preview of the first video that has frames, or `undefined` if no video has any.
@@ -37,30 +34,38 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
   return await withLabelsFile(path, "r", (file) => {
     const [video] = rowsOf(file, "frames", "video").next().value ?? [];
     if (video === undefined) return undefined;
-    const counts = new Uint32Array(LabelTable.open(file, "frames")?.rows ?? 0);
-    for (const [type, id = 0] of rowsOf(file, "instances", "instance_type", "frame_id")) {
-      if (type === 1) counts[id] = (counts[id] ?? 0) + 1;
+    // A frame's ID is its row in the table. The frames of other videos have no number.
+    const numbers = new Float64Array(LabelTable.open(file, "frames")?.rows ?? 0);
+    let row = 0;
+    for (const [index, frame = 0] of rowsOf(file, "frames", "video", "frame_idx")) {
+      numbers[row++] = index === video ? frame : NaN;
     }
-    const frames = function* (): Generator<FrameRow> {
-      let id = 0;
-      for (const [index, frame = 0] of rowsOf(file, "frames", "video", "frame_idx")) {
-        if (index === video) yield { id, frame };
-        id++;
-      }
-    };
+    const frames = () => numbers.values().filter((frame) => !Number.isNaN(frame));
+    const [first, last] = boundsOf(frames());
+    const presence = new PresenceTimeline(first, last);
+    for (const frame of frames()) presence.addFrame(frame);
+    const instances = rowsOf(file, "instances", "instance_type", "frame_id", "track");
+    for (const [type, id = 0, track = -1] of instances) {
+      const frame = numbers[id] ?? NaN;
+      if (type === 1 && !Number.isNaN(frame)) presence.addAnimal(frame, track);
+    }
     const videos = videosIn(file, path);
-    const [first, last] = boundsOf(frames().map(({ frame }) => frame));
+    const names = trackNames(file);
     const shape = videos[video]?.shape;
-    const pointsPerFrame = (openTable(file, "pred_points")?.rows ?? 0) / counts.length;
+    const pointsPerFrame = (openTable(file, "pred_points")?.rows ?? 0) / numbers.length;
     return {
       video,
       videos: videos.length,
+      videoPath: videos[video]?.files[0],
       shape,
       size: shape ?? extentOf(file),
       first,
       last,
       windowFrames: Math.min(Math.ceil(WINDOW_POINTS / pointsPerFrame), WINDOW_FRAMES_MAX),
-      timeline: timelineOf(frames(), counts, [first, last]),
+      timeline: presence.animals(),
+      tracks: presence.longestTracks(TRACKS_MAX)
+        .map((track) => ({ ...track, name: names[track.id]?.slice(0, NAME_LENGTH_MAX) })),
+      trackCount: presence.trackCount,
     };
   });
 }
@@ -180,22 +185,4 @@ function* rowsBetween(
       yield slice.map((column) => column[row] ?? NaN);
     }
   }
-}
-
-function timelineOf(
-  frames: Iterable<FrameRow>,
-  counts: Uint32Array,
-  [first, last]: Rows,
-): PredictionPreview["timeline"] {
-  const step = Math.ceil((last - first + 1) / TIMELINE_MAX);
-  const sums = new Map<number, readonly [animals: number, frames: number]>();
-  for (const { id, frame } of frames) {
-    const bin = Math.floor((frame - first) / step);
-    const [animals, seen] = sums.get(bin) ?? [0, 0];
-    sums.set(bin, [animals + (counts[id] ?? 0), seen + 1]);
-  }
-  return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, bin) => {
-    const sum = sums.get(bin);
-    return [first + bin * step, sum === undefined ? null : sum[0] / sum[1]];
-  });
 }

@@ -5,10 +5,27 @@ import { videoShapeSchema } from "../../protocol/job/video_source.ts";
 
 const pair = z.tuple([z.number(), z.number()]);
 
+const trackPresenceSchema = z.object({
+  /** Its index in the file's list of tracks. */
+  id: z.int().min(0),
+  name: z.string().optional(),
+  /** How many frames have it, and the first of them. */
+  frames: z.int(),
+  first: z.number(),
+  /** The first and last frame of each stretch in which every saved frame has it. */
+  whole: z.array(pair),
+  /** Likewise for the steps of the timeline in which only some frames have it. */
+  partial: z.array(pair),
+});
+/** The frames of a video that have one track. */
+export type TrackPresence = z.infer<typeof trackPresenceSchema>;
+
 export const predictionPreviewSchema = z.object({
   /** Which of the file's videos it shows, from 0. */
   video: z.number(),
   videos: z.int(),
+  /** The path that the file gives for that video. Absent if its frames are embedded. */
+  videoPath: z.string().optional(),
   shape: videoShapeSchema.optional(),
   /** That of the video, or else the extent of the points. */
   size: z.object({ width: z.number(), height: z.number() }),
@@ -19,8 +36,11 @@ export const predictionPreviewSchema = z.object({
   windowFrames: z.int().min(1),
   /** A frame, and the mean number of animals from there to the next. Null if none was saved. */
   timeline: z.array(z.tuple([z.number(), z.number().nullable()])),
+  /** The longest tracks, in the file's order, and the number of all that the video has. */
+  tracks: z.array(trackPresenceSchema),
+  trackCount: z.int(),
 });
-/** One video of a predictions file, and its number of animals over time. */
+/** One video of a predictions file, with its number of animals and its tracks over time. */
 export type PredictionPreview = z.infer<typeof predictionPreviewSchema>;
 
 /** The frames of a video from `from` up to `to`. */

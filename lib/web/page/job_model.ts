@@ -111,8 +111,8 @@ export interface PageMetrics {
 
 /** An overview of one video's predictions. */
 export interface PagePredictions {
-  /** Which video it is, if there are several. */
-  readonly note: string;
+  /** Sentences about the videos and tracks that are left out. */
+  readonly notes: readonly string[];
   readonly videoIndex: number;
   readonly width: number;
   readonly height: number;
@@ -127,6 +127,22 @@ export interface PagePredictions {
    */
   readonly videoProblem: string;
   readonly timeline: readonly (readonly [frame: number, animals: number | null])[];
+  readonly tracks: readonly PageTrack[];
+}
+
+/** The first and last frame of a stretch. */
+export type PageRange = readonly [first: number, last: number];
+
+/** A track, and the frames that have it. */
+export interface PageTrack {
+  /** The `track` of its poses. */
+  readonly id: number;
+  readonly name: string;
+  readonly frames: number;
+  readonly first: number;
+  /** The stretches in which every frame has it, and those in which only some do. */
+  readonly whole: readonly PageRange[];
+  readonly partial: readonly PageRange[];
 }
 
 /** One row of `GET /api/jobs/ID/quality`. */
@@ -137,16 +153,22 @@ export interface PageQuality {
   /** Higher is worse. */
   readonly severity: number;
   readonly score: number | null;
+  /** These three are null unless they were measured. The share is from 0 to 1. */
+  readonly completeFrames: number | null;
+  readonly droppedDetections: number | null;
+  readonly possibleSwaps: number | null;
   readonly figures: readonly (readonly [name: string, value: string])[];
   /** Why it has no figures; empty if it has. */
   readonly unmeasured: string;
   readonly flags: readonly PageFlag[];
+  /** In order. There may be fewer than `possibleSwaps`. */
+  readonly swaps: readonly { readonly kind: string; readonly range: PageRange }[];
 }
 
 /** A reason to check a video, and the frames that it concerns, worst first. */
 export interface PageFlag {
   readonly reason: string;
-  readonly ranges: readonly (readonly [first: number, last: number])[];
+  readonly ranges: readonly PageRange[];
 }
 
 /** The answer to `POST /api/jobs/ID/ACTION`. */

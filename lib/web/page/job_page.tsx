@@ -22,8 +22,6 @@ const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: s
   download: ["Download"],
 };
 
-const NO_FLAGS = [] as const;
-
 export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: boolean }): VNode {
   const [{ detail, results, problem } = UNLOADED] = useJobs([id], isLive);
   const quality = useQuality(id, detail?.qualityVersion ?? "");
@@ -55,8 +53,7 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
             key={taskId}
             id={taskId}
             predictions={found.predictions}
-            flags={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)
-              ?.flags ?? NO_FLAGS}
+            quality={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)}
           />
         )
       )}

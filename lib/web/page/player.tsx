@@ -1,192 +1,204 @@
-/** Plays a prediction: skeletons over the video, with a timeline of its animals and flags. */
+/** Plays a prediction: skeletons over the video, with a timeline of its tracks and places to check. */
 
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { count } from "../../base/text/amount.ts";
-import type { PoseWindow } from "../../sleap/labels/preview_schema.ts";
-import type { PageFlag, PagePredictions } from "./job_model.ts";
-import { LINE_COLOURS } from "./line_chart.tsx";
+import { locateAnimals, typicalBuild } from "./animals.ts";
+import { type Camera, useCamera } from "./camera.ts";
+import { useFullScreen } from "./full_screen.ts";
+import type { PagePredictions, PageQuality } from "./job_model.ts";
 import { Panel } from "./panel.tsx";
+import { FlagList, PlaceSteps } from "./place_steps.tsx";
+import { placesAround, placesToCheck } from "./places.ts";
 import { type Playback, usePlayback } from "./playback.ts";
+import { handleKey, KeyHelp, ZOOM_STEP } from "./player_keys.tsx";
 import { usePoses } from "./pose_windows.ts";
+import { type Look, Stage } from "./stage.tsx";
+import { TrackBars } from "./track_bars.tsx";
 
-/** Pixels along the canvas's longer side. Higher: sharper, and slower on phones. */
-const CANVAS_SIDE_MAX = 1_920;
-const SPEEDS = [0.25, 0.5, 1, 2, 4];
-/** The stretches of one flag that get a button. The timeline has all. */
-const RANGE_BUTTONS_MAX = 4;
+const SPEEDS = [0.1, 0.25, 0.5, 1, 2, 4];
+const BRIGHTNESS_MAX = 5;
+const UNMEASURED = { flags: [], swaps: [], possibleSwaps: null } as const;
 
 interface PlayerProps {
   readonly id: string;
   readonly predictions: PagePredictions;
-  readonly flags: readonly PageFlag[];
+  readonly quality: Pick<PageQuality, "flags" | "swaps" | "possibleSwaps"> | undefined;
 }
 
 /** The skeletons are drawn over the video if the browser can play it, and alone otherwise. */
-export function PlayerPanel({ id, predictions, flags }: PlayerProps): VNode {
-  const { note, width, height, frames } = predictions;
+export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerProps): VNode {
+  const { width, height, frames, tracks } = predictions;
+  const { flags, swaps, possibleSwaps } = quality;
   const [speed, setSpeed] = useState(1);
-  const [hasSkeletons, setSkeletons] = useState(true);
+  const [look, setLook] = useState<Look>({ hasSkeletons: true, hasNames: true, brightness: 1 });
   const playback = usePlayback(id, predictions, speed);
-  const { picture, frame, position, isPlaying, seek, toggle } = playback;
+  const { picture, frame, position } = playback;
   const { poses, problem } = usePoses(id, predictions, frame);
-  const animals = poses?.frames.find((one) => one.frame === frame)?.animals;
-  const found = poses === undefined ? "loading" : count(animals?.length ?? 0, "animal");
-  const scale = Math.min(1, CANVAS_SIDE_MAX / Math.max(width, height));
+  const inFrame = poses?.frames.find((one) => one.frame === frame)?.animals;
+  const animals = useMemo(() => locateAnimals(inFrame ?? []), [inFrame]);
+  const build = useMemo(
+    () => typicalBuild(poses?.frames.flatMap((one) => one.animals) ?? [], width),
+    [poses],
+  );
+  const scene = { width, height, aspect: picture?.aspect ?? width / height, animals, build };
+  const camera = useCamera(scene);
+  const player = useRef<HTMLDivElement>(null);
+  const [isFull, setFull] = useFullScreen(player);
+  const places = useMemo(() => placesToCheck(quality, frames), [quality, frames]);
+  const trackNames = useMemo(
+    () => new Map<number | null, string>(tracks.map(({ id, name }) => [id, name])),
+    [tracks],
+  );
+
+  const found = poses === undefined ? "loading" : count(inFrame?.length ?? 0, "animal");
+  const followedName = trackNames.get(camera.followedTrack ?? null) ?? "an animal";
+  const isLost = camera.followed === undefined && poses !== undefined;
   const notes = [
     playback.problem && `Skeletons only. ${playback.problem}.`,
     picture?.caveat,
     problem && `Cannot load the poses: ${problem}`,
-    note,
+    (possibleSwaps ?? 0) > swaps.length &&
+    `The timeline has ${swaps.length} of the ${possibleSwaps} possible swaps.`,
+    ...predictions.notes,
   ];
+  const onKeyDown = (event: KeyboardEvent) =>
+    handleKey(event, {
+      ...{ playback, camera, isFull, setFull, places: placesAround(places, position) },
+      toggleSkeletons: () => setLook({ ...look, hasSkeletons: !look.hasSkeletons }),
+    });
+  // After a click with a pointer, the space bar plays instead of repeating that click.
+  const onClick = ({ detail, target }: MouseEvent) => {
+    if (
+      detail > 0 && target instanceof Element && target.closest("button, .strip:not(.scrubber)")
+    ) {
+      camera.viewport.current?.focus({ preventScroll: true });
+    }
+  };
   return (
     <Panel id="predictions" title="Predictions">
-      <div class="stage" style={{ "--aspect": picture?.aspect ?? width / height }} onClick={toggle}>
-        <video ref={playback.video} muted playsInline preload="metadata" aria-hidden="true" />
-        <canvas
-          ref={playback.canvas}
-          width={Math.ceil(scale * width)}
-          height={Math.ceil(scale * height)}
-        />
-        <svg
-          viewBox={`-0.5 -0.5 ${width} ${height}`}
-          preserveAspectRatio="none"
-          role="img"
-          aria-label={`Frame ${frame}, ${found}`}
+      <div ref={player} class={isFull ? "player full" : "player"} {...{ onKeyDown, onClick }}>
+        <Stage
+          {...{ scene, trackNames, look, camera, playback }}
+          edges={poses?.edges ?? []}
+          label={`Frame ${frame}, ${found}`}
         >
-          {hasSkeletons &&
-            animals?.map((pose, index) => (
-              <Skeleton
-                key={index}
-                pose={pose}
-                edges={poses?.edges[pose.skeleton] ?? []}
-                index={index}
-              />
-            ))}
-        </svg>
+          {camera.followedTrack !== undefined && (
+            <p class="following">Following {followedName}{isLost && ", not in this frame"}</p>
+          )}
+        </Stage>
+        <div class="toolbar">
+          <PlayControls {...{ playback, frames, speed, setSpeed }} />
+          <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>
+          <ViewControls {...{ camera, isFull, setFull }} />
+          <LookControls {...{ look, setLook }} hasTracks={tracks.length > 0} />
+        </div>
+        <PlaceSteps places={places} playback={playback} />
+        <TrackBars {...{ predictions, flags, swaps, animals, camera, playback }} />
+        <FlagList flags={flags} playback={playback} />
+        {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
+        <KeyHelp />
       </div>
-      <div class="scrubber">
-        {useMemo(() => <Marks predictions={predictions} flags={flags} />, [predictions, flags])}
-        <span class="playhead" style={{ left: `${100 * (position + 0.5) / frames}%` }} />
-        <input
-          type="range"
-          aria-label="Timeline"
-          aria-valuetext={`Frame ${position}`}
-          max={frames - 1}
-          value={position}
-          onInput={(event) => seek(event.currentTarget.valueAsNumber)}
-          onKeyDown={(event) => {
-            if (event.key !== " ") return;
-            event.preventDefault();
-            toggle();
-          }}
-        />
-      </div>
-      <div class="controls">
-        <button type="button" class="play" onClick={toggle}>{isPlaying ? "Pause" : "Play"}</button>
-        <button type="button" aria-label="Previous frame" onClick={() => seek(position - 1)}>
-          ‹
-        </button>
-        <button type="button" aria-label="Next frame" onClick={() => seek(position + 1)}>›</button>
-        <select
-          aria-label="Speed"
-          value={speed}
-          onChange={(event) => setSpeed(Number(event.currentTarget.value))}
-        >
-          {SPEEDS.map((one) => <option key={one} value={one}>{one}×</option>)}
-        </select>
-        <button
-          type="button"
-          aria-pressed={hasSkeletons}
-          onClick={() => setSkeletons(!hasSkeletons)}
-        >
-          Skeletons
-        </button>
-        <input
-          type="number"
-          aria-label="Go to frame"
-          placeholder="Go to"
-          min={0}
-          max={frames - 1}
-          onChange={({ currentTarget: { valueAsNumber: to } }) => Number.isNaN(to) || seek(to)}
-        />
-        <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>
-      </div>
-      <FlagList flags={flags} playback={playback} />
-      {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
     </Panel>
   );
 }
 
-interface SkeletonProps {
-  readonly pose: PoseWindow["frames"][number]["animals"][number];
-  readonly edges: PoseWindow["edges"][number];
-  /** Chooses the colour of an animal without a track. */
-  readonly index: number;
+interface PlayProps {
+  readonly playback: Playback;
+  readonly frames: number;
+  readonly speed: number;
+  setSpeed(speed: number): void;
 }
 
-function Skeleton({ pose: { track, points }, edges, index }: SkeletonProps): VNode {
-  const bones = edges.map(([from, to]) =>
-    points[from] && points[to] ? `M${points[from]}L${points[to]}` : ""
-  );
+function PlayControls(
+  { playback: { position, isPlaying, seek, toggle }, frames, speed, setSpeed }: PlayProps,
+): VNode {
   return (
-    <g stroke={LINE_COLOURS[(track ?? index) % LINE_COLOURS.length]}>
-      <path class="bones" d={bones.join("")} />
-      <path class="joints" d={points.map((point) => point ? `M${point}h0` : "").join("")} />
-    </g>
+    <div class="controls">
+      <button type="button" class="play" onClick={toggle}>{isPlaying ? "Pause" : "Play"}</button>
+      <button type="button" aria-label="Previous frame" onClick={() => seek(position - 1)}>
+        ‹
+      </button>
+      <button type="button" aria-label="Next frame" onClick={() => seek(position + 1)}>›</button>
+      <select
+        aria-label="Speed"
+        value={speed}
+        onChange={(event) => setSpeed(Number(event.currentTarget.value))}
+      >
+        {SPEEDS.map((one) => <option key={one} value={one}>{one}×</option>)}
+      </select>
+      <input
+        type="number"
+        aria-label="Go to frame"
+        placeholder="Go to"
+        min={0}
+        max={frames - 1}
+        onChange={({ currentTarget: { valueAsNumber: to } }) => Number.isNaN(to) || seek(to)}
+      />
+    </div>
   );
 }
 
-/** The number of animals as an area, under the flagged stretches. */
-function Marks({ predictions: { frames, timeline }, flags }: Omit<PlayerProps, "id">): VNode {
-  const most = Math.max(1, ...timeline.map(([, animals]) => animals ?? 0));
-  const step = (timeline[1]?.[0] ?? 1) - (timeline[1] ? timeline[0]?.[0] ?? 0 : 0);
-  const bars = timeline.map(([from, animals]) =>
-    `M${from / frames},1v${-0.85 * (animals ?? 0) / most}h${step / frames}V1z`
-  );
-  const ranges = flags.flatMap((flag) => flag.ranges);
+interface ViewProps {
+  readonly camera: Camera;
+  readonly isFull: boolean;
+  setFull(isFull: boolean): void;
+}
+
+function ViewControls({ camera, isFull, setFull }: ViewProps): VNode {
+  const isFollowing = camera.followedTrack !== undefined;
   return (
-    <>
-      <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
-        <path d={bars.join("")} />
-      </svg>
-      {ranges.map(([first, last], index) => (
-        <span
-          key={index}
-          class="flagged"
-          style={{
-            left: `${100 * Math.min(first, frames - 1) / frames}%`,
-            width: `${100 * Math.max(0, Math.min(last + 1, frames) - first) / frames}%`,
-          }}
+    <div class="controls">
+      <button type="button" aria-label="Zoom out" onClick={() => camera.zoomBy(1 / ZOOM_STEP)}>
+        −
+      </button>
+      <button type="button" aria-label="Zoom in" onClick={() => camera.zoomBy(ZOOM_STEP)}>+</button>
+      <button type="button" title="Show the whole picture" onClick={camera.reset}>Fit</button>
+      <button
+        type="button"
+        aria-pressed={isFollowing}
+        onClick={isFollowing ? camera.release : camera.followNext}
+      >
+        Follow
+      </button>
+      <button type="button" aria-pressed={isFull} onClick={() => setFull(!isFull)}>
+        Full screen
+      </button>
+    </div>
+  );
+}
+
+interface LookProps {
+  readonly look: Look;
+  readonly hasTracks: boolean;
+  setLook(look: Look): void;
+}
+
+function LookControls({ look, hasTracks, setLook }: LookProps): VNode {
+  const toggle = (label: string, key: "hasSkeletons" | "hasNames") => (
+    <button
+      type="button"
+      aria-pressed={look[key]}
+      onClick={() => setLook({ ...look, [key]: !look[key] })}
+    >
+      {label}
+    </button>
+  );
+  return (
+    <div class="controls">
+      {toggle("Skeletons", "hasSkeletons")}
+      {hasTracks && toggle("Names", "hasNames")}
+      <label class="brightness muted">
+        Brightness
+        <input
+          type="range"
+          min={1}
+          max={BRIGHTNESS_MAX}
+          step={0.25}
+          value={look.brightness}
+          onInput={(event) => setLook({ ...look, brightness: event.currentTarget.valueAsNumber })}
         />
-      ))}
-      <span class="legend">Animals per frame, up to {Math.ceil(most)}</span>
-    </>
-  );
-}
-
-function FlagList(
-  { flags, playback: { frame, seek } }: Pick<PlayerProps, "flags"> & {
-    readonly playback: Playback;
-  },
-): VNode | null {
-  return flags.length === 0 ? null : (
-    <ul aria-label="Flags" class="flags">
-      {flags.map(({ reason, ranges }) => (
-        <li key={reason} class="controls">
-          <span class="dot">{reason}</span>
-          {ranges.slice(0, RANGE_BUTTONS_MAX).map(([first, last]) => (
-            <button
-              key={first}
-              type="button"
-              aria-current={frame >= first && frame <= last}
-              onClick={() => seek(first)}
-            >
-              {first === last ? `Frame ${first}` : `Frames ${first}–${last}`}
-            </button>
-          ))}
-        </li>
-      ))}
-    </ul>
+      </label>
+    </div>
   );
 }

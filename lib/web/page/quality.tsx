@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { fetchJson, jobUrl, poll } from "./api.ts";
 import type { PageQuality } from "./job_model.ts";
-import { Facts, Panel } from "./panel.tsx";
+import { Facts, Panel, wrappable } from "./panel.tsx";
 
 /** A quality table, as far as it has been loaded. */
 export interface LoadedQuality {
@@ -39,8 +39,20 @@ export function QualityVerdict(
     return <span class="dot verdict flag">{flags.map(({ reason }) => reason).join("; ")}</span>;
   }
   return unmeasured === ""
-    ? <span class="dot verdict free">no flags</span>
-    : <span class="muted">not measured: {unmeasured}</span>;
+    ? <span class="dot verdict">no flags</span>
+    : <span class="muted">not measured: {wrappable(unmeasured)}</span>;
+}
+
+/** Says what the measurements cannot tell, once for a whole table. */
+export function QualityLimits({ rows }: Pick<LoadedQuality, "rows">): VNode | null {
+  if (rows.every(({ unmeasured }) => unmeasured !== "")) return null;
+  return (
+    <p class="muted">
+      Accuracy itself is not checked, so a video with no flags can still have wrong points.
+      {rows.some(({ possibleSwaps }) => possibleSwaps) &&
+        " Possible swaps are places to check in the player, not flags."}
+    </p>
+  );
 }
 
 /** One video has one row. Labels may have several. */
@@ -56,6 +68,7 @@ export function QualityPanel({ rows }: Pick<LoadedQuality, "rows">): VNode | nul
           <Facts facts={row.figures} />
         </div>
       ))}
+      <QualityLimits rows={rows} />
     </Panel>
   );
 }

@@ -3,9 +3,10 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatRate } from "../../base/text/amount.ts";
+import { completeText } from "./figure_text.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, Panel, Table, usePaging } from "./panel.tsx";
-import { QualityVerdict } from "./quality.tsx";
+import { QualityLimits, QualityVerdict } from "./quality.tsx";
 
 interface TasksProps {
   readonly tasks: readonly PageTask[];
@@ -22,14 +23,42 @@ const byFlags: Order = (one, other) =>
 const ORDERS: Readonly<Record<string, Order>> = {
   "Worst first": byFlags,
   "Lowest score first": byScore,
+  "Most possible swaps first": (one, other) =>
+    (other?.possibleSwaps ?? 0) - (one?.possibleSwaps ?? 0),
   "As submitted": () => 0,
 };
+
+type Figure = "score" | "completeFrames" | "droppedDetections" | "possibleSwaps";
+
+/** The columns of figures. Each is shown if any video has its figure. */
+const FIGURES: readonly (readonly [head: string, Figure, format: (value: number) => string])[] = [
+  ["Score", "score", formatRate],
+  ["Frames with all animals", "completeFrames", completeText],
+  ["Dropped detections", "droppedDetections", String],
+  ["Possible swaps", "possibleSwaps", String],
+];
+
+/** A task with several videos is shown by its worst, with the counts of all. */
+function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
+  const tasks = new Map<string, PageQuality>();
+  for (const row of quality.toSorted(byFlags)) {
+    const worst = tasks.get(row.taskId);
+    const sum = (figure: Figure) =>
+      row[figure] === null ? worst?.[figure] ?? null : row[figure] + (worst?.[figure] ?? 0);
+    tasks.set(row.taskId, {
+      ...worst ?? row,
+      droppedDetections: sum("droppedDetections"),
+      possibleSwaps: sum("possibleSwaps"),
+    });
+  }
+  return tasks;
+}
 
 export function TasksPanel({ tasks, quality }: TasksProps): VNode {
   const [state, choose] = useState("");
   const [order, setOrder] = useState("Worst first");
-  // A task with several videos is shown by its worst.
-  const worst = new Map(quality.toSorted(byFlags).toReversed().map((row) => [row.taskId, row]));
+  const worst = rowsByTask(quality);
+  const figures = FIGURES.filter(([, figure]) => quality.some((row) => row[figure] !== null));
   const [shown, more] = usePaging(
     tasks.filter((task) => state === "" || task.state === state)
       .toSorted((one, other) => ORDERS[order]?.(worst.get(one.jobId), worst.get(other.jobId)) ?? 0),
@@ -64,14 +93,16 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
   return (
     <Panel id="tasks" title="Tasks" tools={tools}>
       <Table
-        heads={["Input", "State", ...hasQuality ? ["Score"] : [], "Worker", "Time", "Details"]}
+        heads={["Input", "State", ...figures.map(([head]) => head), "Worker", "Time", "Details"]}
         rows={shown.map((task) => {
           const row = worst.get(task.jobId);
-          const score = row?.score ?? null;
           return [
             <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
             <span key="state" class="dot" data-state={task.state}>{task.state}</span>,
-            ...hasQuality ? [score !== null && formatRate(score)] : [],
+            ...figures.map(([, figure, format]) => {
+              const value = row?.[figure] ?? null;
+              return value !== null && format(value);
+            }),
             task.worker,
             task.time,
             task.failure || (task.isActive && task.progress) ||
@@ -80,6 +111,7 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
         })}
       />
       {more}
+      <QualityLimits rows={quality} />
     </Panel>
   );
 }

@@ -1,0 +1,130 @@
+/** Draws the part of a frame that the camera shows, with its skeletons and the names of their tracks. */
+
+import type { ComponentChildren, VNode } from "preact";
+import type { PoseWindow } from "../../sleap/labels/preview_schema.ts";
+import { type Animal, dotSize, isBelowNeighbour, trackColour } from "./animals.ts";
+import type { Camera, Scene } from "./camera.ts";
+import { useGestures } from "./gestures.ts";
+import type { Playback } from "./playback.ts";
+
+/** Pixels along the canvas's longer side. Higher: phones refuse it; lower: zooming shows less detail. */
+const CANVAS_SIDE_MAX = 4_096;
+
+/** How the reader wants frames to be drawn. */
+export interface Look {
+  readonly hasSkeletons: boolean;
+  readonly hasNames: boolean;
+  /** At 1, the video is unchanged. */
+  readonly brightness: number;
+}
+
+interface StageProps {
+  readonly scene: Scene;
+  readonly edges: PoseWindow["edges"];
+  readonly trackNames: ReadonlyMap<number | null, string>;
+  /** Describes the frame to a screen reader. */
+  readonly label: string;
+  readonly look: Look;
+  readonly camera: Camera;
+  readonly playback: Playback;
+  /** Stays in place over the picture. */
+  readonly children: ComponentChildren;
+}
+
+/** A click on an animal follows it. Any other click plays or pauses. */
+export function Stage(
+  { scene, edges, trackNames, label, look, camera, playback, children }: StageProps,
+): VNode {
+  const { width, height, aspect, animals, build } = scene;
+  const { box, followed } = camera;
+  const gestures = useGestures(camera, (point) => {
+    const animal = camera.animalAt(point);
+    if (animal === undefined || animal === followed) playback.toggle();
+    else camera.follow(animal);
+  });
+  const scale = Math.min(1, CANVAS_SIDE_MAX / Math.max(width, height));
+  // Without any tracks, colours only tell the animals of one frame apart.
+  const colourOf = ({ track }: Animal, index: number) =>
+    trackColour(track ?? (trackNames.size === 0 ? index : null));
+  return (
+    <div
+      ref={camera.viewport}
+      class={camera.zoom > 1 ? "viewport zoomed" : "viewport"}
+      style={{ "--aspect": aspect }}
+      role="group"
+      aria-label="Picture"
+      tabIndex={0}
+      {...gestures}
+    >
+      <div
+        class="stage"
+        style={{
+          left: `${box.left}px`,
+          top: `${box.top}px`,
+          width: `${box.width}px`,
+          height: `${box.height}px`,
+          "--dot": `${dotSize(build, box.width / width)}px`,
+        }}
+      >
+        <video ref={playback.video} muted playsInline preload="metadata" aria-hidden="true" />
+        <canvas
+          ref={playback.canvas}
+          width={Math.ceil(scale * width)}
+          height={Math.ceil(scale * height)}
+          style={{ filter: look.brightness === 1 ? "" : `brightness(${look.brightness})` }}
+        />
+        <svg
+          viewBox={`-0.5 -0.5 ${width} ${height}`}
+          preserveAspectRatio="none"
+          role="img"
+          aria-label={label}
+        >
+          {look.hasSkeletons && animals.map((animal, index) => (
+            <Skeleton
+              key={index}
+              points={animal.points}
+              edges={edges[animal.skeleton] ?? []}
+              colour={colourOf(animal, index)}
+            />
+          ))}
+        </svg>
+        {look.hasNames && animals.map((animal, index) =>
+          trackNames.has(animal.track) && (
+            <span
+              key={index}
+              class={isBelowNeighbour(animal, animals) ? "name below" : "name"}
+              aria-current={animal === followed}
+              style={{
+                "--tone": colourOf(animal, index),
+                "--above": `${100 * animal.box.top / height}%`,
+                "--below": `${100 * (animal.box.top + animal.box.height) / height}%`,
+                left: `${100 * animal.centre[0] / width}%`,
+              }}
+            >
+              {trackNames.get(animal.track)}
+            </span>
+          )
+        )}
+      </div>
+      {children}
+    </div>
+  );
+}
+
+interface SkeletonProps {
+  readonly points: Animal["points"];
+  readonly edges: PoseWindow["edges"][number];
+  readonly colour: string;
+}
+
+function Skeleton({ points, edges, colour }: SkeletonProps): VNode {
+  const bones = edges.map(([from, to]) =>
+    points[from] && points[to] ? `M${points[from]}L${points[to]}` : ""
+  );
+  return (
+    <g stroke={colour}>
+      <path class="bones" d={bones.join("")} />
+      <path class="joints" d={points.map((point) => point ? `M${point}h0` : "").join("")} />
+    </g>
+  );
+}

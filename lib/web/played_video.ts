@@ -1,0 +1,82 @@
+/** Chooses the video that the player shows, among the files that this computer has submitted. */
+
+import { dirname, extname, resolve } from "node:path";
+import type { SubmittedTask } from "../api/view/submission_record.ts";
+import type { FileGroup } from "../client/job/provenance.ts";
+import { infoIfPresent, pathKind } from "../os/folder_content.ts";
+import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
+import { nameOf } from "../sleap/runner/foreign_path.ts";
+
+/** The containers that browsers may play. It also depends on the codec. */
+const PLAYABLE = /\.(mp4|m4v|mov|webm|mkv)$/i;
+const LABELS = /\.slp$/i;
+
+/** The files of a task, as this computer recorded them at its submission. */
+export interface SubmittedFiles extends Pick<SubmittedTask, "package"> {
+  readonly request_facts?: Pick<
+    NonNullable<SubmittedTask["request_facts"]>,
+    "inputs" | "videos" | "worker_videos"
+  >;
+}
+
+/** The absolute path of a video that may be served, or why there is none. */
+export type PlayedVideo = { readonly path: string } | { readonly problem: string };
+
+/**
+ * Returns the task's input, or the video of its labels.
+ *
+ * @param named The video's path in the predictions. It is a worker's claim, so it only selects one of
+ * the submitted files, and is never opened.
+ */
+export async function playedVideo(
+  task: SubmittedFiles | undefined,
+  named: string | undefined,
+): Promise<PlayedVideo> {
+  if (task === undefined) {
+    return { problem: "The video is not on the computer that runs this dashboard" };
+  }
+  const { package: input, request_facts: request } = task;
+  if (!LABELS.test(input)) {
+    if (!PLAYABLE.test(input)) return unplayable(input);
+    if ((await infoIfPresent(input))?.isFile) return { path: input };
+    // A link may have been pointed at another file since.
+    return await ifUnchanged(input, request?.inputs.files[0]?.fingerprint);
+  }
+  if (named === undefined || LABELS.test(named)) {
+    return { problem: "The player cannot show frames that are embedded in labels" };
+  }
+  const video = videoOfLabels(task, named);
+  if (video === undefined) {
+    return { problem: `The video ${named} was not found on this computer when the job began` };
+  }
+  // Labels from an archive are recorded with paths beside it, where other files may be.
+  return PLAYABLE.test(video.path)
+    ? await ifUnchanged(video.path, video.fingerprint)
+    : unplayable(video.path);
+}
+
+/** A file name identifies a video only if no other video of the job has it. */
+function videoOfLabels(
+  { package: labels, request_facts: request }: SubmittedFiles,
+  named: string,
+): FileGroup["files"][number] | undefined {
+  if (request === undefined) return undefined;
+  const { videos: { files, more }, worker_videos: absent } = request;
+  const stated = files.find(({ path }) => resolve(path) === resolve(dirname(labels), named));
+  if (stated !== undefined) return stated;
+  const isNamesake = (path: string) => nameOf(path).normalize() === nameOf(named).normalize();
+  const namesakes = files.filter(({ path }) => isNamesake(path));
+  const isUnique = namesakes.length === 1 && more === undefined && !absent.some(isNamesake);
+  return isUnique ? namesakes[0] : undefined;
+}
+
+async function ifUnchanged(path: string, fingerprint: string | undefined): Promise<PlayedVideo> {
+  if (await pathKind(path) !== "file") return { problem: `The video is no longer at ${path}` };
+  return await fingerprintFile(path) === fingerprint
+    ? { path }
+    : { problem: `${path} is not the video that was submitted` };
+}
+
+function unplayable(path: string): PlayedVideo {
+  return { problem: `Browsers cannot play ${extname(path) || "such"} files` };
+}

@@ -1,0 +1,21 @@
+/** Tests the text in the page's tables. */
+
+import { deepEqual } from "node:assert/strict";
+import { completeText } from "../../../lib/web/page/figure_text.ts";
+import { wrappablePieces } from "../../../lib/web/page/line_breaks.ts";
+
+Deno.test("only long words may wrap, at their separators if they have any", () => {
+  const table: [text: string, pieces: string[]][] = [
+    ["", []],
+    ["track on bench-1", ["track on bench-1"]],
+    ["day1/cage_2.0001.mp4", ["day1/", "cage_", "2.", "0001.", "mp4"]],
+    ["in C:\\lab\\..\\videos now", ["in ", "C:\\", "lab\\..\\", "videos", " now"]],
+    ["x".repeat(30), ["x".repeat(14), "x".repeat(14), "xx"]],
+    ["e\u0301".repeat(15), ["e\u0301".repeat(14), "e\u0301"]],
+  ];
+  for (const [text, pieces] of table) deepEqual(wrappablePieces(text), pieces);
+});
+
+Deno.test("a share of complete frames is not rounded up to all of them", () => {
+  deepEqual([0, 0.8437, 0.99999, 1].map(completeText), ["0.0%", "84.4%", "99.9%", "100.0%"]);
+});
