@@ -26,21 +26,22 @@ export class JobSource {
   }
 
   /**
-   * Yields all jobs once a second, until the room's signal is aborted.
+   * Yields all jobs once a second, until the room's signal is aborted. Their flags may come later.
    *
    * @throws {Failure} If the room cannot be seen at first, or no longer admits this member.
    */
   async *watch(): AsyncGenerator<ShownJob[], void> {
     const { log } = this.#room.options;
     for await (const jobs of this.#room.watch({}, (note) => log.write("info", note))) {
-      yield jobs.map(shownJob);
+      yield (await this.#computer.withFlags(jobs, 0)).map(shownJob);
     }
   }
 
   /** Returns a job, or one of its tasks as a job of its own. The room's jobs must be watched. */
   async find(id: JobId): Promise<FoundJob | undefined> {
     const job = this.#room.jobWithId(id);
-    const view = await job.watchedView();
+    const watched = await job.watchedView();
+    const [view] = await this.#computer.withFlags(watched ? [watched] : [], 0);
     return view && {
       ...shownJob(view),
       description: (await job.submission())?.description,

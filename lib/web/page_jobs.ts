@@ -91,6 +91,7 @@ export function pageJobsOf(
       owner: cleanText(job.person ?? "you"),
       ...labelsOf(job),
       ...job.missing && state === "succeeded" && { state: "incomplete" },
+      isFlagged: job.flags !== undefined && job.flags.length > 0,
       isActive: isActive(job),
       endedAtMs: job.endedAtMs ?? null,
       time: state === "running" && view?.alive ? timeLeft(view, jobId, nowMs) : timeTaken(job),
@@ -114,7 +115,7 @@ function timeTaken({ startedAtMs, endedAtMs }: JobView): string {
 }
 
 function jobProgress(
-  { position, counts }: JobView,
+  { position, counts, flaggedTasks }: JobView,
   summary: ProgressSummary | undefined,
   models: readonly PageJobModel[],
 ): Progress {
@@ -130,7 +131,8 @@ function jobProgress(
     return trainingProgress(models);
   }
   const done = counts.total === undefined ? null : share(counts.succeeded, counts.total);
-  return { progress: countsText(counts), share: done };
+  const flagged = flaggedTasks ? `, ${flaggedTasks} flagged` : "";
+  return { progress: countsText(counts) + flagged, share: done };
 }
 
 function trainingProgress(models: readonly PageJobModel[]): Progress {

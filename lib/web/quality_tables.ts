@@ -7,8 +7,8 @@ import { formatRate } from "../base/text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
-import { completeText } from "./page/figure_text.ts";
 import type { PageQuality } from "./page/job_model.ts";
+import { completeText } from "./page/quality_text.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
 const JOBS_MAX = 16;

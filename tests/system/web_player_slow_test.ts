@@ -240,6 +240,12 @@ Deno.test({
         await page.goBack();
       });
 
+      await test.step("a flagged batch is flagged in the list of jobs", async () => {
+        await page.getByLabel("Filter jobs").fill("flagged");
+        await browser.sees("Jobs", /day1.*failed, flagged.*3\/4 done, 1 failed, 1 flagged/);
+        equal(await page.locator("#jobs tbody tr").count(), 1);
+      });
+
       await open("day1");
       await browser.sees("Tasks", "long.mp4");
       const id = page.url().split("/").at(-1) ?? "";
@@ -253,12 +259,13 @@ Deno.test({
         await browser.sees("Tasks", "Accuracy itself is not checked");
         await inspect("quality");
         await page.getByLabel("Order").selectOption("Lowest score first");
-        await browser.sees("Tasks", /Details\s*clean.mp4done0.800.*onerror.*0.900/);
+        await browser.sees("Tasks", /Details\s*clean.mp4done0.800.*onerror.*done, flagged0.900/);
       });
 
       await test.step("picture and skeletons agree despite dropped frames and wide pixels", async () => {
         await open(HOSTILE);
         await page.getByRole("heading", { name: HOSTILE }).waitFor();
+        await page.locator("#state").getByText("done, flagged").waitFor();
         await click("Frames 60–79");
         await seesFrame(60);
         equal(await page.locator(".flagged").count(), 2);

@@ -6,6 +6,7 @@ import { type LoadedJob, useJobs } from "./api.ts";
 import { LineChart } from "./line_chart.tsx";
 import { JobLink, Panel, Table } from "./panel.tsx";
 import { PreviewsPanel } from "./previews.tsx";
+import { stateText } from "./quality_text.ts";
 import { resultsFolder, type ShownModel, shownModels } from "./shown_models.ts";
 import { metricsTitle, ModelsPanel } from "./training.tsx";
 
@@ -65,7 +66,7 @@ export function ComparePage(
 
 function jobFigures({ detail, results, problem }: LoadedJob): Map<string, string> {
   const folder = resultsFolder(results);
-  const figures = new Map([["State", problem || (detail?.job.state ?? "loading")]]);
+  const figures = new Map([["State", problem || (detail ? stateText(detail.job) : "loading")]]);
   return folder === "" ? figures : figures.set("Results", folder);
 }
 

@@ -7,7 +7,8 @@ import { useMemo, useState } from "preact/hooks";
 import { COMPARED_MAX } from "./compare_page.tsx";
 import { LossChart } from "./loss_chart.tsx";
 import type { PageJob, PageJobModel, PageModel } from "./model.ts";
-import { Bar, JobLink, Panel, Table, Time, usePaging } from "./panel.tsx";
+import { Bar, JobLink, JobState, Panel, Table, Time, usePaging } from "./panel.tsx";
+import { stateText } from "./quality_text.ts";
 import { colourOf } from "./theme.tsx";
 
 /** The jobs that are selected for comparison. */
@@ -22,10 +23,7 @@ export function JobsPanel(
 ): VNode {
   const [chosen, choose] = useState<readonly string[]>([]);
   const [filter, setFilter] = useState("");
-  const found = jobs.filter(({ id, name, model, kind, owner, worker, state, models }) =>
-    [id, name, model, kind, owner, worker, state, models.map((one) => `${one.name} ${one.worker}`)]
-      .join(" ").toLowerCase().includes(filter.trim().toLowerCase())
-  );
+  const found = jobs.filter((job) => searchedText(job).includes(filter.trim().toLowerCase()));
   const hasCard = (job: PageJob) => (job.isActive && job.state !== "queued") || hasCurve(job);
   const [cards, moreCards] = usePaging(found.filter(hasCard), 12);
   const [rows, moreRows] = usePaging(found.filter((job) => !hasCard(job)), 20);
@@ -61,6 +59,12 @@ export function JobsPanel(
   );
 }
 
+function searchedText(job: PageJob): string {
+  const { id, name, model, kind, owner, worker, models } = job;
+  const trained = models.map((one) => `${one.name} ${one.worker}`);
+  return [id, name, model, kind, owner, worker, stateText(job), trained].join(" ").toLowerCase();
+}
+
 function JobCard({ job, chosen, choose }: { readonly job: PageJob } & Choice): VNode {
   // For another person's top-down pair, only one task may be listed.
   const isLabelled = job.models.length > 1 || job.models.some(({ taskId }) => taskId !== job.jobId);
@@ -70,7 +74,9 @@ function JobCard({ job, chosen, choose }: { readonly job: PageJob } & Choice): V
         <h3>
           <JobName job={job} chosen={chosen} choose={choose} />
         </h3>
-        <span class="dot muted figure" data-state={job.state}>{job.state}</span>
+        <span class="muted figure">
+          <JobState job={job} />
+        </span>
       </div>
       <p class="muted clip">
         {job.owner}
@@ -133,7 +139,7 @@ function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & C
         <JobName key="name" job={job} {...choice} />,
         job.kind,
         job.model,
-        <span key="state" class="dot" data-state={job.state}>{job.state}</span>,
+        <JobState key="state" job={job} />,
         job.progress,
         job.owner,
         job.worker,

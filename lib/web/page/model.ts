@@ -83,6 +83,8 @@ export interface PageJob {
   readonly worker: string;
   /** `queued`, `starting`, `running`, `no contact`, or how it ended. */
   readonly state: string;
+  /** Whether any of its videos is known to have a quality flag. */
+  readonly isFlagged: boolean;
   /** Whether it is queued or running. */
   readonly isActive: boolean;
   readonly endedAtMs: number | null;

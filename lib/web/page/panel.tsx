@@ -3,6 +3,8 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { WORD_LENGTH_MAX, wrappablePieces } from "./line_breaks.ts";
+import type { PageJob } from "./model.ts";
+import { stateText } from "./quality_text.ts";
 
 interface PanelProps {
   readonly id: string;
@@ -75,6 +77,12 @@ export function wrappable(content: ComponentChildren): ComponentChildren {
   return wrappablePieces(content).flatMap((piece, index) =>
     index === 0 ? [piece] : [<wbr key={index} />, piece]
   );
+}
+
+/** A job's state after a dot. A flagged job is never green. */
+export function JobState({ job }: { readonly job: PageJob }): VNode {
+  const tone = job.isFlagged && job.state === "done" ? "flagged" : job.state;
+  return <span class="dot figure" data-state={tone}>{stateText(job)}</span>;
 }
 
 /** Names and values. A name without a value is left out. */

@@ -3,10 +3,10 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatRate } from "../../base/text/amount.ts";
-import { completeText } from "./figure_text.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
-import { JobLink, Panel, Table, usePaging } from "./panel.tsx";
+import { JobLink, JobState, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
+import { completeText } from "./quality_text.ts";
 
 interface TasksProps {
   readonly tasks: readonly PageTask[];
@@ -96,9 +96,11 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
         heads={["Input", "State", ...figures.map(([head]) => head), "Worker", "Time", "Details"]}
         rows={shown.map((task) => {
           const row = worst.get(task.jobId);
+          // The table is more recent than a task's own state while its batch runs.
+          const isFlagged = row ? task.state === "done" && row.flags.length > 0 : task.isFlagged;
           return [
             <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
-            <span key="state" class="dot" data-state={task.state}>{task.state}</span>,
+            <JobState key="state" job={{ ...task, isFlagged }} />,
             ...figures.map(([, figure, format]) => {
               const value = row?.[figure] ?? null;
               return value !== null && format(value);

@@ -1,8 +1,8 @@
 /** Tests the text in the page's tables. */
 
 import { deepEqual } from "node:assert/strict";
-import { completeText } from "../../../lib/web/page/figure_text.ts";
 import { wrappablePieces } from "../../../lib/web/page/line_breaks.ts";
+import { completeText } from "../../../lib/web/page/quality_text.ts";
 
 Deno.test("only long words may wrap, at their separators if they have any", () => {
   const table: [text: string, pieces: string[]][] = [
