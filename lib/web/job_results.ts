@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { readModelQuality } from "../api/requests/model_quality.ts";
 import { errorMessage } from "../base/error_message.ts";
+import { count } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
@@ -88,10 +89,13 @@ async function readPredictions(
 
 function pagePredictionsOf(preview: PredictionPreview, played: PlayedVideo): PagePredictions {
   const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
-  const { tracks, trackCount } = preview;
+  const { tracks, trackCount, labelledFrames } = preview;
   return {
     notes: [
       ...videos > 1 ? [`This is video ${video + 1} of ${videos} in the labels.`] : [],
+      ...labelledFrames > 0
+        ? [`The skeletons in ${count(labelledFrames, "frame")} are user labels, not predictions.`]
+        : [],
       ...trackCount > tracks.length
         ? [`Only the ${tracks.length} longest of ${trackCount} tracks have a bar and a name.`]
         : [],

@@ -125,7 +125,7 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "count_predictions", file }, predictionsSchema);
   }
 
-  /** Returns the predicted poses of `file` in a range of frames. */
+  /** Returns the poses of `file` in a range of frames. */
   async readPoses(file: string, range: PoseRange): Promise<PoseWindow> {
     return await this.#ask({ type: "poses", file, range }, poseWindowSchema);
   }

@@ -1,4 +1,7 @@
-/** Reads an overview of a predictions file of any length, and its poses in a range of frames. */
+/**
+ * Reads an overview of a predictions file of any length, and its poses in a range of frames. A frame
+ * without predictions shows its user labels, because those are what a tracker follows in proofread files.
+ */
 
 import type { File } from "h5wasm/node";
 import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
@@ -20,6 +23,10 @@ const NODES_MAX = 200;
 /** The size of a window of poses. Higher: fewer requests while playing, but slower jumps. */
 const WINDOW_FRAMES_MAX = 500;
 const WINDOW_POINTS = 50_000;
+
+/** The values of `instance_type`, which index the tables of their points. */
+const [LABELLED, PREDICTED] = [0, 1];
+const POINT_TABLES = ["points", "pred_points"];
 
 type Rows = readonly [start: number, end: number];
 const ALL: Rows = [0, Infinity];
@@ -44,15 +51,12 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
     const [first, last] = boundsOf(frames());
     const presence = new PresenceTimeline(first, last);
     for (const frame of frames()) presence.addFrame(frame);
-    const instances = rowsOf(file, "instances", "instance_type", "frame_id", "track");
-    for (const [type, id = 0, track = -1] of instances) {
-      const frame = numbers[id] ?? NaN;
-      if (type === 1 && !Number.isNaN(frame)) presence.addAnimal(frame, track);
-    }
+    const labelledFrames = countAnimals(file, numbers, presence);
     const videos = videosIn(file, path);
     const names = trackNames(file);
     const shape = videos[video]?.shape;
-    const pointsPerFrame = (openTable(file, "pred_points")?.rows ?? 0) / numbers.length;
+    const points = POINT_TABLES.reduce((sum, name) => sum + (openTable(file, name)?.rows ?? 0), 0);
+    const pointsPerFrame = points / numbers.length;
     return {
       video,
       videos: videos.length,
@@ -62,6 +66,7 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
       first,
       last,
       windowFrames: Math.min(Math.ceil(WINDOW_POINTS / pointsPerFrame), WINDOW_FRAMES_MAX),
+      labelledFrames,
       timeline: presence.animals(),
       tracks: presence.longestTracks(TRACKS_MAX)
         .map((track) => ({ ...track, name: names[track.id]?.slice(0, NAME_LENGTH_MAX) })),
@@ -70,8 +75,27 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
   });
 }
 
+/** Adds the animals of the frames that have a number. Returns how many frames show user labels. */
+function countAnimals(file: File, numbers: Float64Array, presence: PresenceTimeline): number {
+  const shownTypes = new Int8Array(numbers.length).fill(-1);
+  for (const wanted of [PREDICTED, LABELLED]) {
+    const columns = ["instance_type", "frame_id", "track"];
+    for (const [types = [], ids, tracks] of slicesOf(file, "instances", ALL, columns)) {
+      for (let row = 0; row < types.length; row++) {
+        const id = ids?.[row] ?? 0;
+        const frame = numbers[id] ?? NaN;
+        if (types[row] !== wanted || Number.isNaN(frame)) continue;
+        if (wanted === LABELLED && shownTypes[id] === PREDICTED) continue;
+        shownTypes[id] = wanted;
+        presence.addAnimal(frame, tracks?.[row] ?? -1);
+      }
+    }
+  }
+  return shownTypes.filter((type) => type === LABELLED).length;
+}
+
 /**
- * Returns the predicted poses of one video in a range of frames. Only their rows are read of the
+ * Returns the poses of one video in a range of frames. Only their rows are read of the
  * instances and points.
  *
  * @throws {LabelsRefused} If the file is not as SLEAP writes it.
@@ -79,7 +103,7 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
 export function readPoses(path: string, { video, from, to }: PoseRange): Promise<PoseWindow> {
   return withLabelsFile(path, "r", (file) => {
     const columns = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-    const frames = new Map<number, { frame: number; animals: number[][] }>();
+    const frames = new Map<number, { frame: number; byType: number[][][] }>();
     const instanceIds: number[] = [];
     let id = 0;
     // This scans every frame for each window, so it makes no array per row.
@@ -88,7 +112,7 @@ export function readPoses(path: string, { video, from, to }: PoseRange): Promise
         const frame = indexes[row] ?? NaN;
         if (!(videos?.[row] === video && frame >= from && frame < to)) continue;
         if (frames.size >= to - from) continue;
-        frames.set(id, { frame, animals: [] });
+        frames.set(id, { frame, byType: [[], []] });
         instanceIds.push(starts?.[row] ?? 0, ends?.[row] ?? 0);
       }
     }
@@ -101,19 +125,25 @@ export function readPoses(path: string, { video, from, to }: PoseRange): Promise
       "point_id_end",
     ];
     const instances = rowsBetween(file, "instances", boundsOf(instanceIds), fields);
-    for (const [type, id = 0, ...animal] of instances) {
-      const animals = frames.get(id)?.animals;
-      if (type === 1 && animals !== undefined && animals.length < ANIMALS_MAX) animals.push(animal);
+    for (const [type = -1, id = 0, ...animal] of instances) {
+      const animals = frames.get(id)?.byType[type];
+      if (animals !== undefined && animals.length < ANIMALS_MAX) animals.push(animal);
     }
-    const found = [...frames.values()];
-    const points = pointsIn(file, found.flatMap(({ animals }) => animals).flatMap(pointIds));
+    const found = [...frames.values()].map(({ frame, byType }) => {
+      const type = byType[PREDICTED]?.length ? PREDICTED : LABELLED;
+      return { frame, type, animals: byType[type] ?? [] };
+    });
+    const points = POINT_TABLES.map((name, type) => {
+      const animals = found.flatMap((one) => one.type === type ? one.animals : []);
+      return pointsIn(file, name, animals.flatMap(pointIds));
+    });
     return {
       edges: skeletonEdges(file).map((edges) => edges.slice(0, 2 * NODES_MAX)),
-      frames: found.map(({ frame, animals }) => ({
+      frames: found.map(({ frame, type, animals }) => ({
         frame,
         animals: animals.map((animal) => {
           const [track = -1, skeleton = 0] = animal;
-          const own = pointIds(animal).map((id) => points.get(id) ?? null);
+          const own = pointIds(animal).map((id) => points[type]?.get(id) ?? null);
           return { track: track < 0 ? null : track, skeleton, points: own };
         }),
       })),
@@ -126,10 +156,14 @@ function pointIds([, , start = 0, end = 0]: readonly number[]): number[] {
 }
 
 /** Returns the visible points among `ids`, to a hundredth of a pixel. */
-function pointsIn(file: File, ids: readonly number[]): Map<number, [number, number]> {
+function pointsIn(
+  file: File,
+  table: string,
+  ids: readonly number[],
+): Map<number, [number, number]> {
   const [wanted, [first, last]] = [new Set(ids), boundsOf(ids)];
   const points = new Map<number, [number, number]>();
-  const rows = rowsBetween(file, "pred_points", [first, last + 1], ["x", "y", "visible"]);
+  const rows = rowsBetween(file, table, [first, last + 1], ["x", "y", "visible"]);
   let id = Math.max(0, first);
   for (const [x = NaN, y = NaN, isVisible] of rows) {
     if (wanted.has(id) && isVisible === 1 && Number.isFinite(x + y)) {
@@ -143,8 +177,10 @@ function pointsIn(file: File, ids: readonly number[]): Map<number, [number, numb
 /** Returns a picture size that holds all points, for labels that do not record their video's. */
 function extentOf(file: File): PredictionPreview["size"] {
   let [width, height] = [1, 1];
-  for (const [x = NaN, y = NaN] of rowsOf(file, "pred_points", "x", "y")) {
-    if (Number.isFinite(x + y)) [width, height] = [Math.max(width, x), Math.max(height, y)];
+  for (const table of POINT_TABLES) {
+    for (const [x = NaN, y = NaN] of rowsOf(file, table, "x", "y")) {
+      if (Number.isFinite(x + y)) [width, height] = [Math.max(width, x), Math.max(height, y)];
+    }
   }
   return { width: Math.ceil(1.05 * width), height: Math.ceil(1.05 * height) };
 }
@@ -156,7 +192,7 @@ function boundsOf(numbers: Iterable<number>): Rows {
 }
 
 function openTable(file: File, name: string): LabelTable | undefined {
-  const table = LabelTable.open(file, name, name === "pred_points" ? Infinity : undefined);
+  const table = LabelTable.open(file, name, POINT_TABLES.includes(name) ? Infinity : undefined);
   // A table without rows may have no columns either.
   return table?.rows === 0 ? undefined : table;
 }

@@ -7,9 +7,15 @@ import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeTables } from "./label_tables.ts";
 
-Deno.test("a preview has the video's size, and the animals of every frame", async () => {
-  const { timeline, shape, first, last } = await previewPredictions(fixture("predictions.slp")) ??
-    {};
+Deno.test("a preview has the video's size, its tracks, and the animals of every frame", async () => {
+  const { timeline, shape, first, last, videoPath, tracks } =
+    await previewPredictions(fixture("predictions.slp")) ?? {};
+  equal(videoPath, "videos/arena.mp4");
+  deepEqual(tracks?.map(({ name, frames, whole }) => [name, frames, whole.length]), [
+    ["track_0", 100, 1],
+    ["track_1", 100, 1],
+    ["track_2", 10, 10],
+  ]);
   deepEqual([shape, first, last], [{ frames: 100, height: 64, width: 64 }, 0, 99]);
   deepEqual(timeline, Array.from({ length: 100 }, (_, frame) => [frame, frame % 10 ? 2 : 3]));
 });
@@ -24,7 +30,7 @@ Deno.test("a window has the poses of its frames, and is empty beyond the end", a
   deepEqual((await read(100, 600)).frames, []);
 });
 
-Deno.test("a preview averages a long video, leaves gaps, and ignores other videos", () =>
+Deno.test("a preview averages a long video, leaves gaps, and ignores other videos and labels beside predictions", () =>
   withFolder(async (folder) => {
     const path = join(folder, "predictions.slp");
     const [zeros, ones] = [[0, 0, 0, 0], [1, 1, 1, 1]];
@@ -34,12 +40,12 @@ Deno.test("a preview averages a long video, leaves gaps, and ignores other video
         frames: {
           video: [0, 0, 1, 0],
           frame_idx: [0, 1, 5, 3_999],
-          instance_id_start: [0, 1, 2, 3],
-          instance_id_end: [1, 2, 3, 4],
+          instance_id_start: [0, 2, 2, 3],
+          instance_id_end: [2, 2, 3, 4],
         },
         instances: {
           instance_type: [1, 0, 1, 1],
-          frame_id: [0, 1, 2, 3],
+          frame_id: [0, 0, 2, 3],
           track: [-1, -1, -1, -1],
           skeleton: zeros,
           point_id_start: zeros,
@@ -60,9 +66,10 @@ Deno.test("a preview averages a long video, leaves gaps, and ignores other video
     }]);
   }));
 
-Deno.test("labels have no predicted poses, and other files are refused", async () => {
+Deno.test("a frame without predictions shows its user labels, and other files are refused", async () => {
   const { frames } = await readPoses(fixture("flies.slp"), { video: 0, from: 0, to: 1 });
-  deepEqual(frames, [{ frame: 0, animals: [] }]);
-  deepEqual((await previewPredictions(fixture("flies.slp")))?.timeline[0], [0, 0]);
+  deepEqual(frames[0]?.animals.map(({ points }) => points[0]), [[20.5, 16], [20.5, 44]]);
+  const { timeline, labelledFrames } = await previewPredictions(fixture("flies.slp")) ?? {};
+  deepEqual([timeline?.[0], labelledFrames], [[0, 2], 8]);
   await rejects(previewPredictions(fixture("flies.mp4")), /not a SLEAP predictions file/);
 });
