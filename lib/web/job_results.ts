@@ -20,7 +20,13 @@ export interface ShownResults {
   readonly page: PageResults;
   readonly images: readonly string[];
   readonly video: string | undefined;
-  readonly predictions: { readonly file: string; readonly preview: PredictionPreview } | undefined;
+  readonly predictions: ShownPredictions | undefined;
+}
+
+interface ShownPredictions {
+  readonly file: string;
+  readonly preview: PredictionPreview;
+  readonly video: PlayedVideo;
 }
 
 /** What reading results needs. */
@@ -62,32 +68,35 @@ export async function readResults(
   const path = results.files.map(({ path }) => path).find(isPredictionsFile);
   const predictions = path === undefined ? undefined : await readPredictions(path, context)
     .catch((error: unknown) => unread(`Cannot show ${path}: ${errorMessage(error)}`));
-  const video = predictions && await playedVideo(context.submitted, predictions.preview.videoPath);
   return {
     page: {
       folder: cleanText(results.folder),
       files: results.files.map(({ path }) => cleanText(path)),
       problems,
       trainings,
-      predictions: predictions && video ? pagePredictionsOf(predictions.preview, video) : null,
+      predictions: predictions ? pagePredictionsOf(predictions) : null,
     },
     images,
-    video: video && "path" in video ? video.path : undefined,
+    video: predictions && "path" in predictions.video ? predictions.video.path : undefined,
     predictions,
   };
 }
 
 async function readPredictions(
   path: string,
-  { labels, localPath }: ResultContext,
-): Promise<ShownResults["predictions"]> {
+  { submitted, labels, localPath }: ResultContext,
+): Promise<ShownPredictions> {
   const file = await localPath(path);
   const preview = await labels.previewPredictions(file);
   if (preview === undefined) throw new Error("it has no predicted frames");
-  return { file, preview };
+  const video = await playedVideo(submitted, preview.videoPath);
+  if (preview.shape !== undefined || !("path" in video)) return { file, preview, video };
+  // Labels from SLEAP 1.4 and older do not record the shape of their video.
+  const [shape] = await labels.readShapes(video.path, undefined);
+  return { file, preview: { ...preview, shape, size: shape ?? preview.size }, video };
 }
 
-function pagePredictionsOf(preview: PredictionPreview, played: PlayedVideo): PagePredictions {
+function pagePredictionsOf({ preview, video: played }: ShownPredictions): PagePredictions {
   const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
   const { tracks, trackCount, labelledFrames } = preview;
   return {

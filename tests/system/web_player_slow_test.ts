@@ -20,7 +20,7 @@ import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 const SOON_MS = 60_000;
 const LONG_FRAMES = 50_000;
 const LONG_TRACKS = 400;
-const LONG_NAME = "cohort2.220516_093004.Camera0.open_field.single_instance.n=250";
+const LONG_NAME = "cohort2.220516_093004.Camera0.open_field.both_flies.project.slp";
 const HOSTILE = "<img src=x onerror=alert(1)>.mp4";
 
 /** The number that the bars of `dropped.mp4` spell on the canvas, and the frame of the skeletons. */
@@ -71,6 +71,23 @@ async function canLongVideo({ folder }: Stage): Promise<void> {
         y: numbers(2 * LONG_FRAMES, () => 30),
         visible: numbers(2 * LONG_FRAMES, () => 1),
       },
+    },
+  });
+}
+
+/** Gives the project a user's labels that lack the shape of their video, as those of SLEAP 1.4 do. */
+async function canOldLabels({ folder }: Stage): Promise<void> {
+  const { frames = {}, instances } = posesOf(["u"]);
+  await Deno.mkdir(join(folder, "canned", "project.slp"), { recursive: true });
+  await writeTables(join(folder, "canned", "project.slp", "predictions.slp"), {
+    videos: [{ backend: { filename: "videos/arena.mp4" } }],
+    tables: {
+      frames,
+      instances: {
+        ...instances,
+        ...{ frame_id: [0], track: [-1], skeleton: [0], point_id_start: [0], point_id_end: [2] },
+      },
+      points: { x: [20, 10], y: [30, 30], visible: [1, 1] },
     },
   });
 }
@@ -171,9 +188,10 @@ Deno.test({
       await canQuality(stage, "clean.mp4", 0.8, []);
       await canQuality(stage, "onerror", 0.9, [[60, 79], [10, 14]]);
       await Deno.writeTextFile(join(folder, "canned", "clean.mp4", "predictions.csv"), "x,y\n");
+      await canOldLabels(stage);
       await Deno.mkdir(join(folder, "videos"));
       await Deno.copyFile(fixture("dropped.mp4"), join(folder, "videos", "arena.mp4"));
-      await Deno.copyFile(fixture("predictions.slp"), join(folder, "project.slp"));
+      await Deno.copyFile(fixture("predictions.slp"), join(folder, LONG_NAME));
       const videos = {
         "clean.mp4": "dropped.mp4",
         [HOSTILE]: "dropped.mp4",
@@ -202,7 +220,7 @@ Deno.test({
         "day1",
       ];
       await lab.start(track, ann).exited(2 * SOON_MS);
-      const labels = ["track", "project.slp", "--model", stage.results, "--run-name", LONG_NAME];
+      const labels = ["track", LONG_NAME, "--model", stage.results];
       await endsWith(lab.start(labels, ann), 0, SOON_MS);
       const share = (env: Record<string, string>) =>
         startDashboard(
@@ -222,7 +240,7 @@ Deno.test({
       await inspect("models");
 
       await test.step("a long name leaves the other words of the job table whole", async () => {
-        await browser.sees("Jobs", LONG_NAME);
+        await browser.sees("Jobs", "both_flies");
         for (const width of [1_920, 1_400, 1_280, 1_152, 800]) {
           await page.setViewportSize({ width, height: 900 });
           deepEqual(await page.evaluate(BROKEN_WORDS), [], `at ${width}`);
@@ -233,7 +251,8 @@ Deno.test({
       });
 
       await test.step("labels play with their video", async () => {
-        await open(LONG_NAME);
+        await page.getByRole("link", { name: "both_flies" }).click();
+        await browser.sees("Predictions", /Frame 0 of 100, 1 animal.*1 frame are user labels/);
         await goTo(42);
         await seesFrame(42);
         doesNotMatch(await page.locator("#predictions").innerText(), /Skeletons only/);

@@ -57,6 +57,11 @@ export function typicalBuild(poses: readonly Pose[], pictureWidth: number): Buil
   };
 }
 
+/** Estimates the length of the whole body. Two or three body parts usually span half of it. */
+export function bodyLength({ length, parts }: Build): number {
+  return parts === 2 || parts === 3 ? 2 * length : length;
+}
+
 /**
  * Returns the diameter of a dot in CSS pixels. Between its limits, an animal's dots cover the same
  * small share of it at any zoom.

@@ -2,7 +2,14 @@
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Animal, animalAt, type Build, nearestAnimal, sameAnimal } from "./animals.ts";
+import {
+  type Animal,
+  animalAt,
+  bodyLength,
+  type Build,
+  nearestAnimal,
+  sameAnimal,
+} from "./animals.ts";
 import {
   type Box,
   confined,
@@ -94,7 +101,7 @@ export function useCamera({ width, height, aspect, animals, build }: Scene): Cam
   const follow: Camera["follow"] = ({ track, centre = toPixels(view.centre) }) =>
     setState({
       view: {
-        zoom: view.zoom > 1 ? view.zoom : followingZoom(build.length / width, screen),
+        zoom: view.zoom > 1 ? view.zoom : followingZoom(bodyLength(build) / width, screen),
         centre: toPosition(centre),
       },
       target: { track, centre },

@@ -93,8 +93,8 @@ export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerPro
           <ViewControls {...{ camera, isFull, setFull }} />
           <LookControls {...{ look, setLook }} hasTracks={tracks.length > 0} />
         </div>
-        <PlaceSteps places={places} playback={playback} />
         <TrackBars {...{ predictions, flags, swaps, animals, camera, playback }} />
+        <PlaceSteps places={places} playback={playback} />
         <FlagList flags={flags} playback={playback} />
         {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
         <KeyHelp />
@@ -134,6 +134,7 @@ function PlayControls(
         min={0}
         max={frames - 1}
         onChange={({ currentTarget: { valueAsNumber: to } }) => Number.isNaN(to) || seek(to)}
+        onBlur={({ currentTarget }) => currentTarget.value = ""}
       />
     </div>
   );
@@ -185,7 +186,7 @@ function LookControls({ look, hasTracks, setLook }: LookProps): VNode {
     </button>
   );
   return (
-    <div class="controls">
+    <div class="controls look">
       {toggle("Skeletons", "hasSkeletons")}
       {hasTracks && toggle("Names", "hasNames")}
       <label class="brightness muted">

@@ -98,7 +98,7 @@ export function Stage(
                 "--tone": colourOf(animal, index),
                 "--above": `${100 * animal.box.top / height}%`,
                 "--below": `${100 * (animal.box.top + animal.box.height) / height}%`,
-                left: `${100 * animal.centre[0] / width}%`,
+                "--left": `${100 * animal.centre[0] / width}%`,
               }}
             >
               {trackNames.get(animal.track)}

@@ -112,7 +112,7 @@ export function TrackBars(
         {more}
       </div>
       {hasMany && (
-        <div class="controls">
+        <div class="controls finder">
           <input
             type="search"
             aria-label="Find a track"

@@ -3,7 +3,7 @@
 /** The highest magnification of the whole picture. */
 export const ZOOM_MAX = 32;
 /** The share of the screen that a followed animal fills, so that its neighbours are visible too. */
-const FOLLOWED_SHARE = 0.3;
+const FOLLOWED_SHARE = 0.4;
 /** A followed point may stray this share of the screen from its middle. Lower: the picture shakes. */
 const SLACK = 0.08;
 

@@ -87,8 +87,8 @@ Deno.test("a followed animal moves the view only once it leaves the middle", () 
 });
 
 Deno.test("following magnifies a small animal, and leaves a large one as it is", () => {
-  equal(followingZoom(0.05, DESK), 6);
-  equal(followingZoom(0.05, PHONE), 6);
+  equal(followingZoom(0.05, DESK), 8);
+  equal(followingZoom(0.05, PHONE), 8);
   equal(followingZoom(0.6, DESK), 1);
   equal(followingZoom(0, DESK), ZOOM_MAX);
 });
