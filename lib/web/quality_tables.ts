@@ -39,7 +39,8 @@ export class QualityTables {
   }
 }
 
-function pageQualityOf(row: VideoQuality): PageQuality {
+/** Converts a row for the page. A figure that was not measured has no text. */
+export function pageQualityOf(row: VideoQuality): PageQuality {
   const { taskId = "", videoIndex, figures, unmeasured = "", flags, severity } = row;
   const { completeFrames = null, droppedDetections = null, possibleSwaps = null } = figures ?? {};
   const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;

@@ -456,6 +456,27 @@ Deno.test({
         await browser.sees("Predictions", `Frame ${LONG_FRAMES / 2} of`);
       });
 
+      await test.step("possible swaps are counted and stepped through, but flag nothing", async () => {
+        await page.route(/\/quality\?/, async (route) => {
+          const rows = z.array(z.looseObject({})).parse(await (await route.fetch()).json());
+          const swaps = [{ kind: "contact", range: [20, 30] }, {
+            kind: "crossing",
+            range: [50, 51],
+          }];
+          await route.fulfill({ json: rows.map((row) => ({ ...row, swaps, possibleSwaps: 3 })) });
+        });
+        await page.goto(own.at(batch));
+        await browser.sees("Tasks", /Possible swaps.*clean.mp4done0.8003.*no flags.*not flags/);
+        await open("clean.mp4");
+        for (const frame of [20, 50]) {
+          await click("Next place");
+          await seesFrame(frame);
+        }
+        await browser.sees("Predictions", /Possible swap: crossing.*2 of the 3 possible swaps/);
+        await browser.sees("Quality", /no flags.*Accuracy itself is not checked/);
+        await page.unrouteAll();
+      });
+
       await test.step("a downloaded video of a batch links to its exports", async () => {
         await page.goto(own.at(`${batch}t1`));
         const { name, bytes } = await save(/\.csv$/);

@@ -140,7 +140,7 @@ function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & C
         job.kind,
         job.model,
         <JobState key="state" job={job} />,
-        job.progress,
+        job.progress && <Phrases key="progress" text={job.progress} />,
         job.owner,
         job.worker,
         job.time,
@@ -148,6 +148,13 @@ function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & C
       ])}
     />
   );
+}
+
+/** Wraps a list such as `3/4 done, 1 failed` only at its commas. */
+function Phrases({ text }: { readonly text: string }): VNode {
+  const phrases = text.split(/(?<=,) /);
+  if (phrases.length === 1) return <span>{text}</span>;
+  return <span>{phrases.map((one) => [<span key={one} class="short">{one}</span>, " "])}</span>;
 }
 
 /** A link to the job's page, after the box that selects it for comparison. */
