@@ -6,6 +6,7 @@ import { type Animal, dotSize, isBelowNeighbour, trackColour } from "./animals.t
 import type { Camera, Scene } from "./camera.ts";
 import { useGestures } from "./gestures.ts";
 import type { Playback } from "./playback.ts";
+import { clamp } from "./zoom.ts";
 
 /** Pixels along the canvas's longer side. Higher: phones refuse it; lower: zooming shows less detail. */
 const CANVAS_SIDE_MAX = 4_096;
@@ -63,6 +64,7 @@ export function Stage(
           top: `${box.top}px`,
           width: `${box.width}px`,
           height: `${box.height}px`,
+          "--width": `${box.width}px`,
           "--dot": `${dotSize(build, box.width / width)}px`,
         }}
       >
@@ -98,7 +100,7 @@ export function Stage(
                 "--tone": colourOf(animal, index),
                 "--above": `${100 * animal.box.top / height}%`,
                 "--below": `${100 * (animal.box.top + animal.box.height) / height}%`,
-                "--left": `${100 * animal.centre[0] / width}%`,
+                "--left": `${box.width * clamp(animal.centre[0] / width, 0, 1)}px`,
               }}
             >
               {trackNames.get(animal.track)}
