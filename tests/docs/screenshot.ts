@@ -96,7 +96,8 @@ async function shootStudy(stage: Stage, sleapNn: string): Promise<void> {
   const path = (name: string) => join(stage.folder, name);
   const drawing = fileURLToPath(new URL("mouse_study.py", import.meta.url));
   await pythonOutput(join(dirname(sleapNn), "python"), drawing, stage.folder);
-  await stage.worker("atlas", ["--runner", "sleap-nn", "--sleap-nn", sleapNn, "--untried"]);
+  const trainer = ["--runner", "sleap-nn", "--sleap-nn", sleapNn, "--untried"];
+  await stage.workers([{ name: "atlas", trainer, gpuMemoryMb: 0 }]);
   const [{ text } = { text: "" }] = defaultConfigs({ animals: 1, nodes: 7 });
   await Deno.writeTextFile(
     path("short.yaml"),
