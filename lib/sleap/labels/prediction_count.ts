@@ -13,6 +13,9 @@ import { skeletonsOf } from "./training_package/skeleton_list.ts";
 /** Points that are searched for a missing body part. Higher: the search may exceed the reader's deadline. */
 const POINTS_MAX = 500_000_000;
 
+/** The values of the column that marks predictions. */
+const [LABELLED, PREDICTED] = [0, 1];
+
 type AnimalCount = Omit<PredictionCount, "missingParts" | "hasOnlyCentroids">;
 
 /**
@@ -27,7 +30,8 @@ const FOUND: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Counts the predictions in the `.slp` file at `path`, ignoring user labels.
+ * Counts the predictions in the `.slp` file at `path`. User labels count only in a file without any, and
+ * only if they have tracks, as after proofread poses were tracked again.
  *
  * @throws {Error} If it is not a labels file, or its tables are invalid.
  */
@@ -38,10 +42,17 @@ export async function countPredictions(path: string): Promise<PredictionCount> {
   return await withLabelsFile(path, "r", (file) => {
     if (!file.keys().includes("instances")) throw new Error(nothing);
     const counts = Object.entries(FOUND)
-      .map(([name, place]) => ({ name, ...predictedIn(LabelTable.open(file, name), place) }));
+      .map(([name, place]) => ({
+        name,
+        ...animalsIn(LabelTable.open(file, name), place, PREDICTED),
+      }));
     const { name, ...count } = counts.reduce((most, one) =>
       one.animals > most.animals ? one : most
     );
+    if (count.animals === 0) {
+      const labels = animalsIn(LabelTable.open(file, "instances"), ["frame_id"], LABELLED);
+      if (labels.tracks > 0) return { ...labels, missingParts: [], hasOnlyCentroids: false };
+    }
     const hasPoses = counts.some((one) => one.name === "instances" && one.animals > 0);
     const skeletons = skeletonsOf(file) ?? [];
     // sleap-nn writes a lone centroid model's results as poses with this one body part.
@@ -52,7 +63,11 @@ export async function countPredictions(path: string): Promise<PredictionCount> {
 }
 
 /** Assumes that the rows of a frame are consecutive. */
-function predictedIn(table: LabelTable | undefined, place: readonly string[]): AnimalCount {
+function animalsIn(
+  table: LabelTable | undefined,
+  place: readonly string[],
+  wanted: number,
+): AnimalCount {
   const framesWith = new Map<number, number>();
   const tracks = new Set<number>();
   let [animals, frames, untrackedMax] = [0, 0, 0];
@@ -72,7 +87,7 @@ function predictedIn(table: LabelTable | undefined, place: readonly string[]): A
     const trackIds = columns[place.length];
     const [firsts = [], seconds = firsts] = columns.slice(0, place.length);
     for (let row = 0; row < kinds.length; row++) {
-      if (kinds[row] !== 1) continue;
+      if (kinds[row] !== wanted) continue;
       if (firsts[row] !== lastFirst || seconds[row] !== lastSecond) endFrame();
       lastFirst = firsts[row] ?? NaN;
       lastSecond = seconds[row] ?? NaN;
@@ -118,7 +133,7 @@ function missingPartsIn(file: File, skeletons: readonly (readonly string[])[]): 
     for (let row = 0; row < kinds.length; row++) {
       const id = ids[row] ?? 0;
       const parts = unseen[id];
-      if (kinds[row] !== 1 || parts === undefined) continue;
+      if (kinds[row] !== PREDICTED || parts === undefined) continue;
       used.add(id);
       for (const part of parts) if (isFound((starts[row] ?? 0) + part)) parts.delete(part);
     }

@@ -2,9 +2,9 @@
 
 `quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault. JSON has
 `range`, the requested frames of a video file, or null if only the predictions say which frames were
-read, and `keeps_empty_frames`. It may have the job's `max_tracks`, and `may_omit_frames` if another
-program has made the predictions. NAMES lists the job's files. No other video is opened, because
-labels can name any file.
+read, and `keeps_empty_frames`. It may have the job's `max_tracks`. A job without a model has
+`tracks_labels`, and `may_omit_frames` if it takes all frames. NAMES lists the job's files. No other
+video is opened, because labels can name any file.
 
 Stretches are found by position among the predicted frames, which need not be consecutive.
 """
@@ -13,7 +13,7 @@ import json
 import os
 import struct
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import h5py
@@ -27,6 +27,8 @@ if TYPE_CHECKING:
     from tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO  # noqa: TC004
 
 BLOCK_ROWS = 20_000
+# The values of `instance_type`.
+LABELLED, PREDICTED = 0, 1
 RANGES_MAX = 20
 # Numbers of animals that are further from the usual one count as this far. A record holds 32.
 COUNT_REACH = 15
@@ -107,24 +109,42 @@ def describe_poses(instances: Any, table: Any) -> Any:
     parts = np.arange(lengths.max())
     rows = np.minimum((starts - starts.min())[:, None] + parts, len(points) - 1)
     is_found = (parts < lengths[:, None]) & (points["visible"] & np.isfinite(points["x"]))[rows]
-    x, y, score = (np.where(is_found, points[name][rows], np.nan) for name in ("x", "y", "score"))
+    x, y = (np.where(is_found, points[name][rows], np.nan) for name in ("x", "y"))
+    # A person's labels have no scores.
+    has_scores = "score" in points.dtype.names
+    score = np.where(is_found, points["score"][rows], np.nan) if has_scores else None
     found = is_found.sum(axis=1)
-    means = [np.nansum(values, axis=1) / np.where(found, found, np.nan) for values in (x, y, score)]
+    means = [
+        found * np.nan if values is None else np.nansum(values, axis=1) / np.where(found, found, np.nan)
+        for values in (x, y, score)
+    ]
     spans = [np.fmax.reduce(values, axis=1) - np.fmin.reduce(values, axis=1) for values in (x, y)]
     size = np.where(found > 1, np.hypot(*spans), np.nan)
     return np.array([*means[:2], size, means[2], 1 - found / lengths], np.float32)
 
 
-def read_animals(file: Any, frames: Any) -> tuple[Animals, str]:
-    """Also returns their kind. Reads the points in blocks, since a day of them would not fit in memory."""
-    blocks = []
+def instance_blocks(file: Any) -> Iterator[Any]:
+    """Yields the instances that have points, in blocks, since a day of them would not fit in memory."""
     for start in range(0, len(file["instances"]), BLOCK_ROWS):
         rows = file["instances"][start : start + BLOCK_ROWS]
-        rows = rows[(rows["instance_type"] == 1) & (rows["point_id_end"] > rows["point_id_start"])]
-        if len(rows) > 0:
-            shown = frames[np.searchsorted(frames["frame_id"], rows["frame_id"])]
-            place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
-            blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file["pred_points"])))
+        yield rows[rows["point_id_end"] > rows["point_id_start"]]
+
+
+def read_animals(file: Any, frames: Any, tracks_labels: bool) -> tuple[Animals, str]:
+    """Also returns their kind. A tracker may have taken a frame's labels in place of its predictions."""
+    wanted = np.full(len(frames), PREDICTED, np.int8)
+    for rows in instance_blocks(file) if tracks_labels and len(file.get("points", ())) > 0 else ():
+        labelled = rows["frame_id"][rows["instance_type"] == LABELLED]
+        wanted[np.searchsorted(frames["frame_id"], labelled)] = LABELLED
+    blocks = []
+    for block in instance_blocks(file):
+        at = np.searchsorted(frames["frame_id"], block["frame_id"])
+        for instance_type, table in ((PREDICTED, "pred_points"), (LABELLED, "points")):
+            is_read = (block["instance_type"] == instance_type) & (wanted[at] == instance_type)
+            rows, shown = block[is_read], frames[at[is_read]]
+            if len(rows) > 0:
+                place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
+                blocks.append((*place, rows["track"].copy(), *describe_poses(rows, file[table])))
     if blocks:
         return Animals(*map(np.concatenate, zip(*blocks))), "poses"
     video = frame = track = np.zeros(0, np.int64)
@@ -543,7 +563,7 @@ def measure(text: str, source: str, predictions: str, names: str, output: str) -
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
         frames = file["frames"][:]
-        animals, kind = read_animals(file, frames)
+        animals, kind = read_animals(file, frames, order.get("tracks_labels", False))
     videos = read_videos(predictions, open_backend=False)
     if order["range"] is not None:
         # Predictions without frames may list no video.

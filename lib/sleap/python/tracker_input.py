@@ -23,7 +23,7 @@ def frame_rows(labels: Any) -> Iterable[int]:
     for frame in labels.labeled_frames:
         yield from (videos.get(id(frame.video), UNKNOWN_VIDEO), frame.frame_idx)
         # A frame's labels are tracked in place of its predictions.
-        yield 0 if frame.has_user_instances else len(frame.predicted_instances)
+        yield len(frame.user_instances or frame.predicted_instances)
         yield from (len(getattr(frame, kind, ())) for kind in DETECTION_KINDS[1:])
 
 
@@ -43,8 +43,7 @@ def record_tracker_input(command: str, beside: str) -> None:
         return plain(labels, *rest, **options)
 
     def track(tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None) -> Any:
-        poses = sum(hasattr(one, "score") for one in untracked_instances)
-        record((UNKNOWN_VIDEO, frame_idx, poses, 0, 0, 0))
+        record((UNKNOWN_VIDEO, frame_idx, len(untracked_instances), 0, 0, 0))
         return plain(tracker, untracked_instances, frame_idx, image)
 
     try:

@@ -28,6 +28,18 @@ const cases: [string, Record<string, Columns>, Layout, { animals: number; frames
     { animals: 1, frames: 1 },
   ],
   [
+    "only labels, which were tracked",
+    { instances: { instance_type: [0, 0, 0], frame_id: [0, 0, 1], track: [0, 1, 0] } },
+    "numbers",
+    { animals: 3, frames: 2 },
+  ],
+  [
+    "only labels without tracks",
+    { instances: { instance_type: [0, 0], frame_id: [0, 1], track: [-1, -1] } },
+    "numbers",
+    { animals: 0, frames: 0 },
+  ],
+  [
     "masks and no poses",
     { ...NOTHING, masks: { video: [0, 0, 1], frame_idx: [4, 4, 4], is_predicted: [1, 1, 1] } },
     "fields",

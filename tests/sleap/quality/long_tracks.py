@@ -44,4 +44,8 @@ scene("touch", 96, touch)
 scene("exchange", 500, lambda _, places: [(1 - track, x, y) for track, x, y in places])
 scene("hiding", 30, lambda _, places: places[:1])
 scene("omitted", 500, lambda at, places: places if 20 <= at < 300 else [])
+scene("proofread", 100, lambda _, places: places[:1])
+for frame in frames[-FRAMES:][START : START + 200]:
+    poses = [np.array([[0, y], [40, y]]) for y in (0.0, 100.0)]
+    frame.instances += [sio.Instance.from_numpy(one, SKELETON, track) for one, track in zip(poses, TRACKS)]
 sio.Labels(frames).save(f"{sys.argv[1]}/predictions.slp", embed=False)

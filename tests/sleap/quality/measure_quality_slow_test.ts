@@ -143,7 +143,7 @@ Deno.test("a short episode in a long recording is counted, flagged and located",
       "fewer than 2 animals in 148 frames",
       "animals jump by more than their own size 40 times",
       "the tracks are fragmented: 12 tracks for 2 animals",
-      ...["", "", "", ""],
+      ...["", "", "", "", ""],
     ]);
     partialDeepStrictEqual(rows[0]?.figures, {
       completeFrames: 0.9753,
@@ -151,6 +151,8 @@ Deno.test("a short episode in a long recording is counted, flagged and located",
       possibleSwaps: 37,
     });
     partialDeepStrictEqual(rows[6]?.figures, { framesRead: 5_800, completeFrames: 0.9965 });
+    // The tracker has followed the labels in the frames that lack a predicted animal.
+    partialDeepStrictEqual(rows[7]?.figures, { completeFrames: 1, scoreMean: 1, possibleSwaps: 0 });
     deepEqual(rows.slice(3, 6).map(({ possibleSwaps }) => possibleSwaps), [
       [{ kind: "contact", range: [3_043, 3_052] }],
       [{ kind: "crossing", range: [2_999, 3_000] }, { kind: "crossing", range: [3_499, 3_500] }],
