@@ -6,7 +6,7 @@ import { requestAction, UNLOADED, useJobs } from "./api.ts";
 import { FilesPanel } from "./files.tsx";
 import { LogPanel } from "./job_log.tsx";
 import type { PageAction, PageDetail, PageOutcome } from "./job_model.ts";
-import { Bar, Facts, JobLink, JobState, Panel, Time } from "./panel.tsx";
+import { Bar, Facts, JobLink, JobStateDot, Panel, Time } from "./panel.tsx";
 import { PlayerPanel } from "./player.tsx";
 import { PreviewsPanel } from "./previews.tsx";
 import { QualityPanel, useQuality } from "./quality.tsx";
@@ -101,7 +101,7 @@ function StatePanel({ detail, results, problem }: StateProps): VNode {
     <Panel id="state" title="Job">
       <div class="spread">
         <h3 class="title">{job.name}</h3>
-        <JobState job={job} />
+        <JobStateDot job={job} />
       </div>
       {job.isActive && job.share !== null && (
         <div data-state={job.state}>

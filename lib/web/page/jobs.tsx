@@ -7,7 +7,7 @@ import { useMemo, useState } from "preact/hooks";
 import { COMPARED_MAX } from "./compare_page.tsx";
 import { LossChart } from "./loss_chart.tsx";
 import type { PageJob, PageJobModel, PageModel } from "./model.ts";
-import { Bar, JobLink, JobState, Panel, Table, Time, usePaging } from "./panel.tsx";
+import { Bar, JobLink, JobStateDot, Panel, Table, Time, usePaging } from "./panel.tsx";
 import { stateText } from "./quality_text.ts";
 import { colourOf } from "./theme.tsx";
 
@@ -75,7 +75,7 @@ function JobCard({ job, chosen, choose }: { readonly job: PageJob } & Choice): V
           <JobName job={job} chosen={chosen} choose={choose} />
         </h3>
         <span class="muted figure">
-          <JobState job={job} />
+          <JobStateDot job={job} />
         </span>
       </div>
       <p class="muted clip">
@@ -139,7 +139,7 @@ function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & C
         <JobName key="name" job={job} {...choice} />,
         job.kind,
         job.model,
-        <JobState key="state" job={job} />,
+        <JobStateDot key="state" job={job} />,
         job.progress && <Phrases key="progress" text={job.progress} />,
         job.owner,
         job.worker,

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { count } from "../../base/text/amount.ts";
 import type { PageFlag } from "./job_model.ts";
-import { type Place, placesAround, rangeText } from "./places.ts";
+import { placesAround, type PlaceToCheck, rangeText } from "./places.ts";
 import type { Playback } from "./playback.ts";
 
 /** The stretches of one flag that get a button. The timeline has all. */
@@ -12,13 +12,13 @@ const RANGE_BUTTONS_MAX = 4;
 /** Says why the current frame is worth checking, between the buttons for its neighbours. */
 export function PlaceSteps(
   { places, playback: { position, isPlaying, seek } }: {
-    readonly places: readonly Place[];
+    readonly places: readonly PlaceToCheck[];
     readonly playback: Playback;
   },
 ): VNode | null {
   const { previous, current, next } = placesAround(places, position);
   // A disabled button would lose the focus, and with it the player's keys.
-  const button = (label: string, place: Place | undefined) => (
+  const button = (label: string, place: PlaceToCheck | undefined) => (
     <button
       type="button"
       aria-disabled={!place}

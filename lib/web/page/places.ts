@@ -3,7 +3,7 @@
 import type { PageQuality, PageRange } from "./job_model.ts";
 
 /** The frames from one start on, and each reason to check them. */
-export interface Place {
+export interface PlaceToCheck {
   readonly range: PageRange;
   readonly reasons: readonly string[];
   readonly isFlagged: boolean;
@@ -12,17 +12,17 @@ export interface Place {
 /** Where a frame is among the places. */
 export interface PlacesAround {
   /** The last place that has begun before the frame. */
-  readonly previous: Place | undefined;
+  readonly previous: PlaceToCheck | undefined;
   /** Of the places that contain the frame, the one that has begun last. */
-  readonly current: Place | undefined;
-  readonly next: Place | undefined;
+  readonly current: PlaceToCheck | undefined;
+  readonly next: PlaceToCheck | undefined;
 }
 
 /** Returns the places in order. Those that begin together are one, so that each step moves on. */
 export function placesToCheck(
   { flags, swaps }: Pick<PageQuality, "flags" | "swaps">,
   frames: number,
-): Place[] {
+): PlaceToCheck[] {
   const all = [
     ...flags.flatMap(({ reason, ranges }) =>
       ranges.map((range) => ({ range, reason: `Flag: ${reason}`, isFlagged: true }))
@@ -40,7 +40,7 @@ export function placesToCheck(
   }));
 }
 
-export function placesAround(places: readonly Place[], frame: number): PlacesAround {
+export function placesAround(places: readonly PlaceToCheck[], frame: number): PlacesAround {
   return {
     previous: places.findLast(({ range: [first] }) => first < frame),
     current: places.findLast(({ range: [first, last] }) => first <= frame && frame <= last),

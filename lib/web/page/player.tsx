@@ -13,7 +13,7 @@ import { placesAround, placesToCheck } from "./places.ts";
 import { type Playback, usePlayback } from "./playback.ts";
 import { handleKey, KeyHelp, ZOOM_STEP } from "./player_keys.tsx";
 import { usePoses } from "./pose_windows.ts";
-import { type Look, Stage } from "./stage.tsx";
+import { type Look, PlayerStage } from "./stage.tsx";
 import { TrackBars } from "./track_bars.tsx";
 
 const SPEEDS = [0.1, 0.25, 0.5, 1, 2, 4];
@@ -78,7 +78,7 @@ export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerPro
   return (
     <Panel id="predictions" title="Predictions">
       <div ref={player} class={isFull ? "player full" : "player"} {...{ onKeyDown, onClick }}>
-        <Stage
+        <PlayerStage
           {...{ scene, trackNames, look, camera, playback }}
           edges={poses?.edges ?? []}
           label={`Frame ${frame}, ${found}`}
@@ -86,7 +86,7 @@ export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerPro
           {camera.followedTrack !== undefined && (
             <p class="following">Following {followedName}{isLost && ", not in this frame"}</p>
           )}
-        </Stage>
+        </PlayerStage>
         <div class="toolbar">
           <PlayControls {...{ playback, frames, speed, setSpeed }} />
           <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>

@@ -33,7 +33,7 @@ interface StageProps {
 }
 
 /** A click on an animal follows it. Any other click plays or pauses. */
-export function Stage(
+export function PlayerStage(
   { scene, edges, trackNames, label, look, camera, playback, children }: StageProps,
 ): VNode {
   const { width, height, aspect, animals, build } = scene;

@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatRate } from "../../base/text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
-import { JobLink, JobState, Panel, Table, usePaging } from "./panel.tsx";
+import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
 import { completeText } from "./quality_text.ts";
 
@@ -100,7 +100,7 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
           const isFlagged = row ? task.state === "done" && row.flags.length > 0 : task.isFlagged;
           return [
             <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
-            <JobState key="state" job={{ ...task, isFlagged }} />,
+            <JobStateDot key="state" job={{ ...task, isFlagged }} />,
             ...figures.map(([, figure, format]) => {
               const value = row?.[figure] ?? null;
               return value !== null && format(value);

@@ -18,7 +18,7 @@ export interface Box {
 }
 
 /** The area that shows the picture, in CSS pixels. */
-export interface Screen {
+export interface ScreenArea {
   readonly width: number;
   readonly height: number;
   /** The picture's width over its height. */
@@ -36,20 +36,20 @@ export interface View {
 export const WHOLE_PICTURE: View = { zoom: 1, centre: [0.5, 0.5] };
 
 /** Returns the picture's place on the screen. */
-export function pictureBox({ zoom, centre: [x, y] }: View, screen: Screen): Box {
+export function pictureBox({ zoom, centre: [x, y] }: View, screen: ScreenArea): Box {
   const width = zoom * Math.min(screen.width, screen.height * screen.aspect);
   const height = width / screen.aspect;
   return { left: screen.width / 2 - x * width, top: screen.height / 2 - y * height, width, height };
 }
 
 /** Returns the position in the picture that is at a point of the screen. */
-export function positionAt(view: View, [x, y]: Point, screen: Screen): Point {
+export function positionAt(view: View, [x, y]: Point, screen: ScreenArea): Point {
   const { left, top, width, height } = pictureBox(view, screen);
   return [(x - left) / width, (y - top) / height];
 }
 
 /** Returns the nearest view that leaves no more of the screen empty than it must. */
-export function confined({ zoom: wanted, centre }: View, screen: Screen): View {
+export function confined({ zoom: wanted, centre }: View, screen: ScreenArea): View {
   const zoom = clamp(wanted, 1, ZOOM_MAX);
   const { width, height } = pictureBox({ zoom, centre }, screen);
   const within = (position: number, visible: number) =>
@@ -68,7 +68,7 @@ export interface Movement {
 }
 
 /** Returns the view after a drag, a pinch or a turn of the wheel. */
-export function moved(view: View, { from, to, factor }: Movement, screen: Screen): View {
+export function moved(view: View, { from, to, factor }: Movement, screen: ScreenArea): View {
   const [x, y] = positionAt(view, from, screen);
   const zoom = clamp(view.zoom * factor, 1, ZOOM_MAX);
   const { width, height } = pictureBox({ ...view, zoom }, screen);
@@ -87,7 +87,7 @@ export function pointerMovement(before: readonly Point[], after: readonly Point[
 }
 
 /** Returns the view that has moved just enough to keep a position near the middle of the screen. */
-export function keptInView(view: View, [x, y]: Point, screen: Screen): View {
+export function keptInView(view: View, [x, y]: Point, screen: ScreenArea): View {
   const { width, height } = pictureBox(view, screen);
   const slack = SLACK * Math.min(screen.width, screen.height);
   const centre: Point = [
@@ -98,7 +98,7 @@ export function keptInView(view: View, [x, y]: Point, screen: Screen): View {
 }
 
 /** Returns the zoom for following an animal, whose length is a share of the picture's width. */
-export function followingZoom(length: number, screen: Screen): number {
+export function followingZoom(length: number, screen: ScreenArea): number {
   const onScreen = length * pictureBox(WHOLE_PICTURE, screen).width;
   return clamp(FOLLOWED_SHARE * Math.min(screen.width, screen.height) / onScreen, 1, ZOOM_MAX);
 }

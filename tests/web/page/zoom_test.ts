@@ -11,21 +11,21 @@ import {
   type Point,
   pointerMovement,
   positionAt,
-  type Screen,
+  type ScreenArea,
   type View,
   WHOLE_PICTURE,
   ZOOM_MAX,
 } from "../../../lib/web/page/zoom.ts";
 
 /** A square picture on a wide screen, and a wide one on a square screen. */
-const DESK: Screen = { width: 1_000, height: 500, aspect: 1 };
-const PHONE: Screen = { width: 400, height: 400, aspect: 2 };
+const DESK: ScreenArea = { width: 1_000, height: 500, aspect: 1 };
+const PHONE: ScreenArea = { width: 400, height: 400, aspect: 2 };
 
 const view = (zoom: number, x: number, y: number): View => ({ zoom, centre: [x, y] });
 const rounded = ({ zoom, centre }: View) => [zoom, ...centre].map((one) => Number(one.toFixed(6)));
 
 Deno.test("the picture fits its screen, and grows around the centre of the view", () => {
-  const table: [View, Screen, left: number, top: number, width: number, height: number][] = [
+  const table: [View, ScreenArea, left: number, top: number, width: number, height: number][] = [
     [WHOLE_PICTURE, DESK, 250, 0, 500, 500],
     [WHOLE_PICTURE, PHONE, 0, 100, 400, 200],
     [view(4, 0.25, 0.5), DESK, 0, -750, 2_000, 2_000],
@@ -38,7 +38,7 @@ Deno.test("the picture fits its screen, and grows around the centre of the view"
 });
 
 Deno.test("a view stays within the picture, and is centred along a side that fits", () => {
-  const table: [wanted: View, Screen, View][] = [
+  const table: [wanted: View, ScreenArea, View][] = [
     [view(0.5, 0.1, 0.9), DESK, WHOLE_PICTURE],
     [view(2, 0, 0), DESK, view(2, 0.5, 0.25)],
     [view(4, 0, 1), DESK, view(4, 0.25, 0.875)],
