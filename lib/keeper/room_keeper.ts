@@ -617,7 +617,7 @@ export class RoomKeeper implements KeptTasks {
   async #tick(): Promise<void> {
     const { signal } = this.#stopped;
     for (; !signal.aborted; await pause(SECOND_MS, signal)) {
-      if (this.#keeper.scheduler.isIdle) continue;
+      if (!this.#keeper.scheduler.needsTick(systemClock.now())) continue;
       this.#look();
       this.#keeper.push({ type: "tick" });
     }

@@ -139,7 +139,7 @@ export type SchedulerInput =
   | { readonly type: "forget"; readonly id: JobId }
   /** Several inputs in one step, so that their records are saved and sent together. */
   | { readonly type: "batch"; readonly inputs: readonly SchedulerInput[] }
-  /** Time has passed. Needed every second unless the scheduler {@linkcode TaskScheduler.isIdle}. */
+  /** Time has passed. Needed every second while the scheduler {@linkcode TaskScheduler.needsTick}. */
   | { readonly type: "tick" };
 
 /**
@@ -259,7 +259,7 @@ export class TaskScheduler {
     this.#self = self;
   }
 
-  /** Whether time and the room can change nothing. */
+  /** Whether the room can change nothing. */
   get isIdle(): boolean {
     return this.#open.size === 0 && this.#operations.isIdle;
   }
@@ -285,6 +285,11 @@ export class TaskScheduler {
 
   get(id: JobId): KeptTask | undefined {
     return this.#tasks.get(id);
+  }
+
+  /** A job has a deadline even if all its stored tasks are closed, because others may never arrive. */
+  needsTick(now: Instant): boolean {
+    return !this.isIdle || (this.#tasks.size > 0 && this.#areDeadlinesDue(now));
   }
 
   /** Returns who acts next on a task, and until when (invariant 1). */
@@ -443,8 +448,12 @@ export class TaskScheduler {
   }
 
   /** Deadlines are dates weeks away, so they are checked once an hour, and need no timer for each task. */
+  #areDeadlinesDue(now: Instant): boolean {
+    return msBetween(this.#deadlinesCheckedAt, now) >= HOUR_MS;
+  }
+
   #checkDeadlines(now: Instant): void {
-    if (msBetween(this.#deadlinesCheckedAt, now) < HOUR_MS) return;
+    if (!this.#areDeadlinesDue(now)) return;
     this.#deadlinesCheckedAt = now;
     if (this.#self === undefined) return this.#touch("all");
     const tasks = this.presence.isWatching ? this.#tasks.values() : [];

@@ -1,8 +1,9 @@
 /** A job that cannot go on ends after 60 days, and no other does. */
 
 import assert from "node:assert/strict";
-import { DAY_MS, HOUR_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, HOUR_MS, instant, SECOND_MS } from "../../../lib/base/time.ts";
 import { summarizeJob } from "../../../lib/keeper/core/job_summary.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { StalledJobs } from "../../../lib/keeper/core/stalled_job.ts";
 import { mergeRecords, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
@@ -71,4 +72,22 @@ Deno.test("stalled job: tasks that never arrive count as cancelled, and the job 
     counts: { queued: 0, running: 0, succeeded: 1, failed: 0, cancelled: 2 },
   });
   assert.deepEqual(changesOf(ended, 62), []);
+});
+
+Deno.test("an idle keeper ends a batch whose only stored task was downloaded", () => {
+  const worker = keeper("a");
+  const scheduler = new TaskScheduler(worker.peer_id);
+  for (const one of batch(2, { runs: [run(1, "succeeded", { is_fetched: true })] })) {
+    scheduler.step({ type: "task", task: one, hasInputs: false }, instant(0), 0);
+  }
+  const state = () => summarizeJob([...scheduler.tasks]).state;
+  assert.deepEqual([scheduler.isIdle, state()], [true, "queued"]);
+  let ticks = 0;
+  for (let ms = 0; ms < 26 * HOUR_MS; ms += 10 * SECOND_MS) {
+    if (!scheduler.needsTick(instant(ms))) continue;
+    ticks++;
+    scheduler.step({ type: "room", workers: [worker] }, instant(ms), 60 * DAY_MS + ms);
+    scheduler.step({ type: "tick" }, instant(ms), 60 * DAY_MS + ms);
+  }
+  assert.deepEqual([ticks, state()], [26, "cancelled"]);
 });
