@@ -1,14 +1,16 @@
 /** Tests which failed runs are retried elsewhere, which are final, and the reported reason. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { join } from "node:path";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { sha256Of } from "../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { runOrderSchema } from "../../lib/protocol/job/run.ts";
 import { peerIdSchema } from "../../lib/protocol/name/name.ts";
 import { ForeignLabels } from "../../lib/sleap/labels/foreign_labels.ts";
-import { LabelsUnreadable } from "../../lib/sleap/labels/training_package/refusal.ts";
+import { LabelsDamaged } from "../../lib/sleap/labels/training_package/refusal.ts";
 import { reviewRun } from "../../lib/worker/failure_review.ts";
+import { withFolder } from "../support/condition.ts";
 
 const [ECC, DISK] = ["CUDA error: uncorrectable ECC error", "OSError: No space left on device"];
 const MEMORY = "torch.OutOfMemoryError: CUDA out of memory";
@@ -140,7 +142,13 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
   equal((await review("not-a-mount", movable(), cut)).type, "failed");
   await using labels = new ForeignLabels();
   const unread = await labels.requireSelfContained(["/no/such/absent.slp"]).catch((error) => error);
-  ok(unread instanceof LabelsUnreadable);
+  ok(unread instanceof LabelsDamaged);
   match(unread.message, /absent\.slp cannot be read from its disk: No such file or directory$/);
+  // A share that is disconnected during a read can make a file look cut off.
+  await withFolder(async (folder) => {
+    const path = join(folder, "cut.slp");
+    await Deno.writeTextFile(path, "");
+    await rejects(labels.requireSelfContained([path]), LabelsDamaged);
+  });
   equal((await review("here", movable(), "Reworded", { isUnreadable: true })).type, "lost");
 });

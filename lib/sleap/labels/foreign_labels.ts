@@ -20,7 +20,7 @@ import {
   type PredictionPreview,
   predictionPreviewSchema,
 } from "./preview_schema.ts";
-import { LabelsRefused, LabelsUnreadable } from "./training_package/refusal.ts";
+import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
 /**
@@ -167,7 +167,7 @@ export class ForeignLabels implements AsyncDisposable {
     }
     if (got.ok) return schema.parse(got.value);
     if (got.isSpent) await this[Symbol.asyncDispose]();
-    throw new (got.isUnreadable ? LabelsUnreadable : LabelsRefused)(got.reason);
+    throw new (got.isUnreadable ? LabelsDamaged : LabelsRefused)(got.reason);
   }
 }
 

@@ -8,7 +8,7 @@ import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
-import { LabelsDamaged, LabelsRefused, LabelsUnreadable } from "./training_package/refusal.ts";
+import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import { listVideos, relinkVideos } from "./training_package/video_list.ts";
 
 /** HDF5's memory limit. Higher: untrusted labels can use more; lower: long image lists fail. */
@@ -113,7 +113,7 @@ async function answerTo(query: LabelQuery): Promise<LabelAnswer> {
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const isSpent = error instanceof LabelsDamaged || !(error instanceof LabelsRefused);
-    return { ok: false, reason, isSpent, isUnreadable: error instanceof LabelsUnreadable };
+    return { ok: false, reason, isSpent, isUnreadable: error instanceof LabelsDamaged };
   }
 }
 

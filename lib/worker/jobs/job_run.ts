@@ -14,7 +14,7 @@ import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import { type ForeignLabels, ReaderCrashed } from "../../sleap/labels/foreign_labels.ts";
-import { LabelsUnreadable } from "../../sleap/labels/training_package/refusal.ts";
+import { LabelsDamaged } from "../../sleap/labels/training_package/refusal.ts";
 import { CPU_FALLBACK } from "../../sleap/runner/job_device.ts";
 import {
   GRANTS_VARIABLE,
@@ -403,7 +403,7 @@ export class JobRun {
 function failedToRead(error: unknown): Verdict {
   return {
     ...failed(null, messageOf(error)),
-    ...error instanceof LabelsUnreadable && { isUnreadable: true },
+    ...error instanceof LabelsDamaged && { isUnreadable: true },
     ...error instanceof ReaderCrashed && { isReaderCrash: true },
   };
 }

@@ -3,7 +3,7 @@
 import { File, Module, ready } from "h5wasm/node";
 import { errorMessage } from "../../../base/error_message.ts";
 import { ObjectHeaders } from "./object_headers.ts";
-import { LabelsDamaged, LabelsRefused, LabelsUnreadable } from "./refusal.ts";
+import { LabelsDamaged, LabelsRefused } from "./refusal.ts";
 
 /** Maximum objects per file. SLEAP writes a dozen, plus five per video. */
 const MEMBERS_MAX = 50_000;
@@ -40,9 +40,11 @@ export async function withLabelsFile<T>(
     if (!isOfLibrary(cause)) throw cause;
     const [, systemError] = SYSTEM_ERROR.exec(errorMessage(cause)) ?? [];
     // No cause: the library's message is a page of its own stack trace.
-    throw systemError === undefined
-      ? new LabelsDamaged(`${path} is damaged or incomplete. Copy or save it again.`)
-      : new LabelsUnreadable(`${path} cannot be read from its disk: ${systemError}`);
+    throw new LabelsDamaged(
+      systemError === undefined
+        ? `${path} is damaged or incomplete. Copy or save it again.`
+        : `${path} cannot be read from its disk: ${systemError}`,
+    );
   } finally {
     Module.deactivate_throwing_error_handler();
   }

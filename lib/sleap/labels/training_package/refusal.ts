@@ -23,13 +23,13 @@ export class LabelsRefused extends Error {
   override readonly name: string = "LabelsRefused";
 }
 
-/** A file on which the HDF5 library has failed. The library may then be in any state. */
+/**
+ * A file on which the HDF5 library has failed. The library may then be in any state. The file may be
+ * intact, because the library cannot always tell damage from a disk that has stopped answering.
+ */
 export class LabelsDamaged extends LabelsRefused {
   override readonly name = "LabelsDamaged";
 }
-
-/** A file that the system has failed to read. It may be intact. */
-export class LabelsUnreadable extends LabelsDamaged {}
 
 /** A file that is not a training package. The message gives the problem and the next step. */
 export class PackageRefused extends LabelsRefused {

@@ -29,7 +29,7 @@ export type Verdict =
     readonly type: "failed";
     readonly exitCode: number | null;
     readonly reason: string;
-    /** Set if the system has failed to read an input, which may be intact. */
+    /** Set if an input could not be read. It may be intact. */
     readonly isUnreadable?: true;
     /** Set if the worker's own reader of labels has crashed. */
     readonly isReaderCrash?: true;
