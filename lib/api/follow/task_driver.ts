@@ -280,7 +280,7 @@ export class TaskDriver {
           (known?.job_id === job.jobId ? recordedOutcome(known) : undefined),
         log,
         isLinkReusable: () => isReceived && target instanceof VideoPlace,
-        received: ({ results }) => {
+        received: async ({ results }) => {
           isReceived = true;
           // A fetch without the log receives no events, so nothing else saves the record.
           if (state.heard.sequence === 0 && known?.job_id === job.jobId) {
@@ -289,7 +289,8 @@ export class TaskDriver {
           const { isStoppedEarly } = state.outcome;
           const success = { digest: resultsDigest(results), isStoppedEarly };
           this.#step({ type: "saved", success: state.standing === "done" ? success : undefined });
-          return Promise.resolve();
+          const runs = state.standing === "done" && keeper.scheduler.get(id)?.record.runs || [];
+          await folder.discardRuns(runs.map((one) => keeper.store.runId(id, one)), log);
         },
       });
     } finally {

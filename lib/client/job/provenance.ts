@@ -6,6 +6,7 @@ import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
@@ -226,13 +227,14 @@ export async function moveProvenance(
   if (from !== to) await Deno.remove(from);
 }
 
-/** Replaces only an earlier record of the same job. */
+/** Replaces only an earlier record of the same task, whichever run it describes. */
 async function write(path: string, record: Provenance): Promise<void> {
   const text = `${JSON.stringify(record, null, 2)}\n`;
   const earlier = await readProvenance(path);
   if (earlier === undefined) return void await saveWithoutOverwriting(path, record.job_id, text);
+  const taskOf = ({ job_id: id }: Provenance) => isJobId(id) ? jobOfRunId(id) : id;
   // The other job's results were moved away. Its record must not pass for that of the new ones.
-  if (earlier.job_id !== record.job_id) {
+  if (taskOf(earlier) !== taskOf(record)) {
     const tag = isJobId(earlier.job_id) ? earlier.job_id : "earlier";
     await saveWithoutOverwriting(
       path.replace(/json$/, `${tag}.json`),

@@ -203,6 +203,13 @@ export class ResultFolder {
     await removeTemporary(this.stagingFolder, log);
   }
 
+  /** Removes what interrupted downloads of the task's other runs have left. Nobody will resume them. */
+  async discardRuns(runIds: readonly JobId[], log: Log = SILENT_LOG): Promise<void> {
+    for (const runId of runIds.filter((id) => id !== this.#jobId)) {
+      await new ResultFolder(this.path, runId, this.#layout).finish(log);
+    }
+  }
+
   #partsOf(results: Manifest): Part[] {
     const { files } = this.arranged(results);
     if (this.#layout === undefined) return [{ name: "", files }];

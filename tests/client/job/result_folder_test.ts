@@ -184,3 +184,16 @@ Deno.test("result folder: jobs with the same name keep separate results", () =>
     const predictions = await names(join(folder, "predictions"));
     equal(predictions.filter((name) => name.endsWith(".slp")).length, 3);
   }));
+
+Deno.test("result folder: a download discards the interrupted ones of its task's other runs", () =>
+  withFolder(async (folder) => {
+    const [second, foreign] = [`${JOB}run2xvxczt`, "job-results2"];
+    ok(isJobId(second) && isJobId(foreign));
+    const results = (id: JobId) => new ResultFolder(join(folder, "out"), id);
+    for (const id of [JOB, second, foreign]) {
+      await Deno.mkdir(results(id).files, { recursive: true });
+    }
+    await Deno.writeTextFile(join(folder, `.out.${JOB}.lock`), "");
+    await results(second).discardRuns([JOB, second]);
+    deepEqual(await names(folder), [second, foreign].map((id) => `.out.${id}.incomplete`));
+  }));

@@ -39,7 +39,7 @@ Deno.test("the record of results that were moved away is kept next to the new on
     });
     const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
     const log = { write: (_level: string, text: string) => equal(text, undefined) };
-    for (const id of ["job-aaaaaaaa", "job-aaaaaaaa", "job-bbbbbbbb"]) {
+    for (const id of ["job-aaaaaaaaaaaarun2xvxczt", "job-aaaaaaaaaaaa", "job-bbbbbbbb"]) {
       const results = {
         jobId: jobIdSchema.parse(id),
         worker: peerIdSchema.parse("gpu"),
@@ -53,7 +53,7 @@ Deno.test("the record of results that were moved away is kept next to the new on
       makers.push([name, (await readProvenance(join(folder, name)))?.job_id]);
     }
     deepEqual(makers, [
-      ["a.slp.provenance.job-aaaaaaaa.json", "job-aaaaaaaa"],
+      ["a.slp.provenance.job-aaaaaaaaaaaa.json", "job-aaaaaaaaaaaa"],
       ["a.slp.provenance.json", "job-bbbbbbbb"],
     ]);
   }));
