@@ -7,8 +7,8 @@
  * worker that has merely run it lacks the dependencies' results, and could not repeat it.
  *
  *  1. A task that was handed over finishes while all personal computers are off, unless its or a
- *     dependency's only keeper is lost. Finishing means a stored result, a failure with a real cause, or the owner's
- *     cancellation. The owner's second computer can then download the result.
+ *     dependency's only keeper is lost. Finishing means a stored result, a failure with a real cause,
+ *     or the owner's cancellation. The owner's second computer can then download the result.
  *  2. That also holds for a replicated task whichever machine is lost, and in a calm room with two
  *     machines every task that is not closed is replicated.
  *  3. A downloaded result has the digest and origins that its record states, and was made from the
