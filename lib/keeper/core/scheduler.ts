@@ -605,7 +605,7 @@ export class TaskScheduler {
     this.#giveUpIfForgotten(entry, worker, now);
   }
 
-  /** A worker does not have a run: either its copy of the results is gone, or the run has died. */
+  /** A worker does not have a run: either its copy of the run's files is gone, or the run has died. */
   #loseRun(
     { id, run, worker }: Extract<SchedulerInput, { type: "run_unknown" }>,
     now: Instant,
@@ -620,7 +620,7 @@ export class TaskScheduler {
         reason: "its worker no longer has it",
       } as const;
       this.#merge(entry, runChange(run, { end }), now);
-    } else if (run.end?.state === "succeeded" && this.#self !== undefined) {
+    } else if (hasRunEnded(run) && this.#self !== undefined) {
       (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
       this.#touch([id, ...this.#dependents.get(id) ?? []]);
     }

@@ -45,7 +45,7 @@ export interface KeptTask extends Task {
   readonly passedOver: ReadonlyMap<PeerId, Instant>;
   /** When this keeper first heard of the newest run. */
   readonly runSeenAt: Instant;
-  /** The copies of results, by {@linkcode copyKey}, that their workers have said they no longer have. */
+  /** The copies of runs, by {@linkcode copyKey}, that their workers have said they no longer have. */
   readonly missingCopies?: ReadonlySet<string>;
 }
 

@@ -82,6 +82,20 @@ Deno.test("endings: a laptop replaces an offline keeper until the deadline, and 
   assert.deepEqual([restarts(kept), taskState(kept.task)], [false, "queued"]);
 });
 
+Deno.test("endings: after the deadline, a laptop waits for a result on offline workers until it expires", () => {
+  const done = task({ holders: held("record", A), runs: [run(1, "succeeded")] });
+  assert.equal(restarts(new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS - 1 })), true);
+  const late = new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS });
+  assert.equal(restarts(late), false);
+  assert.deepEqual(late.scheduler.nextStep(late.task), {
+    actor: "offline_workers",
+    workers: [A.peer_id],
+    have: "results",
+    untilMs: 90 * DAY_MS,
+    waitsFor: [],
+  });
+});
+
 Deno.test("endings: workers remember one until the laptop and every keeper have confirmed it", () => {
   const daysOf = (record: Partial<TaskRecord>, keepDays?: number) =>
     taskExpiryMs(task({ request: "cancel", ...record }), keepDays) / DAY_MS;

@@ -50,6 +50,19 @@ Deno.test("a task fails once the pool too has lost the result of one of its work
   deepEqual(states, ["queued", "failed"]);
 });
 
+Deno.test("a keeper stops asking a worker for the files of a run once it has denied them", () => {
+  for (const state of ["succeeded", "failed"] as const) {
+    const ended = run(1, state, { copies: [A.peer_id, C.peer_id] });
+    const bench = new SchedulerBench(B.peer_id, [task({ runs: [ended] })], [A, B, C]);
+    const sources = [A, C].map(({ peer_id: worker }) => {
+      bench.step({ type: "run_unknown", id: INFO.id, run: ended, worker });
+      return bench.scheduler.operationsOf(INFO.id)
+        .flatMap((operation) => operation.type === "collect" ? operation.sources : []);
+    });
+    deepEqual(sources, [[C.peer_id], []], state);
+  }
+});
+
 Deno.test("a lost result that nobody has downloaded is made again", () => {
   const bench = afterLoss({});
   const started = bench.begun("start").map(({ operation }) => operation);
