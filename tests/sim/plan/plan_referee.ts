@@ -349,9 +349,16 @@ export class PlanReferee {
     );
   }
 
-  /** Returns whether the only result of a task that must not restart is on a lost machine. */
+  /**
+   * Returns whether a task's result is on a lost machine, and nobody may make it again: the task has a
+   * single run, or only a laptop has its inputs and its deadline has passed.
+   */
   isSpent({ info, runs }: History): boolean {
-    return info.runs_max === 1 &&
+    const isKept = this.#room.hosts.some(({ isClient, state, inputs }) =>
+      !isClient && state === "on" && inputs.has(info.id)
+    );
+    const isLate = this.#room.wallMs >= info.submitted_at_ms + STALL_DAYS * DAY_MS;
+    return (info.runs_max === 1 || (isLate && !isKept)) &&
       runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
   }
 
