@@ -3,6 +3,9 @@
 /** Why a write has found no space. With `quota`, the disk itself may have plenty. */
 export type DiskShortage = "full" | "quota";
 
+/** Frees space after a write has exceeded the user's quota. Returns whether there was any to free. */
+export type QuotaRelief = () => Promise<boolean>;
+
 /** How Linux, macOS, Windows and Rust programs word each error. */
 export const SHORTAGE_ERRORS: Readonly<Record<DiskShortage, RegExp>> = {
   full: /No space left on device|not enough space on the disk/i,

@@ -1,6 +1,7 @@
 /** The keeper in a worker or pool: holds tasks on its disk, starts their runs and serves their results. */
 
 import { join } from "node:path";
+import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
@@ -74,8 +75,7 @@ export interface RoomKeeperOptions extends SessionPoolOptions {
   readonly mounts: MountTable;
   /** The claims on the files that are being uploaded to this worker. */
   readonly uploads: Claims;
-  /** Frees space after a write has exceeded the user's quota. Returns whether there was any to free. */
-  readonly relieveQuota?: (() => Promise<boolean>) | undefined;
+  readonly relieveQuota?: QuotaRelief | undefined;
   /** Limits the inputs of one task. */
   readonly inputsBytesMax?: number | undefined;
   readonly findJob?: JobFinder | undefined;

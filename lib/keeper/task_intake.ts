@@ -1,6 +1,7 @@
 /** Receives the tasks that clients and other keepers hand over to this worker, or that start on it. */
 
 import { join } from "node:path";
+import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
@@ -45,8 +46,7 @@ export interface TaskIntakeParts {
   readonly uploads: Claims;
   readonly cache: FileCache;
   readonly mounts: MountTable;
-  /** Frees space after a write has exceeded the user's quota. Returns whether there was any to free. */
-  readonly relieveQuota?: (() => Promise<boolean>) | undefined;
+  readonly relieveQuota?: QuotaRelief | undefined;
 }
 
 /** The incoming tasks of one worker. */

@@ -22,7 +22,7 @@ const IMPURE_FILES = [
 /** Whether Deno was started with `-P` or `-A`. */
 export const HAS_PERMISSIONS = Deno.permissions.querySync({ name: "env" }).state === "granted";
 
-/** Ends the test file at `url` before it loads, unless it is pure. Deno goes on with the next file. */
+/** Ends the test file at `url` before it loads, unless it is pure. Deno continues with the next file. */
 export function skipUnlessPure(url: string): void {
   const isInPureFolder = PURE_FOLDERS.some((folder) =>
     url.startsWith(new URL(`../${folder}/`, import.meta.url).href)

@@ -5,6 +5,7 @@
 
 import { randomUUID } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
+import type { QuotaRelief } from "../../base/disk_shortage.ts";
 import {
   type DiskErrorContext,
   freeBytes,
@@ -41,8 +42,7 @@ export interface FileDestinationOptions {
   readonly reserveBytes?: number;
   /** Called with the bytes that still have to be written. It refuses them by throwing. */
   readonly admit?: (bytes: number) => Promise<void>;
-  /** Called when a write has exceeded the user's quota. Returns whether it has freed any space. */
-  readonly relieveQuota?: (() => Promise<boolean>) | undefined;
+  readonly relieveQuota?: QuotaRelief | undefined;
   /** How disk errors are reported. Default: as a worker's. */
   readonly diskErrorContext?: DiskErrorContext;
   readonly links?: LinkCalls;

@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import type { QuotaRelief } from "../../base/disk_shortage.ts";
 import type { JobId, LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -57,8 +58,7 @@ export interface ClientSessionsOptions {
   readonly inputsBytesMax?: number | undefined;
   /** Frees disk space until `bytes` are available, as far as the retention rule allows. */
   readonly makeRoom: (bytes: number) => Promise<void>;
-  /** Frees space after a write has exceeded the quota, and returns whether there was any to free. */
-  readonly relieveQuota: () => Promise<boolean>;
+  readonly relieveQuota: QuotaRelief;
   /** Shared storage, where a client's files may be visible without an upload. */
   readonly mounts: MountTable;
   readonly tasks: BackgroundTasks;

@@ -3,6 +3,7 @@
  * their event logs, and removes those of jobs that never ran.
  */
 
+import type { QuotaRelief } from "../../base/disk_shortage.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobOwner, ReportedOutput } from "../../files/core/job_record.ts";
@@ -35,10 +36,9 @@ export class HeldJobs {
   /** Event logs of finished jobs that still have unwritten events. */
   readonly #late = new Map<JobId, EventLog>();
   readonly #stopped = new AbortController();
-  readonly #relieveQuota: () => Promise<boolean>;
+  readonly #relieveQuota: QuotaRelief;
 
-  /** @param relieveQuota Frees space within the quota, and returns whether there was any to free. */
-  constructor(archive: JobArchive, tasks: BackgroundTasks, relieveQuota: () => Promise<boolean>) {
+  constructor(archive: JobArchive, tasks: BackgroundTasks, relieveQuota: QuotaRelief) {
     this.#relieveQuota = relieveQuota;
     this.#archive = archive;
     this.#tasks = tasks;

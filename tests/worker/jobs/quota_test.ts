@@ -1,11 +1,12 @@
 /** Tests how a worker recovers from its user's disk quota. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
 import { WorkerStorage } from "../../../lib/files/jobs/worker_storage.ts";
 import { FileCache } from "../../../lib/files/transfer/file_cache.ts";
+import { FileDestination } from "../../../lib/files/transfer/file_destination.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { freeBytes } from "../../../lib/os/disk_space.ts";
 import { bytesIn, namesIn } from "../../../lib/os/folder_content.ts";
@@ -82,6 +83,38 @@ Deno.test("quota: a self-test is repeated after cleaning, and otherwise names th
     deepEqual(await testWithSpace(cleaner, test), works);
     const result = await testWithSpace(cleaner, () => Promise.reject(QUOTA));
     match(result.state === "fails" ? result.reason : "", /^Disk quota exceeded: free some space/);
+  }));
+
+Deno.test("quota: a run shares a stored input only if no copy can fit, and only if it is intact", () =>
+  withFolder(async (folder) => {
+    await write(join(folder, "stored"), { video: noise(1_000) });
+    const { files: [entry] } = await describeFolder(join(folder, "stored"));
+    const [stored, input] = [join(folder, "stored", "video"), join(folder, "inputs", "video")];
+    const place = async (isRelieved: boolean) => {
+      let isCopying = true;
+      const destination = new FileDestination({
+        folder: join(folder, "inputs"),
+        partsFolder: join(folder, "parts"),
+        stored: () => Promise.resolve(stored),
+        relieveQuota() {
+          isCopying = false;
+          return Promise.resolve(isRelieved);
+        },
+      });
+      await destination.prepare();
+      return await destination.copyLocal(entry!, () => {
+        if (isCopying) throw QUOTA;
+      });
+    };
+    await rejects(place(true), QUOTA);
+    deepEqual(await namesIn(join(folder, "inputs")), []);
+    equal(await place(false), true);
+    equal((await Deno.stat(input)).nlink, 2);
+    // A trainer without a sandbox can write to its input, and so to the stored file.
+    await Deno.writeFile(input, new Uint8Array(1_000));
+    await Deno.remove(input);
+    await rejects(place(false), QUOTA);
+    deepEqual(await namesIn(join(folder, "inputs")), []);
   }));
 
 /** Uploads a file that exceeds the quota after its first block. Returns how that ends, and whether data stays. */
