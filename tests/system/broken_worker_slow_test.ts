@@ -39,7 +39,7 @@ async function printed(stage: Stage, ...args: string[]): Promise<string> {
 }
 
 function runsOn(worker: Program): number {
-  return worker.text.stderr.match(/Training started/g)?.length ?? 0;
+  return worker.text.stderr.match(/(Training|Prediction) started/g)?.length ?? 0;
 }
 
 Deno.test("e2e: jobs move off a broken worker, which goes out of service after two failures", () =>

@@ -261,6 +261,7 @@ export class JobExecutor {
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
+    const activity = spec.kind === "train" ? "Training" : "Prediction";
     const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
     const warm = this.#warmSlotsFor(jobId, warmJob, slots.map((_, at) => gpuUuids[at] ?? NO_GPU));
@@ -287,7 +288,7 @@ export class JobExecutor {
       supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
       handlers: {
         started: (pid) =>
-          log.write("info", `Training started for ${ownerName(owner)}`, {
+          log.write("info", `${activity} started for ${ownerName(owner)}`, {
             job_id: jobId,
             pid,
             runner: spec.runner,

@@ -98,7 +98,8 @@ export function meaningOf(text: string, info: NameInfo): Meaning {
   }
   const type = pipelineName(model.steps.map(({ type }) => type));
   const jobs = [...new Set(model.steps.flatMap(({ jobId }) => jobId ?? []))].join(" and ");
-  const chosen = `${text} is the ${type} model ${model.name}${jobs && `, from ${jobs}`}`;
+  const meaning = text === model.name ? `a ${type} model` : `the ${type} model ${model.name}`;
+  const chosen = `${text} is ${meaning}${jobs && `, from ${jobs}`}`;
   return { type: "model", model, notes: [...notes, chosen, ...measureWarning(model, info)] };
 }
 
