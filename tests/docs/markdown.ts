@@ -57,7 +57,7 @@ export interface ConsoleExample {
 }
 
 /** Returns the commands of a page's `console` blocks, in order. A backslash continues a command. */
-export function consoleExamples({ blocks }: Page): ConsoleExample[] {
+export function consoleExamples({ blocks }: Pick<Page, "blocks">): ConsoleExample[] {
   return blocks.filter(({ language }) => language === "console")
     .flatMap(({ text }) => text.split(/^\$ /m).slice(1))
     .map((example) => {
@@ -68,19 +68,23 @@ export function consoleExamples({ blocks }: Page): ConsoleExample[] {
 
 /** Reads the commands under one heading of a page, given its path from the repository root. */
 export function sectionCommands(path: string, heading: string): string[][] {
-  return sectionBlocks(path, heading, "sh").flatMap(shellCommands);
+  return sectionBlocks(path, heading, ["sh", "console"]).flatMap((block) =>
+    block.language === "sh"
+      ? block.text
+      : consoleExamples({ blocks: [block] }).map(({ command }) => command)
+  ).flatMap(shellCommands);
 }
 
 /** Reads the `text` blocks under one heading of a page, which show a program's output. */
 export function sectionOutput(path: string, heading: string): string {
-  return sectionBlocks(path, heading, "text").join("\n");
+  return sectionBlocks(path, heading, ["text"]).map(({ text }) => text).join("\n");
 }
 
-function sectionBlocks(path: string, heading: string, wanted: string): string[] {
+function sectionBlocks(path: string, heading: string, wanted: readonly string[]): Page["blocks"] {
   const { blocks } = parsePage(Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url)));
   const found = blocks.filter(({ language, section }) =>
-    language === wanted && section === heading
+    wanted.includes(language) && section === heading
   );
-  if (found.length === 0) throw new Error(`${path} has no ${wanted} block under "${heading}".`);
-  return found.map(({ text }) => text);
+  if (found.length === 0) throw new Error(`${path} has no ${wanted[0]} block under "${heading}".`);
+  return found;
 }

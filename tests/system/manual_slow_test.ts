@@ -20,12 +20,14 @@ import { assertShown, isShown, MODEL_FIGURES, type Varying } from "../docs/shown
 import { lacks } from "../requirements.ts";
 import { HANG_MS, waitFor } from "./harness/condition.ts";
 import { copyTrainer } from "./harness/copy_trainer.ts";
+import { slowTrainer } from "./harness/slow_trainer.ts";
 import { endsWith } from "./harness/stage.ts";
+import { standInSlurm } from "./harness/stand_in_slurm.ts";
 import { printed, PRIVATE_ADDRESS, Terminals } from "./harness/terminals.ts";
 
 /** What the manual calls the reader's current folder. */
 const SHOWN_FOLDER = "/home/ann/project";
-const KEEPS_RUNNING = /^sleap-rtc (up|signal|worker)\b/;
+const KEEPS_RUNNING = /^sleap-rtc (up|signal|worker|pool)\b/;
 const LOOPBACK = PRIVATE_ADDRESS.join(" ");
 const DEMO_WORKER = "--runner demo --name gpu-1 --gpu-memory 24000 --no-direct";
 const SAMPLE = "animal.pkg.slp";
@@ -83,6 +85,14 @@ const SCENES: Readonly<Record<string, Scene>> = {
     await endsWith(laptop.type(`sleap-rtc train ${SAMPLE} --runner demo --epochs 1`), 0);
     return (command) => (command.includes("--high") ? lab : laptop).type(command);
   },
+  "docs/slurm.md": async (lab) => {
+    const server = lab.type(`sleap-rtc signal ${LOOPBACK}`);
+    const address = await printed(server, /http:\/\/127\.0\.0\.1:\d+/);
+    const folder = join(lab.cwd, "bin");
+    const { env } = await standInSlurm(folder);
+    await slowTrainer({ folder });
+    return (command) => lab.type(command.replace(/http:\S+:8080/, address), env);
+  },
   "docs/troubleshooting.md": async (lab, laptop) => {
     const type = await sampleScene(lab, laptop);
     await endsWith(lab.type("sleap-rtc drain --name gpu-1 --reason 'New driver on Friday'"), 0);
@@ -96,7 +106,7 @@ const SCENES: Readonly<Record<string, Scene>> = {
   },
   "docs/worker_deployment.md": async (lab, laptop) => {
     await startLab(lab, laptop);
-    return (command) => lab.type(command);
+    return (command) => lab.type(command.replace(/ worker /, "$&--runner demo --no-direct "));
   },
 };
 

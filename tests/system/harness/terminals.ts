@@ -32,8 +32,15 @@ export class Terminals implements AsyncDisposable {
   }
 
   /** Starts a line in Bash, with all output on standard output. `sleap-rtc` replaces the shell. */
-  type(line: string): Program {
-    return this.#start([], {}, ["bash", "-o", "pipefail", "-c", `${SHELL_SETUP}; ${line}`, "bash"]);
+  type(line: string, env: Variables = {}): Program {
+    return this.#start([], env, [
+      "bash",
+      "-o",
+      "pipefail",
+      "-c",
+      `${SHELL_SETUP}; ${line}`,
+      "bash",
+    ]);
   }
 
   /** Runs a command that must succeed, and returns its standard output. */
