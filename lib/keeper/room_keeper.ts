@@ -5,6 +5,7 @@ import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
+import type { VerdictEvent } from "../files/core/job_record.ts";
 import { expiryMs } from "../files/core/retention.ts";
 import type { JobFinder } from "../files/jobs/job_archive.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
@@ -42,6 +43,7 @@ import {
   isClosedTask,
   isFinished,
   keepersOf,
+  lostRun,
   mergeRecords,
   runChange,
   type Task,
@@ -56,7 +58,7 @@ import { RunResults } from "./run_results.ts";
 import { SessionPool, type SessionPoolOptions } from "./session_pool.ts";
 import { TaskExchange } from "./task_exchange.ts";
 import { TaskIntake } from "./task_intake.ts";
-import { headerOf, isValidPublication, type MandatedSpec } from "./task_order.ts";
+import { headerOf, isValidPublication, type MandatedSpec, runEndOf } from "./task_order.ts";
 import { type TaskHeader, TaskStore } from "./task_store.ts";
 
 /** Tasks that one worker remembers. Higher: more memory, and a slower start. */
@@ -299,6 +301,17 @@ export class RoomKeeper implements KeptTasks {
       const isStored = known || isOwed && await this.intake.adoptFinished(spec, folder);
       return isStored ? { hasInputs: false } : undefined;
     });
+  }
+
+  /** Records the success of a run on this worker, if the task's record has given it up as lost. */
+  correctLoss(spec: MandatedSpec, success: VerdictEvent): void {
+    const { number, mandate: { job_id: id } } = spec.run;
+    const task = this.#task(id);
+    const run = task && lostRun(task.record, { number, worker: this.#options.self });
+    if (run === undefined || !this.#fits(spec)) return;
+    const record = runChange(run, { end: runEndOf(success, systemClock.wallMs()) });
+    this.#look();
+    this.#keeper.push({ type: "record_update", id, record });
   }
 
   /** Whether this worker is drained or shutting down. */

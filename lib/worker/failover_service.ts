@@ -200,9 +200,11 @@ export class FailoverService implements TaskListener {
     await this.#webhook.stop();
   }
 
-  /** The task of a run that its owner has started here was adopted when the run began. */
   #holdResult(run: GuardedRun | undefined): void {
-    if (run?.spec.run.is_kept === true) this.keeper.adoptResult(run);
+    if (run?.success === undefined) return;
+    this.keeper.correctLoss(run.spec, run.success);
+    // The task of a run that its owner has started here was adopted when the run began.
+    if (run.spec.run.is_kept === true) this.keeper.adoptResult(run);
   }
 
   /** The run ends as lost. As cancelled, it would cancel its task at keepers that know no newer run. */

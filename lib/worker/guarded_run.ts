@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
+import type { VerdictEvent } from "../files/core/job_record.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
@@ -38,7 +39,7 @@ export class GuardedRun {
   #savedText = "";
   #isBackedUp = false;
   #hasSuspect = false;
-  #hasSucceeded = false;
+  #success: VerdictEvent | undefined;
   /** Whether the shelf has the run's final checkpoint. */
   #isOver = false;
 
@@ -79,8 +80,9 @@ export class GuardedRun {
     return this.#state;
   }
 
-  get hasSucceeded(): boolean {
-    return this.#hasSucceeded;
+  /** Its verdict, if it has succeeded. */
+  get success(): VerdictEvent | undefined {
+    return this.#success;
   }
 
   /** Whether it has ended, and that is saved. */
@@ -107,7 +109,7 @@ export class GuardedRun {
   /** Updates the run's state from one of its events. */
   onEvent(event: JobEvent): void {
     if (event.type === "job_lost") this.#hasSuspect = event.suspect !== undefined;
-    this.#hasSucceeded ||= event.type === "job_done";
+    if (event.type === "job_done") this.#success = event;
     if (this.#state !== "running") return;
     if (event.type === "job_done") this.#state = event.stopped_early ? "ended" : "done";
     if (event.type === "job_failed") this.#state = "ended";

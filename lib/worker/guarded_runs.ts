@@ -33,7 +33,7 @@ export class GuardedRuns {
 
   /** The runs that have results. After a start, and until the first `sync`, these are all on the disk. */
   get succeeded(): GuardedRun[] {
-    return [...this.#runs.values()].filter((run) => run.hasSucceeded);
+    return [...this.#runs.values()].filter((run) => run.success !== undefined);
   }
 
   get(runId: JobId): GuardedRun | undefined {

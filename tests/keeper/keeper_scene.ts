@@ -5,7 +5,7 @@ import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
 import { type KeeperMesh, RoomKeeper, type TaskRequest } from "../../lib/keeper/room_keeper.ts";
-import { taskTermsOf } from "../../lib/keeper/task_order.ts";
+import { type MandatedSpec, taskTermsOf } from "../../lib/keeper/task_order.ts";
 import type { Liveness } from "../../lib/mesh/membership/member.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { RoomMembership } from "../../lib/net/room/room_membership.ts";
@@ -20,6 +20,24 @@ import { SPEC } from "../worker/core/slot/slot_scene.ts";
 import { keeper as seenKeeper } from "./core/tasks.ts";
 
 const ROOM = { roomId: WORKER.roomId, token: "t".repeat(26), secret: WORKER.secret, server: "" };
+
+/** Returns the signed order of a task without input files. */
+export function specOf(owner: HelloSelf, job_id: JobId, after?: JobId): MandatedSpec {
+  const { peerId: client_id, publicKey: public_key, membership } = owner;
+  const inputs = { files: [] };
+  const folders = [{ from: "", to: "earlier/", files: ["predicted.slp"] }];
+  const terms = {
+    job_id,
+    client_id,
+    public_key,
+    grace_ms: 30_000,
+    ...(membership.pass && { pass: membership.pass }),
+    ...(after && { after: [{ task: after, folders }] }),
+  };
+  const keys = { machine: owner, invite: membership };
+  const mandate = signMandate(terms, { spec: SPEC, inputs }, keys);
+  return { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
+}
 
 /** The keeper, and what it has done. */
 export class KeeperScene implements AsyncDisposable {
@@ -92,20 +110,8 @@ export class KeeperScene implements AsyncDisposable {
       count?: number;
     } = {},
   ): Promise<string | undefined> {
-    const { peerId: client_id, publicKey: public_key, membership } = owner;
     const inputs = { files: [] };
-    const folders = [{ from: "", to: "earlier/", files: ["predicted.slp"] }];
-    const terms = {
-      job_id,
-      client_id,
-      public_key,
-      grace_ms: 30_000,
-      ...(membership.pass && { pass: membership.pass }),
-      ...(after && { after: [{ task: after, folders }] }),
-    };
-    const keys = { machine: owner, invite: membership };
-    const mandate = signMandate(terms, { spec: SPEC, inputs }, keys);
-    const single = { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
+    const single = specOf(owner, job_id, after);
     const spec = count === undefined
       ? single
       : { ...single, run: { ...single.run, terms: { ...taskTermsOf(single, Date.now()), count } } };

@@ -85,6 +85,16 @@ export function hasRunEnded({ end }: Run): boolean {
   return end !== undefined && !isPresumedEnd(end);
 }
 
+/**
+ * Returns a run if the record takes its loss for certain, so that no keeper asks about it any more. It may
+ * be alive: if one keeper's start never arrived, another can start the same number on the same worker.
+ */
+export function lostRun(record: TaskRecord, key: Pick<Run, "number" | "worker">): Run | undefined {
+  return record.runs.find((run) =>
+    isSameRun(run, key) && hasRunEnded(run) && run.end?.state === "lost"
+  );
+}
+
 /** The run that replaces all others. Of two with one number, every keeper picks the same. */
 export function newestRun({ runs }: TaskRecord): Run | undefined {
   return runs.at(-1);
@@ -265,7 +275,7 @@ function mergeBy<T>(
   return merged;
 }
 
-function isSameRun(one: Run, other: Run): boolean {
+function isSameRun(one: Run, other: Pick<Run, "number" | "worker">): boolean {
   return one.number === other.number && one.worker === other.worker;
 }
 

@@ -19,6 +19,7 @@ import {
   fetchedRun,
   isClosedTask,
   isFinished,
+  lostRun,
   newestRun,
   runChange,
   runKey,
@@ -114,9 +115,13 @@ export class SimKeeper implements Member {
 
   holdResult({ info, number, end, isKept, fetchedAtMs }: SimRun): void {
     const host = this.#host;
-    if (end?.state !== "succeeded" || !isKept || host.role === "seat") return;
+    if (end?.state !== "succeeded") return;
+    const known = this.scheduler.get(info.id);
+    const lost = known && lostRun(known.record, { number, worker: host.id });
+    if (lost) this.#record(info.id, runChange(lost, { end }));
+    if (!isKept || host.role === "seat") return;
     const isRecent = this.#room.wallMs < end.at_ms + SPARE_DAYS * DAY_MS;
-    if (!this.scheduler.get(info.id) && (fetchedAtMs !== undefined || !isRecent)) return;
+    if (!known && (fetchedAtMs !== undefined || !isRecent)) return;
     const runs = [{ number, worker: host.id, at_ms: end.at_ms, copies: [] }];
     this.#take({ info, record: { holders: [], runs } }, { hasInputs: false });
   }
