@@ -55,6 +55,24 @@ Deno.test("the worst frame comes first, and its neighbours and look-alikes last"
   );
 });
 
+Deno.test("a video in which nothing was found gets its share, but a hiding animal gets one frame", () => {
+  const framesOf = (video: number, doubt: number, isEmpty: boolean) =>
+    [0, 1, 2, 3].map((at): ReviewCandidate => ({
+      video,
+      frame: 100 * at + Number(isEmpty) * 1_000,
+      animals: isEmpty ? [] : [animal(50 * at)],
+      doubt,
+      reason: "",
+    }));
+  const emptyFramesIn = (video: number) =>
+    chooseFrames(
+      [...framesOf(0, 0.5, false), ...framesOf(video, 1.6, true)],
+      5,
+      ({ video }) => String(video),
+    ).filter(({ animals }) => animals.length === 0).length;
+  deepEqual([emptyFramesIn(1), emptyFramesIn(0)], [4, 1]);
+});
+
 Deno.test("neighbouring frames are one doubt, and frames that look right are none", () => {
   const rows = [[0, 7, "a jump"], [0, 9, "low scores"], [1, 7, "a jump"], [
     0,

@@ -78,7 +78,8 @@ export function rateFrame(
 
 /**
  * Chooses up to `wanted` frames, the most useful first. Each choice lowers the worth of its video,
- * of the frames near it, and of those with similar poses.
+ * of the frames near it, and of those with similar poses. Frames without animals count as similar,
+ * since the animal may be hiding, unless their video offers no others: then the model has failed.
  *
  * @param videoOf Identifies a candidate's video among all files.
  */
@@ -90,6 +91,7 @@ export function chooseFrames<Candidate extends ReviewCandidate>(
   const open = new Set(
     candidates.map((one) => ({ one, video: videoOf(one), novelty: 1, siblings: 0 })),
   );
+  const withPoses = new Set(candidates.filter(({ animals }) => animals.length > 0).map(videoOf));
   const chosen: Candidate[] = [];
   while (chosen.length < wanted && open.size > 0) {
     const [best] = open.values().map((entry) => {
@@ -102,7 +104,9 @@ export function chooseFrames<Candidate extends ReviewCandidate>(
       // A job may predict one video from two labels files.
       if (entry.one.frame === best.one.frame) open.delete(entry);
       entry.siblings++;
-      entry.novelty = Math.min(entry.novelty, difference(entry.one, best.one));
+      const apart = Math.min(1, Math.abs(entry.one.frame - best.one.frame) / APART_FRAMES);
+      const moved = withPoses.has(best.video) ? poseDifference(entry.one, best.one) : 1;
+      entry.novelty = Math.min(entry.novelty, apart * moved);
     }
   }
   return chosen;
@@ -123,13 +127,12 @@ export function countDistinctDoubts<Candidate extends ReviewCandidate>(
   return distinct.length;
 }
 
-/** Returns how unlike two frames of one video are, from 0 to 1. */
-function difference(one: ReviewCandidate, other: ReviewCandidate): number {
-  const apart = Math.min(1, Math.abs(one.frame - other.frame) / APART_FRAMES);
+/** Returns how unlike the poses in two frames of one video are, up to 1. */
+function poseDifference(one: ReviewCandidate, other: ReviewCandidate): number {
   const moved = one.animals.length === other.animals.length
     ? mean(one.animals.map((animal) => distanceToNearest(animal, other.animals)), 0)
     : 1;
-  return apart * Math.max(FLOOR, Math.min(1, moved));
+  return Math.max(FLOOR, Math.min(1, moved));
 }
 
 /** Returns the mean distance of an animal's points to those of the nearest other, in body sizes. */
