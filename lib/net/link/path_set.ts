@@ -33,9 +33,11 @@ const FURTHER_TIMEOUT_MS = 20 * SECOND_MS;
  */
 const CHOICE_MS = 5 * SECOND_MS;
 /**
- * How long the peer has to complete a switch. Higher: frames wait longer if the old path has died.
+ * How long the peer has to complete a switch. It exceeds the silence that a client tolerates, so that a
+ * switch does not turn a busy computer's pause into a lost link. Higher: frames wait longer if the old
+ * path has died.
  */
-const MOVE_TIMEOUT_MS = 5 * SECOND_MS;
+const MOVE_TIMEOUT_MS = 15 * SECOND_MS;
 /**
  * The timeout for leaving a relay that carries files, since a slow one has a whole credit window
  * queued.

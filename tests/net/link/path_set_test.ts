@@ -291,7 +291,7 @@ Deno.test("a relay path that opens after the trial was given up is not used", as
   equal(a.moves, 0);
 });
 
-for (const [bytes, limitMs] of [[100, 5_000], [600_000, 60_000]] as const) {
+for (const [bytes, limitMs] of [[100, 15_000], [600_000, 60_000]] as const) {
   Deno.test(`a link that has relayed ${bytes} bytes waits ${limitMs} ms for a move`, async () => {
     const { a, b, direct, relay } = new Stage();
     const ends: Link[] = [];
