@@ -1,8 +1,8 @@
 """Draws the study of docs/first_model.md into the current folder: two mice in three cages.
 
-The labels in mice.slp show only a well-lit cage, so a model that is trained on them fails in the
-shadow of cage 3. With `--correct FILE`, this script stands in for a person who corrects the
-suggested frames of FILE in SLEAP.
+The labels in mice.slp show only mice that are darker than the floor, so no model that is trained on
+them finds the white mice of cage 3. With `--correct FILE`, this script stands in for a person who
+corrects the suggested frames of FILE in SLEAP.
 """
 
 import argparse
@@ -22,7 +22,8 @@ PARTS = {
     "tail_base": (-22, 0),
 }
 EDGES = [("body", part) for part in PARTS if part != "body"]
-# A pair of models that trains in about a minute on a CPU.
+BLACK_MOUSE, WHITE_MOUSE = {"fur": 25, "skin": 70}, {"fur": 255, "skin": 200}
+# A pair of models that trains in a few minutes on a CPU.
 CONFIG = """data_config:
   preprocessing: {{ ensure_grayscale: true, scale: {scale} }}
   use_augmentations_train: true
@@ -60,25 +61,27 @@ def locate(mouse: int, moment: float, offsets: list[tuple[float, float]]) -> np.
     return centre + np.stack([ahead, right], axis=1) @ turn
 
 
-def draw(moment: float, has_shadow: bool) -> np.ndarray:
+def draw(moment: float, is_white: bool) -> np.ndarray:
     y, x = np.mgrid[:HEIGHT, :WIDTH]
-    picture = (210 - ((x - WIDTH / 2) ** 2 + (y - HEIGHT / 2) ** 2) / 1500).astype(np.uint8)
+    picture = (135 - ((x - WIDTH / 2) ** 2 + (y - HEIGHT / 2) ** 2) / 2500).astype(np.uint8)
+    # A scale bar gives all cages the same contrast, so that only the model's faults are flagged.
+    picture[HEIGHT - 10 : HEIGHT - 5, 6:46] = np.repeat([0, 255, 0, 255], 10)
     ovals = [
-        ((22, -12), (10, 12), 90),
-        ((22, 12), (10, 12), 90),
-        ((0, 0), (47, 28), 45),
-        ((25, 0), (29, 17), 45),
-        ((36, 0), (10, 7), 45),
+        ((22, -12), (10, 12), "skin"),
+        ((22, 12), (10, 12), "skin"),
+        ((0, 0), (47, 28), "fur"),
+        ((25, 0), (29, 17), "fur"),
+        ((36, 0), (10, 7), "fur"),
     ]
+    shades = WHITE_MOUSE if is_white else BLACK_MOUSE
     for mouse in (0, 1):
         tail = locate(mouse, moment, [(ahead, 0) for ahead in range(-20, -56, -3)])
-        cv2.polylines(picture, [tail.round().astype(np.int32)], False, 105, 2, cv2.LINE_AA)
+        line = [tail.round().astype(np.int32)]
+        cv2.polylines(picture, line, False, shades["skin"], 2, cv2.LINE_AA)
         degrees = np.degrees(placement(mouse, moment)[1])
-        for offset, size, shade in ovals:
+        for offset, size, surface in ovals:
             box = (tuple(locate(mouse, moment, [offset])[0]), size, degrees)
-            cv2.ellipse(picture, box, shade, -1, cv2.LINE_AA)
-    if has_shadow:
-        picture = (picture * np.interp(x, [220, 270], [1, 0.45])).astype(np.uint8)
+            cv2.ellipse(picture, box, shades[surface], -1, cv2.LINE_AA)
     return cv2.GaussianBlur(picture, (0, 0), 0.7)
 
 
@@ -93,9 +96,9 @@ def poses(moment: float, skeleton: sio.Skeleton) -> list[sio.Instance]:
     return [sio.Instance.from_numpy(pose, skeleton) for pose in points]
 
 
-def write_labels(name: str, moments: np.ndarray, shadows: list[bool]) -> None:
+def write_labels(name: str, moments: np.ndarray, white_mice: list[bool]) -> None:
     path = Path("videos", f"{name}.mp4")
-    film(path, [draw(moment, has_shadow) for moment, has_shadow in zip(moments, shadows)])
+    film(path, [draw(moment, is_white) for moment, is_white in zip(moments, white_mice)])
     video = sio.load_video(str(path.resolve()))
     skeleton = sio.Skeleton([*PARTS], [*EDGES])
     frames = [
@@ -116,8 +119,8 @@ def write_study() -> None:
         pictures = [draw(cage_moment(cage, frame), cage == 3) for frame in range(FRAMES)]
         film(Path("day1", f"cage{cage}.mp4"), pictures)
     for model, scale, sigma, turn, steps in [
-        ("centroid", 0.25, 1.5, 15.0, 50),
-        ("centered_instance", 0.5, 1.5, 180.0, 100),
+        ("centroid", 0.25, 1.5, 15.0, 80),
+        ("centered_instance", 0.5, 2.5, 180.0, 100),
     ]:
         config = CONFIG.format(model=model, scale=scale, sigma=sigma, turn=turn, steps=steps)
         Path(f"{model}.yaml").write_text(config)

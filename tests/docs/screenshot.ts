@@ -40,7 +40,7 @@ const TRAINING =
 }' >>"$output/training_log.csv"
 echo weights >"$output/best.ckpt"
 [ "$epochs" -lt 10 ] || exec sleep 900`;
-/** A frame of cage 3 with one mouse in the light, and one in the shadow. */
+/** A frame of cage 3 in which the mice are apart. */
 const SHOWN_FRAME = 75;
 
 async function startWorkers(stage: Stage): Promise<void> {

@@ -17,12 +17,10 @@ const ALWAYS_VARYING: Varying = [
   [/ +/g, " "],
 ];
 
-/** What depends on the weights of a real model. Which videos are flagged must not vary. */
+/** What depends on the weights of a real model. The flags must not vary. */
 export const MODEL_FIGURES: Varying = [
   [/\b\d+\.\d+(e-\d+)?/g, "FIGURE"],
-  [/\b\d+ places?\b/g, "PLACES"],
-  [/(?<=^Check \S+: |Weakest body parts: ).+|(?<=\.mp4: )\d+ frames? \(.+/gm, "DETAILS"],
-  [/( (lost_animal|extra_animal|low_scores|fragmented_tracks|jumps)\b)+/g, " FLAGS"],
+  [/(?<=Weakest body parts: ).+|(?<=\.mp4: )\d+(?= frames? \()/g, "DETAILS"],
 ];
 
 /** Whether `shown` is all of `printed`, apart from omissions, times, IDs, addresses and `varying`. */

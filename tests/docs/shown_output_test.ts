@@ -21,12 +21,11 @@ Deno.test("docs: shown output may differ only in omissions, times, IDs and addre
   for (const [shown, printed, expected] of cases) equal(isShown(shown, printed), expected, shown);
 });
 
-Deno.test("docs: a real model's figures may differ, but not the counts or the flagged videos", () => {
+Deno.test("docs: a real model's figures may differ, but not the counts or the flags", () => {
   const cases: readonly (readonly [string, string, boolean])[] = [
     ["loss 0.001335, median 2.1 px", "loss 8.21e-4, median 14.3 px", true],
-    ["a.mp4  2  extra_animal jumps  a.slp", "a.mp4  2  lost_animal  a.slp", true],
-    ["Check a.mp4: a jump\nat 5 places", "Check a.mp4: low scores\nat 1 place", true],
-    ["a.mp4: 11 frames (a jump)", "a.mp4: 9 frames (low scores)", true],
+    ["a.mp4: 11 frames (a jump)", "a.mp4: 9 frames (a jump)", true],
+    ["a.mp4  2  no_animals  a.slp", "a.mp4  2  lost_animal  a.slp", false],
     ["a.mp4  2  -  a.slp", "a.mp4  2  jumps  a.slp", false],
     ["Check a.mp4: a jump", "Check b.mp4: a jump", false],
     ["measured on 20 frames", "measured on 2 frames", false],

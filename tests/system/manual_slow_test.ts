@@ -7,7 +7,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
-import { MINUTE_MS } from "../../lib/base/time.ts";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import {
   type ConsoleExample,
@@ -18,7 +17,7 @@ import {
 import { PAGES, ROOT } from "../docs/pages.ts";
 import { assertShown, isShown, MODEL_FIGURES, type Varying } from "../docs/shown_output.ts";
 import { lacks } from "../requirements.ts";
-import { HANG_MS, waitFor } from "./harness/condition.ts";
+import { HANG_MS, LONG_HANG_MS, waitFor } from "./harness/condition.ts";
 import { copyTrainer } from "./harness/copy_trainer.ts";
 import { slowTrainer } from "./harness/slow_trainer.ts";
 import { endsWith } from "./harness/stage.ts";
@@ -34,8 +33,9 @@ const SAMPLE = "animal.pkg.slp";
 const ANN = "--for ann --role user --output ann.invite";
 /** These pages continue each other's project, in this order. */
 const STUDY_PAGES = ["docs/first_model.md", "docs/tracking.md", "docs/training.md"];
-/** A real training on a busy machine takes much longer than other commands. */
-const TRAINING_HANG_MS = 12 * MINUTE_MS;
+
+// The tutorial's models are so small that a second thread only competes with the other tests.
+Deno.env.set("OMP_NUM_THREADS", "1");
 
 const modelsSchema = z.object({
   models: z.array(
@@ -202,7 +202,7 @@ Deno.test("e2e: the tutorial and its guides show what the real sleap-nn gives", 
     type: await studyScene(lab, laptop),
     folders: [laptop.cwd],
     varying: MODEL_FIGURES,
-    limitMs: TRAINING_HANG_MS,
+    limitMs: LONG_HANG_MS,
   };
   for (const example of STUDY_PAGES.map(pageAt).flatMap(consoleExamples)) {
     await test.step(example.command, () => checkExample(example, reading));
