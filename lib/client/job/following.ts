@@ -45,7 +45,7 @@ export async function followToEnd(
   worker: PeerId,
   job: FollowedJob,
 ): Promise<FinishedRun | Rejection> {
-  const { jobId, log, options, record, records, state } = job;
+  const { jobId, log, options, record, records, state, ranOn = worker } = job;
   const recordWriter = new RecordWriter(records, state, { record, log });
   let isOurs = false;
   const settled = async () => {
@@ -63,13 +63,13 @@ export async function followToEnd(
       options: { ...options, watch },
       settled,
       ...earlier,
-      greeted: (hello) => recordWriter.greeted(hello),
+      greeted: (hello) => recordWriter.greeted(hello, ranOn),
       received: async ({ home, results }) => {
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
         const { trainerVersion, device } = state;
         const outcome = recordedOutcome(state) ?? job.knownOutcome;
-        const run = { jobId, worker: job.ranOn ?? worker, trainerVersion, device, outcome };
+        const run = { jobId, worker: ranOn, trainerVersion, device, outcome };
         await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log });
         await job.received?.({ home, results });
       },

@@ -1,5 +1,6 @@
 /** Saves a job's record as its events arrive, at a limited rate. */
 
+import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -36,10 +37,13 @@ export class RecordWriter {
     return this.#record;
   }
 
-  /** Notes the versions of the job's worker at first contact, because it may be upgraded later. */
-  greeted({ peer_id: id, metadata }: Hello): void {
-    const { worker, request_facts: request, worker_facts: known } = this.#record;
-    if (request === undefined || id !== worker || id === known?.id) return;
+  /**
+   * Notes the versions of the run's worker at first contact, because it may be upgraded later. A keeper
+   * that only serves the results says nothing about how they were made.
+   */
+  greeted({ peer_id: id, metadata }: Pick<Hello, "peer_id" | "metadata">, ranOn: PeerId): void {
+    const { request_facts: request, worker_facts: known } = this.#record;
+    if (request === undefined || id !== ranOn || id === known?.id) return;
     this.#record = { ...this.#record, worker_facts: workerInfoOf(id, metadata.properties) };
   }
 

@@ -182,6 +182,27 @@ Deno.test("record writer: a write error is logged once, and a download after it 
     deepEqual((await records.find(ONE))?.home, { files: [] });
   }));
 
+Deno.test("record writer: a keeper that serves the results does not replace their worker's versions", () => {
+  const ranOn = record().worker;
+  const backup = named("gpu-b-bbbbbbbbbbbbbbbbbbbb", isPeerId);
+  const none = { files: [] };
+  const request_facts = {
+    submitted_at: "",
+    sleap_rtc_version: "",
+    inputs: none,
+    models: none,
+    videos: none,
+    worker_videos: [],
+    options: {},
+  };
+  const options = { record: record({ worker: backup, request_facts }), log: log([]) };
+  const recordWriter = new RecordWriter(undefined, new JobState(), options);
+  for (const [peer_id, gpu_model] of [[ranOn, "A100"], [backup, "T4"], [ranOn, "H100"]] as const) {
+    recordWriter.greeted({ peer_id, metadata: { tags: [], properties: { gpu_model } } }, ranOn);
+  }
+  deepEqual(recordWriter.record.worker_facts, { id: ranOn, gpu_model: "A100" });
+});
+
 /** Saves the records, and reads them back in the same order. */
 async function followed(records: readonly JobRecord[]): Promise<FollowedLocalTask[]> {
   let tasks: FollowedLocalTask[] = [];
