@@ -18,6 +18,7 @@ import { isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { bootId, isSafeToSignal, type ProcessIdentity } from "../../os/process_identity.ts";
 import { INHERITED, isInherited } from "../../sleap/runner/inherited_variable.ts";
 import type { EnvironmentPlan, RunnerCommand } from "../../sleap/runner/runner_command.ts";
+import { titledModel } from "../../sleap/runner/stage_title.ts";
 import type { EpochRow } from "../../sleap/runner/training_log.ts";
 import { JournalFollower } from "./journal_follower.ts";
 import { LogFollower } from "./log_follower.ts";
@@ -82,6 +83,7 @@ export class JobProcess {
   /** Resolves when the supervisor has finished with the run, or is gone. */
   readonly #supervisorGone: Promise<void>;
   #trainer: ProcessIdentity | undefined;
+  #outputBytes: number;
 
   private constructor(
     options: JobProcessOptions,
@@ -90,7 +92,12 @@ export class JobProcess {
   ) {
     const { folder, logs, handlers } = options;
     this.#options = options;
+    this.#outputBytes = reported.outputBytes;
     this.#journal = new JournalFollower(folder.output, reported.outputBytes, (line) => {
+      // Readers give an epoch to the model of the last title, so the earlier models' epochs go first.
+      const model = titledModel(line.text);
+      if (model !== undefined) this.#log.read(model);
+      this.#outputBytes = this.#journal.bytes;
       handlers.printed(line, this.reported);
     });
     this.#log = new LogFollower(logs, {
@@ -147,7 +154,7 @@ export class JobProcess {
 
   /** How much output has been reported. */
   get reported(): ReportedOutput {
-    return { outputBytes: this.#journal.bytes, rows: this.#log.rows };
+    return { outputBytes: this.#outputBytes, rows: this.#log.rows };
   }
 
   /** The trainer's process, once it is known. */

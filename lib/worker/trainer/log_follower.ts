@@ -51,12 +51,13 @@ export class LogFollower {
     return this.#reported;
   }
 
-  /** Reports new rows. */
-  read(): void {
+  /** Reports new rows. With `stages`, only those of that many stages from the first. */
+  read(stages?: number): void {
+    const logs = this.#logs.slice(0, stages);
     // Open all before reading any. If a stage's log exists, the earlier ones are complete, so rows
     // are counted in the same order after a restart.
-    for (const log of this.#logs) log.open();
-    for (const log of this.#logs) log.read();
+    for (const log of logs) log.open();
+    for (const log of logs) log.read();
   }
 
   /** Reports the remaining rows and closes the files. */
