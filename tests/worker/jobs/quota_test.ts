@@ -1,6 +1,6 @@
 /** Tests how a worker recovers from its user's disk quota. */
 
-import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
@@ -89,6 +89,7 @@ Deno.test("quota: a run shares a stored input only if no copy can fit, and only 
   withFolder(async (folder) => {
     await write(join(folder, "stored"), { video: noise(1_000) });
     const { files: [entry] } = await describeFolder(join(folder, "stored"));
+    ok(entry);
     const [stored, input] = [join(folder, "stored", "video"), join(folder, "inputs", "video")];
     const place = async (isRelieved: boolean) => {
       let isCopying = true;
@@ -102,7 +103,7 @@ Deno.test("quota: a run shares a stored input only if no copy can fit, and only 
         },
       });
       await destination.prepare();
-      return await destination.copyLocal(entry!, () => {
+      return await destination.copyLocal(entry, () => {
         if (isCopying) throw QUOTA;
       });
     };
