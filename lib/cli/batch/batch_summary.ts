@@ -71,7 +71,7 @@ export function printBatchSummary(
   if (empty.length > 0) {
     io.err(
       `No animals were found in ${namesOf(empty)}. ` +
-        "Try a lower --peak-threshold, or train the model for more epochs.",
+        "Try a lower --peak-threshold, more epochs, or more labels with `sleap-rtc review`.",
     );
   }
   for (const warning of batchWarnings(videos)) io.err(warning);

@@ -79,7 +79,8 @@ export function rateFrame(
 /**
  * Chooses up to `wanted` frames, the most useful first. Each choice lowers the worth of its video,
  * of the frames near it, and of those with similar poses. Frames without animals count as similar,
- * since the animal may be hiding, unless their video offers no others: then the model has failed.
+ * since the animal may be hiding. If a video offers no other frames, they count as different: its
+ * cage may be empty, but a model that misses all of its animals needs many labels of them.
  *
  * @param videoOf Identifies a candidate's video among all files.
  */
