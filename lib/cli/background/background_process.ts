@@ -4,31 +4,27 @@ import { join } from "node:path";
 import { jobsFolderIn } from "../../api/local_jobs.ts";
 import { Room } from "../../api/room.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import { type Log, type LogLevel, SILENT_LOG } from "../../base/log.ts";
+import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { loadNativeCode } from "../../net/link/webrtc/backend.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
-import { jsonLine } from "../../os/logging.ts";
 import { pause } from "../../os/pause.ts";
 import { dropPermissions } from "../../os/permissions.ts";
-import { redactedFields, withoutInvites } from "../../os/redaction.ts";
 import { enableWakeLock } from "../../os/wake_lock.ts";
-import { escapeHarmful } from "../../protocol/name/terminal_text.ts";
 import { loadIdentity } from "../../settings/credentials.ts";
 import type { Io } from "../terminal/io.ts";
 import { logIo } from "../unattended/job_log.ts";
 import { tryLock } from "../../downloader/locks.ts";
-import type { PendingDownload, PendingDownloads } from "../../downloader/pending_downloads.ts";
+import type { PendingDownloads } from "../../downloader/pending_downloads.ts";
 import { NotificationRelay } from "./notification_relay.ts";
 import { DownloadTask } from "./download_task.ts";
 
 const POLL_MS = SECOND_MS / 2;
-const LEVELS: readonly LogLevel[] = ["debug", "info", "warning", "error"];
 
 /** One connection, shared by the downloads with the same room and link settings. */
 interface SharedRoom {
   readonly client: Room;
-  readonly downloads: Set<PendingDownload>;
+  readonly tasks: Set<DownloadTask>;
 }
 
 /**
@@ -58,25 +54,25 @@ export async function serveDownloads(
     if (download === undefined) return;
     const identity = await loadIdentity(downloads.home);
     const key = JSON.stringify(download.link);
-    const sharing = rooms.get(key)?.downloads ?? new Set();
+    const sharing = rooms.get(key)?.tasks ?? new Set();
     const client = rooms.get(key)?.client ?? new Room({
       ...download.link,
       identity,
       jobsFolder: jobsFolderIn(downloads.home),
-      log: sharedLog(sharing, io),
+      log: { write: (...entry) => sharing.forEach((task) => task.logConnection(...entry)) },
       signal: stopped,
     });
-    rooms.set(key, { client, downloads: sharing.add(download) });
-    const logged = logIo(download.log.path, io);
+    const task = new DownloadTask(download, downloads, client, logIo(download.log.path, io));
+    rooms.set(key, { client, tasks: sharing.add(task) });
     try {
-      const outcome = await new DownloadTask(download, downloads, client, logged).outcome(signal);
+      const outcome = await task.outcome(signal);
       if (outcome === undefined) return;
       if (download.notify !== undefined && !await relay.send(name, outcome)) {
         throw new Error("The notifier has stopped. Run `sleap-rtc jobs` to try again.");
       }
       await downloads.remove(name);
     } finally {
-      sharing.delete(download);
+      sharing.delete(task);
       if (sharing.size === 0 && rooms.delete(key)) await client[Symbol.asyncDispose]();
     }
   };
@@ -109,18 +105,4 @@ export async function serveDownloads(
   }
   await Promise.all([...running.values()].map(({ done }) => done));
   lock[Symbol.dispose]();
-}
-
-/** Returns a log that copies a shared connection's messages to each of its downloads' logs. */
-function sharedLog(downloads: ReadonlySet<PendingDownload>, io: Io): Log {
-  return {
-    write(level, text, flags = {}) {
-      for (const { log } of downloads) {
-        if (LEVELS.indexOf(level) < LEVELS.indexOf(log.level)) continue;
-        const [message, fields] = [withoutInvites(text), redactedFields(flags)];
-        const line = jsonLine({ timeMs: Date.now(), level, message, fields });
-        logIo(log.path, io).err(escapeHarmful(line));
-      }
-    },
-  };
 }

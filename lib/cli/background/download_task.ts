@@ -4,11 +4,14 @@ import type { Job } from "../../api/job.ts";
 import type { Room } from "../../api/room.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
+import type { Log, LogLevel } from "../../base/log.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { expiryMs } from "../../files/core/retention.ts";
+import { jsonLine } from "../../os/logging.ts";
 import { pause } from "../../os/pause.ts";
+import { redactedFields, withoutInvites } from "../../os/redaction.ts";
 import type { JobNotification } from "../../os/webhook.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, escapeHarmful } from "../../protocol/name/terminal_text.ts";
 import { printFailure } from "../command/command.ts";
 import { printJobEnd, showJob } from "../job/shown_job.ts";
 import { EXIT } from "../terminal/exit_code.ts";
@@ -26,6 +29,7 @@ const RETRY_MS_MAX = MINUTE_MS;
  * other transient failures itself.
  */
 const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
+const LEVELS: readonly LogLevel[] = ["debug", "info", "warning", "error"];
 
 export class DownloadTask {
   readonly #pending: PendingDownload;
@@ -36,6 +40,7 @@ export class DownloadTask {
   /** Notes already logged. An outage would otherwise repeat its note on every retry. */
   readonly #loggedNotes = new Set<string>();
   #milestone: JobMilestone;
+  #hasFailed = false;
 
   /** @param io Writes to the download's log. */
   constructor(download: PendingDownload, downloads: PendingDownloads, room: Room, io: Io) {
@@ -57,6 +62,7 @@ export class DownloadTask {
         if (signal.aborted) break;
         const isOutage = error instanceof Failure && OUTAGES.includes(error.kind);
         if (!isOutage || Date.now() > this.#giveUpAtMs) {
+          this.#hasFailed = true;
           await printFailure(error, log, this.#io);
           return await failureNotification({ standing: "waiting", jobId }, error);
         }
@@ -66,6 +72,17 @@ export class DownloadTask {
       }
     }
     return undefined;
+  }
+
+  /**
+   * Logs a message of the connection that this download shares with others. The connection outlives
+   * the download, whose log must still end with its outcome.
+   */
+  logConnection(...[level, text, flags = {}]: Parameters<Log["write"]>): void {
+    if (this.#hasFailed || this.#milestone.standing === "done") return;
+    if (LEVELS.indexOf(level) < LEVELS.indexOf(this.#pending.log.level)) return;
+    const [message, fields] = [withoutInvites(text), redactedFields(flags)];
+    this.#io.err(escapeHarmful(jsonLine({ timeMs: Date.now(), level, message, fields })));
   }
 
   /** Returns false if a command has taken over. */
