@@ -8,12 +8,12 @@ import {
   type FollowRules,
   TaskFollower,
 } from "../../../lib/api/follow/core/task_follower.ts";
-import { Failure, UnknownRun } from "../../../lib/base/failure.ts";
+import { Failure, type FailureKind, UnknownRun } from "../../../lib/base/failure.ts";
 import type { Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
-import { resultRuns, type Task } from "../../../lib/keeper/core/task_record.ts";
+import { resultRuns, runKey, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../lib/protocol/name/name.ts";
@@ -160,6 +160,38 @@ Deno.test("follower: a download replaces a loss that was presumed meanwhile", ()
   assert.ok(after);
   assert.equal(resultRuns(after.record)[0]?.is_fetched, true);
 });
+
+const ENDINGS: [FailureKind, Partial<TaskRecord>][] = [
+  ["job_cancelled", { request: "cancel" }],
+  ["job_failed", { failure: "The input has changed" }],
+];
+
+for (const [kind, record] of ENDINGS) {
+  Deno.test(`follower: it ends with ${kind} instead of returning to a run that it saw lost`, () => {
+    const scheduler = schedulerWith([task({ runs: [run(1)] })], [A]);
+    const follower = new TaskFollower(
+      INFO.id,
+      { scheduler, mayRestart: () => true, canRun: () => true },
+      { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false },
+    );
+    const update = (record: Partial<TaskRecord>) =>
+      scheduler.step({ type: "record_update", id: INFO.id, record }, instant(0), 0);
+    const step = (input: Input, ms: number) =>
+      follower.step(input, { at: instant(ms), wallMs: ms }).map((effect) => {
+        if (effect.type === "record") update(effect.change);
+        return effect.type;
+      });
+    assert.deepEqual(step({ type: "due" }, 0), ["attach"]);
+    const error = new Failure("job_failed", "The run was lost");
+    const last = { key: runKey(run(1)), status: "lost" } as const;
+    step({ type: "failed", error, isRejection: false, last, hasModel: false }, 0);
+    update(record);
+    assert.deepEqual(step({ type: "due" }, MINUTE_MS), []);
+    const { state } = follower;
+    assert.ok(state.name === "ended" && state.outcome.error instanceof Failure);
+    assert.equal(state.outcome.error.kind, kind);
+  });
+}
 
 const [READ, DOWNLOADED] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
 

@@ -9,6 +9,7 @@
  *    room has had time to declare it dead.
  * 4. Once faults end, it reaches an outcome, which agrees with the record. If they never end, it stops
  *    at the deadline of the task's next step.
+ * 5. It never waits for the events of a run whose last event it has received.
  */
 
 import { errorMessage } from "../../../base/error_message.ts";
@@ -250,7 +251,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
 
   /** Attaches to the best source that has not just failed, or ends if waiting is pointless. */
   #chooseSource(now: Moment): void {
-    const source = this.#sources()
+    const source = this.#sources().filter(({ run }) => !this.#hasReceivedLoss(run))
       .find((one) => (this.#avoided.get(sourceKey(one))?.until ?? 0) <= now.at);
     if (source === undefined) {
       const failure = this.#rules.isFetchOnly ? this.#fetchFailure(now) : this.#finalFailure(now);
@@ -268,6 +269,12 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       source,
       aim: isReplayed || isPartial ? "fetch" : "follow",
     });
+  }
+
+  /** A lost run has no further events and no files, so the record decides what follows (invariant 5). */
+  #hasReceivedLoss(run: Run): boolean {
+    return run.end?.state === "lost" && this.#last?.status === "lost" &&
+      this.#last.key === runKey(run);
   }
 
   /** Reports once that the task is moving off its worker. */
