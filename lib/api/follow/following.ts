@@ -74,8 +74,9 @@ export class Following implements AsyncDisposable {
    * @throws {Failure} If the job has no usable results.
    */
   async end(isSubmitted = (): boolean => true): Promise<FollowResult> {
-    await this.#follower.run(async () => await this.delivery.step() && isSubmitted());
-    await this.#reportFailures();
+    // The first failed part of a split job ends the following, and must be reported too.
+    await this.#follower.run(async () => await this.delivery.step() && isSubmitted())
+      .finally(this.#reportFailures);
     const end = await this.delivery.conclude();
     await this.#saveFlags(end);
     return end;
