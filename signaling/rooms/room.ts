@@ -151,8 +151,10 @@ export class ServerRoom {
       if (!isReconnect) effects.push(...this.leave(old, now));
     }
     this.#members.set(member.peer_id, member);
-    effects.push(this.#welcome(member, stored, pingIntervalMs));
+    // The others are told first. A worker reports that it is ready when it is welcomed, and one that
+    // is stopped right after that must know of its replacement, to hand its jobs over.
     effects.push(...this.#broadcast(member, { type: "peer_joined", peer: this.presence(member) }));
+    effects.push(this.#welcome(member, stored, pingIntervalMs));
     if ([member, old].some((one) => one && isStandalone(one))) {
       effects.push(...this.#announceStandalone());
     }

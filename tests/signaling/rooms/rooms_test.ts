@@ -20,6 +20,18 @@ Deno.test("rooms: a new peer gets the peer list, and the others are notified", (
   assert.equal(only("peer_left", first.socket, world.close(second.socket)).incarnation, 1);
 });
 
+Deno.test("rooms: the others hear of a new worker before it can report that it is ready", () => {
+  const world = new RoomsWorld();
+  world.join("w1");
+  world.join("w2");
+  const sent = world.join("w3").effects.flatMap((one) => "message" in one ? [one.message] : []);
+  assert.partialDeepStrictEqual(sent, [
+    { type: "peer_joined" },
+    { type: "peer_joined" },
+    { type: "registered_auth" },
+  ]);
+});
+
 Deno.test("rooms, defect h: clients hear of workers only, and no client is in the list of workers", () => {
   const world = new RoomsWorld();
   const worker = world.join("w1");
