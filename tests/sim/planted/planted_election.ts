@@ -23,16 +23,6 @@ export const PLANTED_IN_ELECTIONS: readonly PlantedFault[] = [
     report: /\bterm\b/,
   },
   {
-    name: "every partition has a quorum",
-    replacements: [{
-      file: "election/quorum.ts",
-      sound: "voters.intersection(living).size * 2 > voters.size;",
-      faulty: "living.size > 0;",
-    }],
-    report: /lead at the same time/,
-    firstSeed: 16,
-  },
-  {
     name: "a minority leads before the server has granted its claim",
     replacements: [{
       file: "election/election.ts",

@@ -3,6 +3,11 @@
 import type { Replacement } from "./planted_fault.ts";
 
 export const PLANTED_IN_STORIES = {
+  quorumOfAny: {
+    file: "election/quorum.ts",
+    sound: "voters.intersection(living).size * 2 > voters.size;",
+    faulty: "living.size > 0;",
+  },
   staleWitness: {
     file: "membership/server_view.ts",
     sound: "!this.#reachable || msBetween(this.#heardAt, now) > this.#timing.freshMs",

@@ -56,6 +56,12 @@ Deno.test("planted fault is found: a stale record of the server is a witness", a
   });
 });
 
+Deno.test("planted fault is found: every partition has a quorum", async () => {
+  await withPlantedFault([PLANTED_IN_STORIES.quorumOfAny], (createNode) => {
+    assert.equal(leadersOfHalves(createNode), "w0 w2");
+  });
+});
+
 Deno.test("if both halves reach the server, the one with its admin leads", () => {
   using lab = new Lab(4);
   lab.world.trouble(between(["w0", "w1"], ["w2", "w3"]), 30_000);
