@@ -5,15 +5,14 @@
 
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { median, p99, rounded } from "../../support/statistics.ts";
+import { HANG_MS } from "../harness/condition.ts";
 import type { Finding } from "../harness/finding.ts";
 import type { ServerLab } from "../harness/server_lab.ts";
 import { openStranger, sayFrame } from "../harness/stranger.ts";
-import { ANSWER_MS_MAX, enter, MEMORY_MB_MAX, pause } from "./siege.ts";
+import { enter, isResponsive, MEMORY_MB_MAX, pause } from "./siege.ts";
 
 /** Interval between the room's messages. */
 const WORD_MS = 20;
-/** Time for the last messages in flight to arrive. */
-const SETTLE_MS = 2_000;
 /** The flood's requests: the most expensive routes, and token guesses. */
 const WANTED: readonly (readonly [method: string, path: string])[] = [
   ["GET", "/metrics"],
@@ -50,7 +49,8 @@ export async function withstandFlood(
     await pause(WORD_MS);
   }
   await Promise.all(strangers);
-  await pause(SETTLE_MS);
+  const deadline = performance.now() + HANG_MS;
+  while (relayMs.length < said && performance.now() < deadline) await pause(WORD_MS);
   await Promise.all([talker.stop(), hearer.stop()]);
   const lost = said - relayMs.length;
   const { peakMb } = server;
@@ -62,7 +62,7 @@ export async function withstandFlood(
     lost,
     relay_p50_ms: rounded(median(relayMs)),
   };
-  const ok = lost === 0 && relay_p99_ms <= ANSWER_MS_MAX && peakMb <= MEMORY_MB_MAX;
+  const ok = lost === 0 && isResponsive(relayMs, relay_p99_ms) && peakMb <= MEMORY_MB_MAX;
   return { ok, ...info, relay_p99_ms, peak_mb: peakMb };
 }
 

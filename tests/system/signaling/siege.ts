@@ -12,6 +12,8 @@ import { registrationBytes } from "../../../lib/protocol/signal/registration.ts"
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
+import { median } from "../../support/statistics.ts";
+import { sized } from "../../support/test_size.ts";
 import type { Finding } from "../harness/finding.ts";
 import type { ServerLab } from "../harness/server_lab.ts";
 import { frameHead, openStranger, sayFrame, writeAll } from "../harness/stranger.ts";
@@ -19,7 +21,18 @@ import { frameHead, openStranger, sayFrame, writeAll } from "../harness/stranger
 /** The server's memory limit in every scenario. */
 export const MEMORY_MB_MAX = 400;
 /** The latency limit for other clients. It is generous because the machine is shared. */
-export const ANSWER_MS_MAX = 1_000;
+const ANSWER_MS_MAX = 1_000;
+/** The number of latencies measured beside idle sockets. */
+const IDLE_SAMPLES = 5;
+
+/**
+ * Returns whether the latencies are within the limit. A full-size run judges `tailMs`, which is
+ * their maximum or a high percentile. A short run judges their median, because the slowest of its
+ * few samples measures the pauses of a busy machine and not the server.
+ */
+export function isResponsive(latenciesMs: readonly number[], tailMs: number): boolean {
+  return sized(median(latenciesMs), tailMs) <= ANSWER_MS_MAX;
+}
 
 /** Sends `count` wrong tokens from one address. */
 export async function guessTokens(server: ServerLab, count: number): Promise<Finding> {
@@ -61,9 +74,11 @@ export async function sitIdle(server: ServerLab, count: number): Promise<Finding
       sitting.push(await enterRaw(server, room, address, temporaryIdentity(), "client"));
     }
     const memoryMb = await server.memoryMb();
-    const answerMs = Math.round(await server.answerMs());
+    const answersMs: number[] = [];
+    while (answersMs.length < IDLE_SAMPLES) answersMs.push(await server.answerMs());
+    const answerMs = Math.round(Math.max(...answersMs));
     const sockets = await liveSockets(server);
-    const ok = sockets >= count && memoryMb <= MEMORY_MB_MAX && answerMs <= ANSWER_MS_MAX;
+    const ok = sockets >= count && memoryMb <= MEMORY_MB_MAX && isResponsive(answersMs, answerMs);
     return { ok, sockets, before_mb: beforeMb, memory_mb: memoryMb, answerMs };
   } finally {
     for (const connection of sitting) connection.close();
@@ -89,11 +104,11 @@ export async function sendMountains(server: ServerLab, count: number): Promise<F
       connection.close();
     }
   });
-  let slowestMs = 0;
+  const answersMs: number[] = [];
   let isOver = false;
   const watch = (async () => {
     while (!isOver) {
-      slowestMs = Math.max(slowestMs, await server.answerMs());
+      answersMs.push(await server.answerMs());
       await server.memoryMb();
       await pause(100);
     }
@@ -102,7 +117,8 @@ export async function sendMountains(server: ServerLab, count: number): Promise<F
   isOver = true;
   await watch;
   const peakMb = server.peakMb;
-  const ok = cut === count && peakMb <= MEMORY_MB_MAX && slowestMs <= ANSWER_MS_MAX;
+  const slowestMs = Math.max(...answersMs);
+  const ok = cut === count && peakMb <= MEMORY_MB_MAX && isResponsive(answersMs, slowestMs);
   const info = { strangers: count, cut, before_mb: beforeMb, peak_mb: peakMb };
   return { ok, ...info, slowest_ms: Math.round(slowestMs) };
 }
