@@ -220,7 +220,7 @@ def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | N
     except Exception as error:  # noqa: BLE001 - each reader has its own errors
         # A whole package may be absent, but a name that has moved within one must be noticed.
         if not isinstance(error, ModuleNotFoundError) or "." in (error.name or ""):
-            print(f"Leaving the frames to sleap-nn: {error!r}", file=sys.stderr)
+            print(f"[patch_skipped] Leaving the frames to sleap-nn: {error!r}", file=sys.stderr)
     return None
 
 

@@ -42,7 +42,10 @@ def choose_cache(trainer: Any, allowed: float) -> bool:
         # The worker measured the memory at the job's start, perhaps several models ago.
         allowed = min(allowed, psutil.virtual_memory().available / 2)
     except Exception as error:  # noqa: BLE001 - sleap-nn reports unreadable videos itself
-        print(f"Not caching the frames, because their size is unknown: {error!r}", flush=True)
+        print(
+            f"[patch_skipped] Not caching the frames, because their size is unknown: {error!r}",
+            flush=True,
+        )
         return False
     sizes = f"they need {needed / 1e6:,.0f} MB, and this job may use {allowed / 1e6:,.0f} MB"
     verb = "Caching" if needed <= allowed else "Not caching"

@@ -61,7 +61,10 @@ class SpoolWriter:
             except (TypeError, AttributeError, pickle.PicklingError) as error:
                 if any(record.kind == POSES for record in self._spool.records()):
                     raise
-                print(f"The job keeps its GPU while it tracks: {error}", file=sys.stderr)
+                print(
+                    f"[patch_skipped] The job keeps its GPU while it tracks: {error}",
+                    file=sys.stderr,
+                )
                 return plain_track(labels, config, progress)
             self._has_rest = True
             return labels

@@ -59,4 +59,4 @@ def record_tracker_input(command: str, beside: str) -> None:
 
             plain, Tracker.track = Tracker.track, track
     except (ImportError, AttributeError):
-        print("Dropped detections are not counted with this sleap-nn", flush=True)
+        print("[patch_skipped] Dropped detections are not counted with this sleap-nn", flush=True)

@@ -47,7 +47,7 @@ def give_up_gpu_at_tracking() -> None:
 
         plain_track = predictor.apply_tracking
     except (ImportError, AttributeError) as error:
-        print(f"The job keeps its GPU while it tracks: {error}", file=sys.stderr)
+        print(f"[patch_skipped] The job keeps its GPU while it tracks: {error}", file=sys.stderr)
         return
 
     def track(*args: Any, **options: Any) -> Any:

@@ -101,7 +101,10 @@ class Tracking:
             give_up_gpu()
             code = self._repeat_if_killed(exit_code_of(self._follower), self._track_in_blocks, 0)
             if code > 0:
-                print("Tracking in blocks has failed. Tracking all frames at once.", flush=True)
+                print(
+                    "[patch_skipped] Tracking in blocks has failed. Tracking all frames at once.",
+                    flush=True,
+                )
                 code = self._track_whole(has_gpu=False)
         else:
             self.cancel()

@@ -3,14 +3,8 @@
  * program then continues without the patch, so its exit code does not show that.
  */
 
-/** How those lines begin. The programs in `../python` print them. */
-export const PATCH_NOTICES = [
-  "Leaving the frames to sleap-nn",
-  "Dropped detections are not counted",
-  "Tracking in blocks has failed",
-  "The job keeps its GPU while it tracks",
-  "Not caching the frames, because their size is unknown",
-] as const;
+/** The code with which the programs in `../python` begin those lines. */
+const PATCH_SKIPPED = "[patch_skipped] ";
 
 /** Returns the warning for a self-test that has printed `notice`. */
 export function patchWarning(trainer: string, notice: string): string {
@@ -18,7 +12,7 @@ export function patchWarning(trainer: string, notice: string): string {
     "`sleap-rtc trainer install` gives a new installation the tested packages.";
 }
 
-/** Returns whether a trainer's line is such a notice. */
-export function isPatchNotice(line: string): boolean {
-  return PATCH_NOTICES.some((notice) => line.startsWith(notice));
+/** Returns the text of a trainer's line if it is such a notice. */
+export function patchNoticeIn(line: string): string | undefined {
+  return line.startsWith(PATCH_SKIPPED) ? line.slice(PATCH_SKIPPED.length) : undefined;
 }

@@ -30,7 +30,7 @@ import {
   UNUSED_GPU_ADVICE,
 } from "../../sleap/runner/machine_fault.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
-import { isPatchNotice } from "../../sleap/runner/patch_notice.ts";
+import { patchNoticeIn } from "../../sleap/runner/patch_notice.ts";
 import type { Runner, RunnerJob } from "../../sleap/runner/runner.ts";
 import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf } from "../../sleap/runner/stage_command.ts";
@@ -342,7 +342,7 @@ async function runOnce(
     new TrainerOutput(stream, ({ text }) => {
       device ??= NAMES_DEVICE.exec(text)?.[1] ?? deviceIn(text);
       hasStarted ||= START_UP.test(text);
-      if (isPatchNotice(text)) notice ??= text;
+      notice ??= patchNoticeIn(text);
       if (stream === process.stderr) complaint.push(text);
     })
   );

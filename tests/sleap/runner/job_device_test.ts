@@ -41,7 +41,8 @@ const TRACK = { kind: "track", run_name: "a", runner: "sleap-nn", package: "a.h5
 const TRACKED = { ...TRACK, options: { tracking: true } };
 const ONE = { gpuUuids: ["GPU-a"] };
 const NO_DRIVER = /\nRuntimeError: PyTorch cannot use the job's GPU: Found no NVIDIA driver on/;
-const COMPUTED = /^(Scoring pose by pose: .*\nDropped detections are not counted .*\n)?computed\n$/;
+const COMPUTED =
+  /^(Scoring pose by pose: .*\n\[patch_skipped\] Dropped detections .*\n)?computed\n$/;
 
 const runs: [string, JobSpec, Partial<Executables>, machine: string, RegExp][] = [
   ["a training without a driver", SLEAP_NN, ONE, "0", NO_DRIVER],
