@@ -4,7 +4,12 @@ import type { JobId, PeerId } from "../../lib/base/id.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
-import { type KeeperMesh, RoomKeeper, type TaskRequest } from "../../lib/keeper/room_keeper.ts";
+import {
+  type KeeperMesh,
+  RoomKeeper,
+  type RoomKeeperOptions,
+  type TaskRequest,
+} from "../../lib/keeper/room_keeper.ts";
 import { type MandatedSpec, taskTermsOf } from "../../lib/keeper/task_order.ts";
 import type { Liveness } from "../../lib/mesh/membership/member.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
@@ -39,6 +44,23 @@ export function specOf(owner: HelloSelf, job_id: JobId, after?: JobId): Mandated
   return { ...SPEC, run: { number: 1, mandate, min_gpu_memory_mb: 0 } };
 }
 
+/** Returns the options of a keeper in a worker's folder that can reach no other machine. */
+export function keeperOptions(folder: string): Omit<RoomKeeperOptions, "finished"> {
+  return {
+    self: WORKER.peerId,
+    folder,
+    cache: new FileCache(`${folder}/cache`, 1e6),
+    mounts: MountTable.none,
+    uploads: new Claims(),
+    backend: new MemoryBackend(),
+    room: ROOM,
+    identity: temporaryIdentity(),
+    iceServers: [],
+    log: { write() {} },
+    changed: () => {},
+  };
+}
+
 /** The keeper, and what it has done. */
 export class KeeperScene implements AsyncDisposable {
   readonly keeper: RoomKeeper;
@@ -53,7 +75,7 @@ export class KeeperScene implements AsyncDisposable {
   /** If set, the room's queue refuses every request with this reason. */
   queueRefusal: string | undefined;
 
-  private constructor(keeper: RoomKeeper, finished: readonly Task[]) {
+  constructor(keeper: RoomKeeper, finished: readonly Task[] = []) {
     this.keeper = keeper;
     this.finished = finished;
     const self = WORKER.peerId;
@@ -84,17 +106,7 @@ export class KeeperScene implements AsyncDisposable {
   static async open(folder: string): Promise<KeeperScene> {
     const finished: Task[] = [];
     const keeper: RoomKeeper = await RoomKeeper.open({
-      self: WORKER.peerId,
-      folder,
-      cache: new FileCache(`${folder}/cache`, 1e6),
-      mounts: MountTable.none,
-      uploads: new Claims(),
-      backend: new MemoryBackend(),
-      room: ROOM,
-      identity: temporaryIdentity(),
-      iceServers: [],
-      log: { write() {} },
-      changed: () => {},
+      ...keeperOptions(folder),
       finished: (jobId, isWhole) => void finished.push(...isWhole ? keeper.tasksOf(jobId) : []),
     });
     return new KeeperScene(keeper, finished);

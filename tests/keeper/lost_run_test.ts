@@ -3,31 +3,51 @@
 import { deepEqual } from "node:assert/strict";
 import { taskState } from "../../lib/keeper/core/task_record.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
+import { type FailoverOptions, FailoverService } from "../../lib/worker/failover_service.ts";
 import { selfOf } from "../net/link/hello_self.ts";
 import { withFolder } from "../support/condition.ts";
 import { WORKER } from "../support/linked_peers.ts";
 import { run } from "./core/tasks.ts";
-import { KeeperScene, specOf } from "./keeper_scene.ts";
+import { keeperOptions, KeeperScene, specOf } from "./keeper_scene.ts";
+
+const ID = jobIdSchema.parse("job-first0000000");
+const RECORD = { holders: [], runs: [run(1, "lost", { worker: WORKER.peerId })] };
+const SUCCESS = {
+  type: "job_done" as const,
+  job_id: ID,
+  sequence: 1,
+  attempt: 1,
+  duration_ms: 1,
+  stopped_early: false,
+  results: { files: [] },
+};
 
 Deno.test("a worker corrects the loss of its own run, but not for another member's run with that ID", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);
-    const id = jobIdSchema.parse("job-first0000000");
     const [ann, bob] = [selfOf("ann", "a", "client"), selfOf("bob", "b", "client")];
-    const runs = [run(1, "lost", { worker: WORKER.peerId })];
-    await scene.offer(ann, id, { record: { holders: [], runs } });
-    const success = {
-      type: "job_done" as const,
-      job_id: id,
-      sequence: 1,
-      attempt: 1,
-      duration_ms: 1,
-      stopped_early: false,
-      results: { files: [] },
-    };
+    await scene.offer(ann, ID, { record: RECORD });
     const states = [bob, ann].map((owner) => {
-      scene.keeper.correctLoss(specOf(owner, id), success);
+      scene.keeper.correctLoss(specOf(owner, ID), SUCCESS);
       return [...scene.keeper.tasks].map(taskState);
     });
     deepEqual(states, [["queued"], ["succeeded"]]);
+  }));
+
+Deno.test("a worker corrects the loss as soon as the run succeeds", () =>
+  withFolder(async (folder) => {
+    const options = keeperOptions(folder);
+    const jobService = { uploads: options.uploads } as FailoverOptions["jobService"];
+    const service = await FailoverService.open({ ...options, home: folder, jobService });
+    try {
+      const ann = selfOf("ann", "a", "client");
+      await new KeeperScene(service.keeper).offer(ann, ID, { record: RECORD });
+      const started = { jobId: ID, slots: [0], owner: { client_id: ann.peerId } };
+      service.observe({ type: "run", ...started, spec: specOf(ann, ID), reported: undefined });
+      deepEqual([...service.keeper.tasks].map(taskState), ["queued"]);
+      service.observe({ type: "note", event: SUCCESS, reported: undefined });
+      deepEqual([...service.keeper.tasks].map(taskState), ["succeeded"]);
+    } finally {
+      await service.stop();
+    }
   }));
