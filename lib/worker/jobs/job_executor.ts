@@ -29,6 +29,7 @@ import {
   trainersOf,
   withTrainer,
 } from "../../sleap/runner/trainer_choice.ts";
+import { activityOf } from "../core/jobs/activity.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { failed } from "../core/jobs/verdict.ts";
@@ -261,7 +262,6 @@ export class JobExecutor {
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
-    const activity = spec.kind === "train" ? "Training" : "Prediction";
     const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
     const warm = this.#warmSlotsFor(jobId, warmJob, slots.map((_, at) => gpuUuids[at] ?? NO_GPU));
@@ -288,7 +288,7 @@ export class JobExecutor {
       supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
       handlers: {
         started: (pid) =>
-          log.write("info", `${activity} started for ${ownerName(owner)}`, {
+          log.write("info", `${activityOf(spec.kind)} started for ${ownerName(owner)}`, {
             job_id: jobId,
             pid,
             runner: spec.runner,

@@ -25,6 +25,7 @@ import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { JobSlot } from "../slot/slot.ts";
 import type { SlotEffect } from "../slot/slot_effect.ts";
 import type { SlotInput, Verdict } from "../slot/slot_input.ts";
+import { activityOf } from "./activity.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import type { JobConditions, JobInquiry, JobPresence } from "./pending_request.ts";
@@ -211,7 +212,8 @@ export class JobSlots {
     const reason = "reason" in verdict && verdict.reason !== undefined
       ? { reason: verdict.reason }
       : {};
-    this.#log(`Training ended: ${verdict.type}`, { job_id: jobId, ...reason });
+    const activity = activityOf(this.#slotOf(jobId)?.kind);
+    this.#log(`${activity} ended: ${verdict.type}`, { job_id: jobId, ...reason });
     this.step(jobId, { type: "ended", verdict }, now);
     this.#held.delete(jobId);
     this.#movable.delete(jobId);

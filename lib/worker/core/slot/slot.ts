@@ -51,6 +51,11 @@ export class JobSlot {
     return this.#state.name === "free" ? undefined : this.#state.jobId;
   }
 
+  /** The kind of the job that holds the slot. */
+  get kind(): string | undefined {
+    return this.#state.name === "free" ? undefined : this.#state.spec.kind;
+  }
+
   /** Returns the sequence number of the job's last event, or `undefined` unless it runs here. */
   sequenceOf(jobId: JobId): number | undefined {
     const state = this.#state;

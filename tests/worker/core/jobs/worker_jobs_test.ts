@@ -270,3 +270,16 @@ Deno.test("worker jobs: a stopping worker closes the link, so that the client fe
   scene.say(ADA, FETCH);
   deepEqual(scene.lookedUp(recordOf("job_done")), ["close_link ada"]);
 });
+
+Deno.test("worker jobs: the log names a job's end by its kind", () => {
+  const { runner, run_name, package: video } = SPEC;
+  const prediction = { kind: "track", runner, run_name, package: video, models: ["m"] };
+  const files = INPUTS.files.flatMap((file) => [file, { ...file, path: "m/best_model.json" }]);
+  const lines = [SPEC, prediction].map((spec) => {
+    const scene = new WorkerScene();
+    scene.run({ ...RESERVE, spec, inputs: { files } });
+    scene.step(DONE);
+    return scene.logged.at(-1);
+  });
+  deepEqual(lines, ["Training ended: done", "Prediction ended: done"]);
+});

@@ -53,6 +53,8 @@ export const LEFT: RecoveredJob = {
 export class WorkerScene {
   now = 0;
   readonly #jobs: WorkerJobs;
+  /** The messages that the worker has logged. */
+  readonly logged: string[] = [];
   /** The latest effect that requested a disk operation. */
   asked: Extract<JobEffect, { type: "examine" | "look_up" | "list_results" }> | undefined;
 
@@ -68,6 +70,7 @@ export class WorkerScene {
       const isQuestion = effect.type === "examine" || effect.type === "look_up" ||
         effect.type === "list_results";
       if (isQuestion) this.asked = effect;
+      if (effect.type === "log") this.logged.push(effect.message);
     }
     return effects.flatMap((effect) => effect.type === "log" ? [] : [line(effect)]);
   }
@@ -109,9 +112,9 @@ export class WorkerScene {
   }
 
   /** Takes Ada's job from reservation to running. */
-  run(): void {
+  run(request = RESERVE): void {
     this.come(ADA, "ada");
-    this.inquire(ADA);
+    this.inquire(ADA, request);
     this.examined();
     this.step({ type: "inputs_complete", jobId: ONE });
     this.say(ADA, { type: "job_start", request_id: ASK, job_id: ONE });
