@@ -38,6 +38,8 @@ const UNREACHABLE = refusal(new Failure("worker_lost", "Cannot connect"));
 interface Scene {
   readonly record: Partial<TaskRecord>;
   readonly online?: readonly SeenWorker[];
+  /** How the first attempt ends, if it differs from the others. */
+  readonly firstAnswer?: readonly Input[];
   /** How every attempt ends. */
   readonly answer?: readonly Input[];
   readonly rules?: Partial<FollowRules>;
@@ -56,18 +58,20 @@ function schedulerWith(tasks: readonly Task[], workers: readonly SeenWorker[]): 
 }
 
 /** Follows a task for five minutes. Returns its exit, and the record that it leaves. */
-function follow({ record, online = [A], answer = SAVED, rules, canRun = false, day = 1 }: Scene) {
+function follow(scene: Scene) {
+  const { record, online = [A], answer = SAVED, rules, canRun = false, day = 1 } = scene;
+  const answers = [scene.firstAnswer ?? answer];
   const scheduler = schedulerWith([task(record)], online);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
     { scheduler, mayRestart: () => true, canRun: () => canRun },
     { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false, ...rules },
   );
-  for (let ms = 0; ms < 5 * MINUTE_MS; ms += SECOND_MS) {
+  for (let ms = 0; ms < 5 * MINUTE_MS; ms += SECOND_MS / 2) {
     const step = (input: Input): void =>
       follower.step(input, { at: instant(ms), wallMs: day * DAY_MS + ms }).forEach(perform);
     const perform = (effect: FollowerEffect) => {
-      if (effect.type === "attach") answer.forEach(step);
+      if (effect.type === "attach") (answers.shift() ?? answer).forEach(step);
       if (effect.type !== "record") return;
       scheduler.step({ type: "record_update", id: INFO.id, record: effect.change }, instant(0), 0);
     };
@@ -83,6 +87,7 @@ const BROKEN_GPU = run(1, undefined, {
   end: { state: "lost", at_ms: 0, reason: "ECC error", suspect: "GPU-0" },
 });
 const FETCH = { isFetchOnly: true };
+const REATTACH = { reattachMs: 10 * SECOND_MS };
 
 const CASES: [string, Scene, RegExp][] = [
   ["a finished task", { record: DONE }, /^downloaded/],
@@ -124,6 +129,21 @@ const CASES: [string, Scene, RegExp][] = [
     { record: DONE, answer: UNREACHABLE, rules: FETCH },
     /^worker_lost: Cannot connect/,
   ],
+  [
+    "a listed worker that misses one connection",
+    { record: DONE, firstAnswer: UNREACHABLE, rules: REATTACH },
+    /^downloaded/,
+  ],
+  [
+    "the same, without retries",
+    { record: DONE, firstAnswer: UNREACHABLE },
+    /^worker_lost: Cannot connect/,
+  ],
+  [
+    "a listed worker that misses every connection",
+    { record: DONE, answer: UNREACHABLE, rules: REATTACH },
+    /^worker_lost: Cannot connect/,
+  ],
   ["the download of a queued task", { record: {}, rules: FETCH }, /^no_worker.*still queued/],
   [
     "results that were deleted after their download",
@@ -159,6 +179,28 @@ Deno.test("follower: a download replaces a loss that was presumed meanwhile", ()
   const { task: after } = follow({ record: { runs: [presumed] } });
   assert.ok(after);
   assert.equal(resultRuns(after.record)[0]?.is_fetched, true);
+});
+
+Deno.test("follower: after a second loss of one worker, the room again has time to notice it", () => {
+  const scheduler = schedulerWith([task({ runs: [run(1)] })], [A]);
+  const follower = new TaskFollower<{ folder: string }>(
+    INFO.id,
+    { scheduler, mayRestart: () => true, canRun: () => true },
+    { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
+  );
+  const stateAfter = (seconds: number, ...inputs: Input[]) => {
+    const ms = seconds * SECOND_MS;
+    for (const input of inputs) follower.step(input, { at: instant(ms), wallMs: ms });
+    return follower.state.name;
+  };
+  const due = { type: "due" } as const;
+  assert.deepEqual([
+    stateAfter(0, due, ...UNREACHABLE),
+    stateAfter(13, due, { type: "link_up" }),
+    stateAfter(3_600, { type: "link_down" }),
+    stateAfter(3_610, ...UNREACHABLE, due),
+    stateAfter(3_614, due),
+  ], ["waiting", "attached", "reconnecting", "waiting", "ended"]);
 });
 
 const ENDINGS: [FailureKind, Partial<TaskRecord>][] = [

@@ -6,7 +6,8 @@
  * 1. There is at most one attempt at a time. Each ends with `finished` or `failed`.
  * 2. The task's record says which run counts. The follower only remembers what has failed here.
  * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
- *    room has had time to declare it dead.
+ *    room has had time to declare it dead. Unless retries are turned off, one failure to connect
+ *    therefore never ends the following of a worker that the room still lists.
  * 4. Once faults end, it reaches an outcome, which agrees with the record. If they never end, it stops
  *    at the deadline of the task's next step.
  * 5. It never waits for the events of a run whose last event it has received.
@@ -67,6 +68,8 @@ import { workerName } from "../../../protocol/name/peer_name.ts";
  * only this client cannot reach it.
  */
 const NOTICE_MS = 12 * SECOND_MS;
+/** The delay before a worker that was unreachable is asked again. */
+const RETRY_MS = NOTICE_MS + SECOND_MS;
 /** Connectivity failures, which imply nothing about the task. */
 const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
 /** Failures that are specific to one source, so that another is worth trying. */
@@ -347,7 +350,11 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       this.#recordEnd(source.run, { state: status, reason, ...(suspect && { suspect }) }, now);
     }
     if (!(error instanceof Failure)) return this.#end({ error });
-    if (state.name === "reconnecting") this.#lose(error, source.worker, state.since);
+    if (state.name === "reconnecting") {
+      // The worker has answered during this attempt, so an earlier loss no longer counts.
+      this.#loss = undefined;
+      this.#lose(error, source.worker, state.since);
+    }
     const isRetried = isRejection || error.kind === "worker_lost" || last?.status === "lost" ||
       SOURCE_FAULTS.includes(error.kind) || this.#waitsOut(error, now);
     if (isRetried) return this.#avoid(source, error, now.at);
@@ -362,9 +369,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const isFinal = isRefusal || this.#rules.isFetchOnly;
     this.#avoided.set(
       sourceKey(source),
-      isFinal
-        ? { at, until: FAR_FUTURE, refusal: failure }
-        : { at, until: addMs(at, NOTICE_MS + SECOND_MS) },
+      isFinal ? { at, until: FAR_FUTURE, refusal: failure } : { at, until: addMs(at, RETRY_MS) },
     );
     if (isRefusal) return;
     if (failure.kind === "worker_lost") {
@@ -493,7 +498,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const waitedMs = msBetween(at, now);
     // The room still reaches the worker, so it will not move the task for this computer's sake.
     if (!isRunLost && isListed) {
-      return waitedMs > Math.max(NOTICE_MS, reattachMs) ? failure : undefined;
+      const limitMs = reattachMs === 0 ? NOTICE_MS : Math.max(RETRY_MS, reattachMs);
+      return waitedMs > limitMs ? failure : undefined;
     }
     if (!isRunLost && waitedMs < reattachMs) return undefined;
     const hasResults = taskState(task) === "succeeded";
