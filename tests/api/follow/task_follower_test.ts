@@ -203,6 +203,27 @@ Deno.test("follower: after a second loss of one worker, the room again has time 
   ], ["waiting", "attached", "reconnecting", "waiting", "ended"]);
 });
 
+Deno.test("follower: a stopping worker gets time to return, whether or not it is still listed", () => {
+  for (const online of [[], [{ ...A, status: "draining" } as const]]) {
+    const scheduler = schedulerWith([task({ runs: [run(1, "lost")] })], online);
+    const follower = new TaskFollower(
+      INFO.id,
+      { scheduler, mayRestart: () => true, canRun: () => false },
+      { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
+    );
+    const step = (input: Input, ms: number) => {
+      follower.step(input, { at: instant(ms), wallMs: ms });
+      return follower.state.name;
+    };
+    const error = new Failure("job_failed", "The run was lost");
+    const last = { key: runKey(run(1)), status: "lost" } as const;
+    step({ type: "starting", source: { run: run(1), worker: A.peer_id } }, 0);
+    step({ type: "failed", error, isRejection: false, last, hasModel: false }, 0);
+    const states = [SECOND_MS, MINUTE_MS].map((ms) => step({ type: "due" }, ms));
+    assert.deepEqual(states, ["waiting", "ended"]);
+  }
+});
+
 const ENDINGS: [FailureKind, Partial<TaskRecord>][] = [
   ["job_cancelled", { request: "cancel" }],
   ["job_failed", { failure: "The input has changed" }],

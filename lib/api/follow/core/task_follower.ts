@@ -62,6 +62,7 @@ import {
   type TaskRecord,
 } from "../../../protocol/job/task.ts";
 import { workerName } from "../../../protocol/name/peer_name.ts";
+import { isLeaving } from "../../../protocol/worker/leaving.ts";
 
 /**
  * The time that the room needs to detect a dead worker. If it still lists the worker after that,
@@ -508,8 +509,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
     }
-    // A worker that has just restarted reports its lost run before the list shows it again.
-    const isRestarting = !presence.isAlive(worker) &&
+    // A worker that restarts reports its lost run as it leaves, or before the list shows it again.
+    const seen = presence.get(worker);
+    const isRestarting = (!seen?.alive || isLeaving(seen)) &&
       msBetween(this.#lossReportedAt, now) < NOTICE_MS;
     if (isRestarting) return undefined;
     const follow = `sleap-rtc follow ${parentJobId(this.#id)}`;
