@@ -464,6 +464,10 @@ export class LocalKeeper implements AsyncDisposable {
 
   async #query(worker: PeerId, query: number, ids: readonly JobId[]): Promise<void> {
     try {
+      // A worker sends publications only to a client that has asked for them.
+      if (ids.some(isPublicationId) && this.scheduler.presence.keepsModels(worker)) {
+        await this.syncPublications(worker);
+      }
       const heard = await this.#links.sync(worker, [...new Set(ids.map(parentJobId))]);
       const unknown = ids.filter((id) => !heard.has(id));
       this.#keeper.push({ type: "synced", worker, query, unknown });

@@ -17,7 +17,7 @@ import { personOf } from "../../protocol/member/person.ts";
 import { Handover, type HandoverState } from "./handover.ts";
 import { chooseKeeper, takesModels } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
-import type { KeptTask, TaskDecision } from "./task_decision.ts";
+import type { DecisionContext, KeptTask, TaskDecision } from "./task_decision.ts";
 import { isClosedTask, keepersOf, type Task } from "./task_record.ts";
 import type { WorkerContext } from "./worker_policy.ts";
 
@@ -74,6 +74,18 @@ export function decidePublication(task: KeptTask, context: WorkerContext): TaskD
   const peers = presence.workers.map(({ peer_id }) => peer_id)
     .filter((worker) => worker !== self && presence.keepsModels(worker));
   return { operations, isReleased, peers, handover: stateOf(operations), wakeAt };
+}
+
+/**
+ * Returns what a laptop should do about a publication. It can hand a task only to a holder of the task's
+ * model, and the holders change as workers are replaced. So it asks every worker that may become one.
+ */
+export function mirrorPublication(
+  task: KeptTask,
+  { presence, isAwaited }: Pick<DecisionContext, "presence" | "isAwaited">,
+): TaskDecision {
+  const peers = isAwaited ? presence.workers.filter(takesModels).map(({ peer_id }) => peer_id) : [];
+  return { operations: [], isReleased: isClosedTask(task), peers, wakeAt: FAR_FUTURE };
 }
 
 /** Returns why a new publication cannot join the known ones, or `undefined` if it can. */

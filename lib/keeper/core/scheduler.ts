@@ -59,7 +59,7 @@ import {
   type Wanted,
 } from "./operation_queue.ts";
 import { RoomPresence, type SeenWorker } from "./presence.ts";
-import { decidePublication } from "./publication_decision.ts";
+import { decidePublication, mirrorPublication } from "./publication_decision.ts";
 import { deadlineMs, StalledJobs } from "./stalled_job.ts";
 import {
   copyKey,
@@ -596,8 +596,12 @@ export class TaskScheduler {
     this.#operations.setClosed(jobLane("replicate", jobId), this.isHeldBack(jobId));
   }
 
-  /** If this is a mistake, the worker corrects it when it hears of it. */
+  /**
+   * If this is a mistake, the worker corrects it when it hears of it. Workers ignore what a laptop says
+   * about a publication, so a laptop never changes the holders of one.
+   */
   #dropHolder(id: JobId, worker: PeerId, now: Instant): void {
+    if (this.#self === undefined && isPublicationId(id)) return;
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
     if (entry === undefined || holder === undefined || holder.has === "nothing") return;
@@ -718,8 +722,8 @@ export class TaskScheduler {
 
   #isOpen(task: Task): boolean {
     const { id } = task.info;
-    // Workers keep a publication's name taken for ever. A laptop only mirrors its record.
-    if (isPublicationId(id)) return this.#self !== undefined;
+    // Workers keep a publication's name taken for ever. A laptop mirrors its record while a task needs it.
+    if (isPublicationId(id)) return this.#self !== undefined || this.isAwaited(id);
     return (this.#self === undefined ? isOpenOnLaptop : isOpenTask)(task, this.isAwaited(id));
   }
 
@@ -735,7 +739,7 @@ export class TaskScheduler {
     };
     if (self === undefined) {
       return isPublicationId(id)
-        ? { operations: [], isReleased: isClosedTask(entry), peers: [], wakeAt: FAR_FUTURE }
+        ? mirrorPublication(entry, shared)
         : new LaptopPolicy(entry, { ...shared, self, wallMs: this.#wallMs })
           .decide();
     }

@@ -124,3 +124,35 @@ Deno.test("publication: a prediction's backup gets the model first, and is never
   });
   deepEqual(offers(bench, INFO.id), [["task", B.peer_id]]);
 });
+
+/** A laptop with a new prediction that needs the model on `A`. */
+function laptopBench(wiped: readonly PeerId[] = []): SchedulerBench {
+  const bench = new SchedulerBench(undefined, [], [A], { wiped });
+  bench.step({ type: "task", task: published([[A, "inputs"]]), hasInputs: false });
+  bench.step({ type: "task", task: task({}, { after: [ID] }), hasInputs: true, isNew: true });
+  return bench;
+}
+
+Deno.test("publication: a laptop keeps a model's holder that does not mention the model", () => {
+  const bench = laptopBench([A.peer_id]);
+  deepEqual(bench.scheduler.get(ID)?.record, published([[A, "inputs"]]).record);
+  deepEqual(offers(bench, INFO.id), [["task", A.peer_id]]);
+});
+
+Deno.test("publication: a laptop asks each new worker about a model for as long as a task needs it", () => {
+  const bench = laptopBench();
+  const askedAfter = (workers: SeenWorker[]) => {
+    bench.effects.length = 0;
+    bench.workers = workers;
+    bench.wait(0);
+    return bench.effects.flatMap((one) =>
+      one.type === "query" && one.ids.includes(ID) ? one.worker : []
+    );
+  };
+  deepEqual(askedAfter([B, TEMPORARY]), [B.peer_id]);
+  const { record } = published([[A, "inputs"], [B, "inputs"]]);
+  bench.step({ type: "record_update", id: ID, record, from: B.peer_id });
+  deepEqual(offers(bench, INFO.id), [["task", B.peer_id]]);
+  bench.step({ type: "record_update", id: INFO.id, record: { request: "cancel" } });
+  deepEqual(askedAfter([C]), []);
+});
