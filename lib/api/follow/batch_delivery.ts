@@ -103,7 +103,7 @@ export class BatchDelivery implements Delivery {
 
   /** Lists the videos of an earlier batch, and follows those whose predictions are not here. */
   async load(selection: BatchSelection): Promise<void> {
-    const { keeper, store } = this.#context;
+    const { keeper, store, options: { log } } = this.#context;
     const { output, taskIds, isFetchOnly, skipsDownloaded } = selection;
     const from = this.#growing?.listed ?? 0;
     const tasks = keeper.tasksOf(this.#id);
@@ -119,7 +119,8 @@ export class BatchDelivery implements Delivery {
     const videos: { video: VideoEntry; view: BatchVideoView; error: string | undefined }[] = [];
     for (const video of listed) {
       const { id, name, place, entry } = video;
-      const { task, state, download, predictions } = await store.tasks.read(id, { place, keeper });
+      const local = await store.tasks.readAfterCleanup(id, { place, keeper }, log);
+      const { task, state, download, predictions } = local;
       const found = download === "here" ? await earlier.count(place.predictions) : undefined;
       // A video that was downloaded by itself lies in a folder of its own, and is moved into place.
       const isElsewhere = state === "succeeded" && download === "elsewhere" &&

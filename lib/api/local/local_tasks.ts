@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { SILENT_LOG } from "../../base/log.ts";
+import { type Log, SILENT_LOG } from "../../base/log.ts";
 import {
   outcomeOf,
   recordedOutcome,
@@ -102,12 +102,7 @@ export class LocalTasks {
     const taskId = jobOfRunId(id);
     const task = this.#taskOf(taskId, keeper);
     const isVideo = place instanceof VideoPlace;
-    const { outputFolder, layout } = isVideo ? { outputFolder: place.folder } : place ?? {};
-    const runs = task ? [...resultRuns(task.record), ...task.record.runs.slice(-1)] : [];
-    const runIds = new Set(runs.map((run) => (keeper?.store ?? this.#journals).runId(taskId, run)));
-    const folders = outputFolder === undefined
-      ? []
-      : [...runIds].map((runId) => new ResultFolder(outputFolder, runId, layout));
+    const folders = task && place ? this.#foldersOf(task, place, keeper) : [];
     // A video that was downloaded by itself has a record, but is not at its place in the batch.
     const record = isVideo ? undefined : await this.#records.find(taskId);
     const state = localState({
@@ -118,6 +113,24 @@ export class LocalTasks {
       isUnassessed: existsSync(this.#markerOf(taskId)),
     });
     return { ...state, id: taskId, task, run: record && savedRun(record) };
+  }
+
+  /**
+   * Reads a video's task like {@linkcode read}, after it has finished a download that was killed at its
+   * last step. The workers may have deleted the results by then.
+   */
+  async readAfterCleanup(
+    id: JobId,
+    options: ReadOptions & { readonly place: VideoPlace },
+    log: Log,
+  ): Promise<LocalTask> {
+    const local = await this.read(id, options);
+    if (!local.needsOnlyCleanup || local.task === undefined) return local;
+    for (const folder of this.#foldersOf(local.task, options.place, options.keeper)) {
+      await using lock = await folder.tryLock(log);
+      if (lock !== undefined) await folder.finish(log);
+    }
+    return await this.read(id, options);
   }
 
   /**
@@ -193,6 +206,21 @@ export class LocalTasks {
       this.#journaled.set(info.id, { info, record: known ? mergeRecords(known, record) : record });
     }
     return this.#journaled.get(id);
+  }
+
+  /** Returns the destination of each run that may have been downloaded to `place`. */
+  #foldersOf(
+    { info, record }: Task,
+    place: ResultTarget | VideoPlace,
+    keeper: ReadOptions["keeper"],
+  ): ResultFolder[] {
+    const { outputFolder, layout }: ResultTarget = place instanceof VideoPlace
+      ? { outputFolder: place.folder }
+      : place;
+    const runs = [...resultRuns(record), ...record.runs.slice(-1)];
+    const store = keeper?.store ?? this.#journals;
+    const runIds = new Set(runs.map((run) => store.runId(info.id, run)));
+    return [...runIds].map((runId) => new ResultFolder(outputFolder, runId, layout));
   }
 
   #markerOf(id: JobId): string {

@@ -65,6 +65,8 @@ export interface LocalState {
   /** Whether it has failed because its machine or trainer died. */
   readonly isLost: boolean;
   readonly download: Download;
+  /** Whether a `partial` download has saved and recorded everything, and needs no worker to finish. */
+  readonly needsOnlyCleanup: boolean;
   readonly predictions: PredictionsOrigin;
   /** Whether a watch must still follow it, to save its results or to add them to its table. */
   readonly isOwed: boolean;
@@ -84,7 +86,10 @@ export function localState(files: TaskFiles): LocalState {
   const download = downloadOf(files, state);
   const isOwed = isOwedByWatch(files, state, download);
   const isLost = state === "failed" && (task ? isLostTask(task) : record?.standing === "lost");
-  return { state, isLost, download, predictions, isOwed };
+  // A video's provenance is written after all its files are in place.
+  const needsOnlyCleanup = download === "partial" && predictions === "own" &&
+    task !== undefined && fetchedRun(task.record) !== undefined;
+  return { state, isLost, download, needsOnlyCleanup, predictions, isOwed };
 }
 
 /** Returns a task's state in the words of a run record. */
