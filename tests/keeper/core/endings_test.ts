@@ -82,6 +82,24 @@ Deno.test("endings: a laptop replaces an offline keeper until the deadline, and 
   assert.deepEqual([restarts(kept), taskState(kept.task)], [false, "queued"]);
 });
 
+Deno.test("endings: a laptop whose inputs have changed waits for a temporary worker until the deadline", () => {
+  const holders = held("inputs", A).map((holder) => ({ ...holder, rank: TEMPORARY_RANK }));
+  const [early, late] = [STALL_DAYS - 1, STALL_DAYS].map((day) => {
+    const bench = new SchedulerBench(undefined, [task({ holders, runs: [run(1)] })], [B], { day });
+    bench.step({ type: "inputs_lost", id: INFO.id, reason: "labels.slp has changed" });
+    bench.wait(2 * INFO.grace_ms);
+    return bench.scheduler.nextStep(bench.task);
+  });
+  assert.deepEqual(early, {
+    actor: "offline_workers",
+    workers: [A.peer_id],
+    have: "run",
+    untilMs: STALL_DAYS * DAY_MS,
+    waitsFor: [],
+  });
+  assert.deepEqual(late, { actor: "nobody" });
+});
+
 Deno.test("endings: after the deadline, a laptop waits for a result on offline workers until it expires", () => {
   const done = task({ holders: held("record", A), runs: [run(1, "succeeded")] });
   assert.equal(restarts(new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS - 1 })), true);

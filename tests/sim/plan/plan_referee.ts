@@ -364,9 +364,13 @@ export class PlanReferee {
 
   /** Returns whether a task waits for files that only a lost machine may have, perhaps through a dependency. */
   isStranded({ info, isSpoiled, maySeemForgotten, runs }: History): boolean {
-    // Nobody can know whether a lost keeper still has the inputs.
-    const isHeldByLost = this.#room.hosts.some(({ state, role, journal }) =>
-      (state === "lost" || (state === "off" && role === "seat")) && journal.has(info.id)
+    // Nobody can know whether a lost keeper still has the inputs, or whether its disk was wiped.
+    const { hosts } = this.#room;
+    const holders = hosts.find(({ id }) => id === info.owner.client_id)?.journal.get(info.id)
+      ?.record.holders ?? [];
+    const isHeldByLost = hosts.some(({ id, state, role, journal }) =>
+      (state === "lost" || (state === "off" && role === "seat")) &&
+      (journal.has(info.id) || holders.some(({ worker, has }) => worker === id && has === "inputs"))
     );
     const mayNeedRepeating = runs.some((run) =>
       run.end?.state === "succeeded" && (info.after.length > 0 || !this.#isServed(run))
