@@ -15,12 +15,13 @@ import {
   hasRunEnded,
   isClosedTask,
   isForgottenTask,
+  mayRunAgain,
   newestRun,
   resultRuns,
   type Task,
   taskState,
 } from "./task_record.ts";
-import { isCancelledTask, validResults } from "./task_results.ts";
+import { effectiveState, validResults } from "./task_results.ts";
 
 /** What the answer depends on besides the task's record. */
 export interface RoomFacts {
@@ -62,10 +63,10 @@ export type NextStep =
 
 export function nextStep(task: Task, room: RoomFacts): NextStep {
   const { info, record } = task;
-  const state = taskState(task);
   const dependencies = info.after.map(room.taskOf);
-  const hasEnded = state === "failed" || isClosedTask(task) || isForgottenTask(task) ||
-    isCancelledTask(task, dependencies);
+  const state = effectiveState(task, dependencies);
+  const hasEnded = state === "failed" || state === "cancelled" || isClosedTask(task) ||
+    isForgottenTask(task);
   if (hasEnded) return { actor: "nobody" };
   const run = newestRun(record);
   if (state === "running" && run !== undefined && room.isOnline(run.worker)) {
@@ -77,7 +78,7 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
 
   // It needs another run, or the return of a worker.
   const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };
-  const mayRun = record.request !== "cancel" && (run?.number ?? 0) < info.runs_max;
+  const mayRun = mayRunAgain(task);
   const keepers = record.holders.flatMap(({ worker, has }) => has === "inputs" ? worker : []);
   const keeper = keepers.find((worker) => room.isOnline(worker));
   if (mayRun && keeper !== undefined) return { actor: "keeper", worker: keeper, ...wait };

@@ -17,6 +17,7 @@ import {
   hasRunEnded,
   isClosedTask,
   keepersOf,
+  mayRunAgain,
   newestRun,
   resultRuns,
   runChange,
@@ -163,9 +164,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** Whether the task should get another run. */
   protected get needsRun(): boolean {
-    const { info, record } = this.task;
-    if (this.isClosed || record.request === "cancel") return false;
-    if ((this.newest?.number ?? 0) >= info.runs_max) return false;
+    if (this.isClosed || !mayRunAgain(this.task)) return false;
     if (this.state === "queued") return true;
     if (this.state === "succeeded") return !this.#isReachable(this.task, this.results);
     return this.state === "running" && !this.isRunning;

@@ -170,6 +170,11 @@ export function isForgottenTask({ record }: Task): boolean {
     holders.every(({ has }) => has === "nothing");
 }
 
+/** Returns whether the owner allows a task another run, in case it needs one. */
+export function mayRunAgain({ info, record }: Task): boolean {
+  return record.request !== "cancel" && (newestRun(record)?.number ?? 0) < info.runs_max;
+}
+
 /** Returns whether a task may still run, and so needs the results that it depends on. */
 export function needsDependencies(task: Task): boolean {
   return !isClosedTask(task) && taskState(task) !== "failed";

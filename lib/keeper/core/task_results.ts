@@ -2,7 +2,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import type { Run } from "../../protocol/job/task.ts";
+import type { Run, TaskState } from "../../protocol/job/task.ts";
 import { fetchedRun, keepersOf, resultRuns, type Task, taskState } from "./task_record.ts";
 
 /** The tasks in a task's `after`, in that order. A keeper may lack some. */
@@ -14,13 +14,25 @@ export function validResults(task: Task, dependencies: Dependencies): Run[] {
 }
 
 /**
- * Returns whether a task was cancelled without a result that counts. A cancellation that came too late
- * takes effect after all if the result turns out to be outdated, because it forbids another run.
+ * Returns the results that a worker must keep: the valid ones, or else those that may turn out to be valid.
+ * Only the keeper that has started a run knows what it has read, so the run's own worker may not.
  */
-export function isCancelledTask(task: Task, dependencies: Dependencies): boolean {
-  return taskState(task) === "cancelled" ||
-    (task.record.request === "cancel" && !isPublicationId(task.info.id) &&
-      validResults(task, dependencies).length === 0);
+export function resultsToKeep(task: Task, dependencies: Dependencies): Run[] {
+  const valid = validResults(task, dependencies);
+  if (valid.length > 0) return valid;
+  return resultRuns(task.record).filter(({ origins }) => origins === undefined);
+}
+
+/**
+ * Returns a task's state, given the results that its owner has downloaded. A success overrides a
+ * cancellation or a failure in the record, but only while its result is not outdated.
+ */
+export function effectiveState(task: Task, dependencies: Dependencies): TaskState {
+  const state = taskState(task);
+  if (state !== "succeeded" || isPublicationId(task.info.id)) return state;
+  if (validResults(task, dependencies).length > 0) return state;
+  if (task.record.request === "cancel") return "cancelled";
+  return task.record.failure === undefined ? state : "failed";
 }
 
 /** Returns whether a run has read other results than those that its owner has downloaded. */

@@ -18,7 +18,7 @@ import {
   TaskPolicy,
 } from "./task_decision.ts";
 import { hasRunEnded, keepersOf } from "./task_record.ts";
-import { lacksModel, originRuns } from "./task_results.ts";
+import { lacksModel, originRuns, resultsToKeep } from "./task_results.ts";
 
 /** What a worker's decision depends on besides the task. */
 export interface WorkerContext extends DecisionContext {
@@ -97,12 +97,12 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
 
   /** Every holder copies the result, or the files of a failed run. */
   #collect(): TaskOperation[] {
-    const { self, presence } = this.context;
+    const { self, presence, dependencies } = this.context;
     const { unreportedRun: run, newest } = this;
     if (!this.isActive || newest === undefined) return [];
     if (run !== undefined) return presence.lists(this.task.info.id, run) ? [] : this.collect(run);
     const hasFailed = this.state === "failed" && newest.end?.state === "failed";
-    const wanted = hasFailed ? [newest] : this.results;
+    const wanted = hasFailed ? [newest] : resultsToKeep(this.task, dependencies);
     if (wanted.some(({ copies }) => copies.includes(self))) return [];
     return wanted.flatMap((one) => this.collect(one)).slice(0, 1);
   }

@@ -120,6 +120,21 @@ const CASES: [string, Scene, RegExp][] = [
     /^worker_lost.*which has left the room.*you can also copy them from that computer/,
   ],
   [
+    "the same, if another worker can make it again",
+    { record: DONE, online: [B], canRun: true },
+    /^waiting/,
+  ],
+  [
+    "the same, if a cancellation forbids another run",
+    { record: { ...DONE, request: "cancel" }, online: [B], canRun: true },
+    /^worker_lost.*results are on a, which has left the room/,
+  ],
+  [
+    "the same, if that was the last run allowed",
+    { record: { runs: [run(3, "succeeded")] }, online: [B], rules: { waitsForWorkers: true } },
+    /^worker_lost.*results are on a, which has left the room/,
+  ],
+  [
     "the download of a run whose worker has left",
     { record: { runs: [run(1)] }, online: [B], answer: UNREACHABLE, rules: FETCH },
     /^worker_lost.*are on a, which has left the room. Start that worker/,
@@ -291,13 +306,18 @@ Deno.test("follower: it follows a run only while that is known to read the downl
   assert.deepEqual(step("tick"), ["leave"]);
 });
 
-Deno.test("follower: a task that was cancelled too late is cancelled once its result is outdated", () => {
-  const runs = [run(1, "succeeded", { origins: [READ] })];
-  const { follower, step, actor } = dependentFollower({ runs, request: "cancel" });
-  step("due");
-  const error = follower.state.name === "ended" && follower.state.outcome.error;
-  assert.deepEqual([error instanceof Failure && error.kind, actor], ["job_cancelled", "nobody"]);
-});
+for (const [kind, record] of ENDINGS) {
+  Deno.test(`follower: a late success overrides ${kind} only while its result is not outdated`, () => {
+    const [current, outdated] = [DOWNLOADED, READ].map((origin) => {
+      const runs = [run(1, "succeeded", { origins: [origin] })];
+      const { follower, step, actor } = dependentFollower({ ...record, runs });
+      step("due");
+      const error = follower.state.name === "ended" && follower.state.outcome.error;
+      return [error instanceof Failure ? error.kind : follower.state.name, actor];
+    });
+    assert.deepEqual([current, outdated], [["attached", "owner"], [kind, "nobody"]]);
+  });
+}
 
 Deno.test("follower: a wait is traced to the dependency that needs an offline worker", () => {
   const [shard, merge] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];

@@ -6,7 +6,7 @@ import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { copiesText, groupCopies, taskCopy } from "../../../lib/keeper/core/single_copy.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
-import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
@@ -78,6 +78,23 @@ Deno.test("handover: a result stays pending until the other worker has its files
   deepEqual(progress(bench), ["last", "pending"]);
   bench.step({ type: "record_update", id: INFO.id, record: { runs: done(B) } });
   deepEqual(progress(bench), []);
+});
+
+Deno.test("handover: a worker keeps its own result unless it knows that this is outdated", () => {
+  const [downloaded, other] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
+  ok(downloaded && other);
+  const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
+  const training = task({ runs: [run(1, undefined, { end, is_fetched: true })] }, {
+    id: jobIdSchema.parse("job-bbbbbbbbbbbb"),
+  });
+  const states = [{}, { origins: [downloaded] }, { origins: [other] }].map((read) => {
+    const bench = new SchedulerBench(A.peer_id, [], [A, B]);
+    const result = task({ runs: [run(1, "succeeded", read)] }, { after: [training.info.id] });
+    for (const one of [training, result]) bench.step({ type: "task", task: one, hasInputs: false });
+    bench.step({ type: "leaving", departure: "retirement" });
+    return bench.scheduler.handovers.some((one) => one.task.info.id === INFO.id && one.isLastCopy);
+  });
+  deepEqual(states, [true, true, false]);
 });
 
 Deno.test("handover: a drained keeper may fetch a result, which is still reported", () => {

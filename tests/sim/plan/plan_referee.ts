@@ -52,7 +52,7 @@ import {
   type Task,
   taskState,
 } from "../../../lib/keeper/core/task_record.ts";
-import { validResults } from "../../../lib/keeper/core/task_results.ts";
+import { effectiveState, validResults } from "../../../lib/keeper/core/task_results.ts";
 import type { Run, TaskInfo, TaskState } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
@@ -109,6 +109,11 @@ export class PlanReferee {
 
   get histories(): History[] {
     return [...this.#histories.values()];
+  }
+
+  /** The number of runs that have really started. */
+  get runCount(): number {
+    return this.histories.flatMap(({ runs }) => runs).length;
   }
 
   /** Returns the history of a task. */
@@ -481,9 +486,9 @@ function hasOutcome(host: SimHost, task: Task, dependencies: (Task | undefined)[
     validResults(task, dependencies).some(({ copies }) => copies.includes(host.id));
 }
 
-function stateOn(host: SimHost, { id }: TaskInfo): TaskState | undefined {
-  const task = host.journal.get(id);
-  return task && taskState(task);
+function stateOn({ journal }: SimHost, { id, after }: TaskInfo): TaskState | undefined {
+  const task = journal.get(id);
+  return task && effectiveState(task, after.map((one) => journal.get(one)));
 }
 
 function isHolder({ record }: Task, host: SimHost): boolean {

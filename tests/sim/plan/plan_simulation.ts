@@ -11,6 +11,7 @@ import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention
 import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
 import { ENDING_DAYS } from "../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { effectiveState } from "../../../lib/keeper/core/task_results.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -154,7 +155,11 @@ class PlanWorld implements ReplacedWorld {
     );
 
     this.#phase("the deadline passes");
-    if (this.#unfinished() !== undefined) this.#passDeadline();
+    // A run of any task renews the deadline of its job.
+    for (let runs = -1; this.#unfinished() !== undefined && runs < referee.runCount;) {
+      runs = referee.runCount;
+      this.#passDeadline();
+    }
     const unfinished = this.#unfinished();
     if (unfinished !== undefined) throw new Violation(unfinished);
 
@@ -495,11 +500,13 @@ class PlanWorld implements ReplacedWorld {
     for (const host of this.#hosts((host) => host.role === role)) {
       for (const history of referee.histories) {
         if (!isDue(host, history) || (role === "desktop" && history.downloads.size > 0)) continue;
-        const task = this.keepers.get(host)?.scheduler.get(history.info.id);
-        const state = task && taskState(task);
+        const scheduler = this.keepers.get(host)?.scheduler;
+        const task = scheduler?.get(history.info.id);
+        const state = scheduler && task && effectiveState(task, scheduler.dependenciesOf(task));
 
         const isExpired = history.forgotten.size > 0 && task?.record.failure !== undefined;
         const isOver = (task !== undefined && isClosedTask(task)) || isExpired ||
+          state === "cancelled" ||
           (state === "failed" && (referee.mayFail(history) || history.downloads.size > 0)) ||
           (state === "succeeded" && (this.#isLeft(history) || referee.isSpent(history)));
         if (!isOver) return report(1, history, `is ${state ?? "unknown"} on ${host.name}`);

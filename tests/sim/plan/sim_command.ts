@@ -85,13 +85,21 @@ export class SimCommand {
     // It must say that the results are gone, and not just repeat a worker's refusal.
     const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
     if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
-    if (error.kind !== "job_cancelled") return taskState(task) === "failed";
-    if (taskState(task) === "cancelled") return true;
-    // A cancellation that came too late counts only if no result was made from the accepted ones.
+    // A success overrides a cancellation or a failure only if it was made from the accepted results.
     const accepted = this.keeper.scheduler.dependenciesOf(task)
       .map((one) => one && fetchedRun(one.record)?.end?.digest);
-    return task.record.request === "cancel" &&
-      resultRuns(task.record).every(({ origins = [] }) => String(origins) !== String(accepted));
+    const results = resultRuns(task.record)
+      .filter(({ origins = [] }) => String(origins) === String(accepted));
+    const { request, failure } = task.record;
+    if (error.kind === "job_cancelled") {
+      return taskState(task) === "cancelled" || (request === "cancel" && results.length === 0);
+    }
+    if (taskState(task) === "failed") return true;
+    if (results.length === 0) return failure !== undefined;
+    // A cancelled task does not run again, so its result can be out of reach for good.
+    return error.kind === "worker_lost" && request === "cancel" &&
+      results.flatMap(({ worker, copies }) => [worker, ...copies])
+        .every((worker) => this.#stage.room.host(worker)?.state !== "on");
   }
 
   #step(input: FollowerInput<Result>): void {

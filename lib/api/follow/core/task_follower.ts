@@ -47,6 +47,7 @@ import {
   isClosedTask,
   isLostTask,
   keepersOf,
+  mayRunAgain,
   newestRun,
   resultRuns,
   runChange,
@@ -54,7 +55,7 @@ import {
   type Task,
   taskState,
 } from "../../../keeper/core/task_record.ts";
-import { isCancelledTask, isOutdated } from "../../../keeper/core/task_results.ts";
+import { effectiveState, isOutdated } from "../../../keeper/core/task_results.ts";
 import {
   parentJobId,
   type Run,
@@ -288,7 +289,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const from = this.#loss?.worker ?? task.record.runs.findLast((run) => run !== next)?.worker;
     if (this.#reported === "moving" || from === undefined || !this.#room.mayRestart(task)) return;
     const isGone = presence.isWatching && !presence.isAlive(from);
-    if (next === undefined && taskState(task) !== "queued" && !isGone) return;
+    const isDue = mayRunAgain(task) && (taskState(task) === "queued" || isGone);
+    if (next === undefined && !isDue) return;
     this.#reported = "moving";
     const keeper = keepersOf(task).find((worker) => presence.isAlive(worker));
     this.#effects.push({ type: "moving", from, keeper, hasRestarted: next !== undefined });
@@ -447,9 +449,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   #finalFailure({ at: now, wallMs }: Moment): Failure | undefined {
     const { scheduler } = this.#room;
     const task = this.#task;
-    const state = taskState(task);
+    const state = effectiveState(task, scheduler.dependenciesOf(task));
     const run = newestRun(task.record);
-    if (isCancelledTask(task, scheduler.dependenciesOf(task))) {
+    if (state === "cancelled") {
       const what = run === undefined ? "queued job" : "job";
       return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
     }
@@ -505,7 +507,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (!isRunLost && waitedMs < reattachMs) return undefined;
     const hasResults = taskState(task) === "succeeded";
     const offline = hasResults ? this.#offlineFailure(wallMs) : undefined;
-    if (!this.#room.mayRestart(task) || isClosedTask(task)) return offline ?? failure;
+    const isLast = !this.#room.mayRestart(task) || !mayRunAgain(task) || isClosedTask(task);
+    if (isLast) return offline ?? failure;
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
     }
