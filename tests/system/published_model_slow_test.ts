@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { z } from "zod";
 import { readProvenance } from "../../lib/client/job/provenance.ts";
 import { HANG_MS } from "./harness/condition.ts";
-import { copyFolder, pathExists } from "./harness/failover_scene.ts";
+import { copyFolder, onLaptop, pathExists, said } from "./harness/failover_scene.ts";
 import { makeRelease } from "./harness/other_version.ts";
 import { predictedPoints } from "./harness/predicted_points.ts";
+import { trackerScene } from "./harness/slow_tracker.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
 /** The last release that keeps tasks, but no models. */
@@ -116,4 +117,36 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
     assert.match(gone.stderr, /animal-v1 was withdrawn/);
     const inputs = join(copyFolder(stage, model.id, second), "inputs");
     await pathExists(inputs, false);
+  }));
+
+Deno.test("e2e: a laptop finds its published model on a worker that has joined since it submitted", () =>
+  onStage("auto", async (stage) => {
+    const scene = await trackerScene(stage, ["flies.mp4"], 1);
+    const trainer = [...scene.trainer, "--untried"];
+    const first = await stage.worker("a", trainer);
+    const publishing = onLaptop(stage, "models", "publish", scene.model, "--as", "mice");
+    const { model } = z.object({ model: modelSchema.pick({ id: true }) })
+      .parse(JSON.parse((await endsWith(publishing, 0)).stdout));
+    await Deno.writeTextFile(scene.hold, "");
+    const options = ["--model", "mice", "--failover-after", "3", "--output", stage.results];
+    const track = onLaptop(stage, "track", ...scene.videos, ...options);
+    const jobId = String((await said(track, "started"))["job_id"]);
+
+    // While the laptop sleeps, its worker loses the job, passes the model on, and leaves.
+    track.signal("SIGSTOP");
+    await first.program.end();
+    const home = join(stage.folder, "home", "workers", first.peerId);
+    for (const path of ["jobs", join("copies", jobId), join("tasks", `${jobId}.jsonl`)]) {
+      await Deno.remove(join(home, path), { recursive: true });
+    }
+    await Deno.remove(scene.hold);
+    await stage.lab.addWorkers(["a", "b"].map((name) => ({ name, gpuMemoryMb: 1_000, trainer })));
+    const [restarted, heir] = stage.lab.workers.slice(-2);
+    assert.ok(restarted && heir);
+    await pathExists(join(copyFolder(stage, model.id, heir), "inputs"), true);
+    restarted.program.signal("SIGTERM");
+    await restarted.program.exited(HANG_MS);
+    track.signal("SIGCONT");
+    await endsWith(track, 0);
+    await pathExists(join(stage.results, "predictions.slp"), true);
   }));
