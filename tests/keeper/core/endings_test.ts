@@ -100,6 +100,18 @@ Deno.test("endings: a laptop whose inputs have changed waits for a temporary wor
   assert.deepEqual(late, { actor: "nobody" });
 });
 
+Deno.test("endings: the deadline counts from the news that a run was lost", () => {
+  const end = { state: "lost", at_ms: 100 * DAY_MS } as const;
+  const lost = task({ ...KEPT.record, runs: [run(1, undefined, { end })] });
+  const states = [100 + STALL_DAYS - 1, 100 + STALL_DAYS].map((day) => {
+    const bench = new SchedulerBench(undefined, [lost], [B], { day });
+    bench.step({ type: "inputs_lost", id: INFO.id, reason: "labels.slp has changed" });
+    bench.wait(2 * INFO.grace_ms);
+    return taskState(bench.task);
+  });
+  assert.deepEqual(states, ["queued", "failed"]);
+});
+
 Deno.test("endings: after the deadline, a laptop waits for a result on offline workers until it expires", () => {
   const done = task({ holders: held("record", A), runs: [run(1, "succeeded")] });
   assert.equal(restarts(new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS - 1 })), true);

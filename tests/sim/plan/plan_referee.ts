@@ -111,11 +111,6 @@ export class PlanReferee {
     return [...this.#histories.values()];
   }
 
-  /** The number of runs that have really started. */
-  get runCount(): number {
-    return this.histories.flatMap(({ runs }) => runs).length;
-  }
-
   /** Returns the history of a task. */
   of(info: TaskInfo): History {
     const history = this.#histories.get(info.id) ?? {

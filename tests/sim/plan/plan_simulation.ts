@@ -9,7 +9,7 @@ import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
 import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
-import { ENDING_DAYS } from "../../../lib/keeper/core/task_expiry.ts";
+import { ENDING_DAYS, lastEventMs } from "../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { effectiveState } from "../../../lib/keeper/core/task_results.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
@@ -155,9 +155,9 @@ class PlanWorld implements ReplacedWorld {
     );
 
     this.#phase("the deadline passes");
-    // A run of any task renews the deadline of its job.
-    for (let runs = -1; this.#unfinished() !== undefined && runs < referee.runCount;) {
-      runs = referee.runCount;
+    // A job's deadline is renewed whenever a run starts, or a keeper learns of its end.
+    for (let sinceMs = 0; this.#unfinished() !== undefined && this.#hasEventSince(sinceMs);) {
+      sinceMs = room.wallMs;
       this.#passDeadline();
     }
     const unfinished = this.#unfinished();
@@ -429,6 +429,12 @@ class PlanWorld implements ReplacedWorld {
         keeper.lookAgain();
       }
     }
+  }
+
+  #hasEventSince(wallMs: number): boolean {
+    return this.room.hosts.some(({ journal }) =>
+      journal.values().some((task) => lastEventMs(task) > wallMs)
+    );
   }
 
   /** Describes the first task that has not finished on its laptop or on a worker, if any. */
