@@ -469,12 +469,26 @@ export class SimKeeper implements Member {
       const dependencies = scheduler.dependenciesOf(task);
       const sources = code.originRuns(dependencies, host.isClient ? undefined : host.id);
       if (sources === undefined) return undefined;
+      const deleted = task.info.after.find((id, at) => this.#hasDeleted(id, sources[at]));
+      if (deleted !== undefined) {
+        const reason = `It needs the results of ${deleted}, which were deleted`;
+        return void this.step({ type: "inputs_lost", id: task.info.id, reason });
+      }
       const origins = sources.flatMap(({ end }) => end?.digest ?? []);
       const record = task.record;
       this.step({ type: "starting", id, run: { ...run, ...(origins.length > 0 && { origins }) } });
       if (!this.#isAlive || !scheduler.isCommitted(id)) return undefined;
       return referee.committed(host, { info: task.info, record }, { run, sources, dependencies });
     });
+  }
+
+  /** A keeper that has forgotten a task can hear of it again, and the record still lists its copy. */
+  #hasDeleted(id: JobId, run: Run | undefined): boolean {
+    const host = this.#host;
+    const { referee } = this.#stage;
+    const real = run && referee.runOf(id, run);
+    return real !== undefined && !host.copies.has(real) &&
+      referee.of(real.info).forgotten.has(host);
   }
 
   /** Queues, uploads and starts a run. `commit` returns the results that the run reads, if it may start. */
