@@ -14,6 +14,7 @@ import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
   failureReason,
   isFinished,
+  keepersOf,
   newestRun,
   type Task,
   taskState,
@@ -51,6 +52,7 @@ export class JoinedDelivery implements Delivery {
   readonly #settings: FollowSettings;
   /** In task order. Shards are omitted, because they have no results to deliver. */
   readonly #outcomes = new Map<JobId, TaskOutcome | undefined>();
+  readonly #listening: Disposable;
   #info: RequestInfo | undefined;
   #models: JobModel[] = [];
   #tracker: ModelTracker | undefined;
@@ -75,7 +77,8 @@ export class JoinedDelivery implements Delivery {
     this.#emit = given.watch;
     this.#target = given.target;
     this.#settings = given.settings;
-    this.#parts = new PartEvents(id, [], given.watch);
+    this.#parts = new PartEvents(id, [], given.watch, () => this.#isStored);
+    this.#listening = context.keeper.onChange(() => this.#parts.reportHandOver());
   }
 
   /**
@@ -182,6 +185,7 @@ export class JoinedDelivery implements Delivery {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#listening[Symbol.dispose]();
     return Promise.resolve(releaseShards(this.#tasks, this.#context.keeper));
   }
 
@@ -191,6 +195,12 @@ export class JoinedDelivery implements Delivery {
 
   get #isSplit(): boolean {
     return this.#context.keeper.tasksOf(this.#id).some(({ info }) => info.id !== this.#id);
+  }
+
+  get #isStored(): boolean {
+    const tasks = this.#tasks;
+    return tasks.length === tasks[0]?.info.count &&
+      tasks.every((task) => keepersOf(task).length > 0 || isFinished(taskState(task)));
   }
 
   get #isSweep(): boolean {
@@ -234,7 +244,7 @@ export class JoinedDelivery implements Delivery {
       return this.#models.length > 0 ? PREDICTION_TITLE : undefined;
     };
     const titled = parts.map(({ info }) => ({ id: info.id, title: titleOf(info) }));
-    this.#parts = new PartEvents(this.#id, titled, this.#emit);
+    this.#parts = new PartEvents(this.#id, titled, this.#emit, () => this.#isStored);
     if (this.#models.length < 2 || this.#settings.isFetchOnly) return;
     this.#tracker = new ModelTracker(
       this.#models,
