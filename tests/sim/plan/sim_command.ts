@@ -159,7 +159,7 @@ export class SimCommand {
     if (source === undefined || !this.#host.reaches(source)) return this.#failed(lost, true);
     const real = referee.runOf(id, run);
     const isDeleted = real?.host === source
-      ? referee.of(this.#info).forgotten.has(source)
+      ? real.end !== undefined && referee.of(this.#info).forgotten.has(source)
       : real !== undefined && !room.serves(source, real);
     if (real === undefined || isDeleted) {
       return this.#failed(new UnknownRun(`${worker} does not know ${id}`), true);
