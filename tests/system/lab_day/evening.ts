@@ -137,10 +137,13 @@ async function finishWatch(plan: PlannedJob, lab: DayLab): Promise<void> {
   await onWatch(plan, "start", lab);
   const watch = runningWatch(lab);
   if (watch === undefined) return;
+  // A video that no worker has accepted has no job, and the watch submits it again.
   const hasFailed = (input: string) =>
     lab.commands.some(({ purpose, program }) =>
       purpose.plan === plan &&
-      program.lines.some(({ event, video }) => event === "failed" && String(video).endsWith(input))
+      program.lines.some(({ event, video, job_id }) =>
+        event === "failed" && job_id !== null && String(video).endsWith(input)
+      )
     );
   await settle(() => {
     const paths = watchResults(plan, lab);
