@@ -189,6 +189,26 @@ Deno.test("follower: a pool that does not know an unfinished run does not end th
   assert.equal(follow({ ...scene, answer: UNKNOWN }).exit, "waiting");
 });
 
+Deno.test("follower: a pool that has denied an unfinished run is asked again when the run ends", () => {
+  const onSlurm = { worker: idOf("slurm-1") };
+  const pool = { ...poolEntry(), invite: null };
+  const scheduler = schedulerWith([task({ runs: [run(1, undefined, onSlurm)] })], [pool]);
+  const follower = new TaskFollower<{ folder: string }>(
+    INFO.id,
+    { scheduler, mayRestart: () => true, canRun: () => true },
+    { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
+  );
+  const asked = (...inputs: Input[]) =>
+    inputs.flatMap((input) => follower.step(input, { at: instant(0), wallMs: 0 }))
+      .flatMap((effect) => effect.type === "attach" ? effect.source.worker : []);
+  const due = { type: "due" } as const;
+  assert.deepEqual(asked(due, ...UNKNOWN, due), [pool.peer_id]);
+  const record = { runs: [run(1, "succeeded", onSlurm)] };
+  scheduler.step({ type: "record_update", id: INFO.id, record }, instant(0), 0);
+  assert.deepEqual(asked(due, ...UNKNOWN, due), [pool.peer_id]);
+  assert.equal(follower.state.name, "ended");
+});
+
 Deno.test("follower: a download replaces a loss that was presumed meanwhile", () => {
   const presumed = run(3, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
   const { task: after } = follow({ record: { runs: [presumed] } });

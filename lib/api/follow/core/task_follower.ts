@@ -574,6 +574,8 @@ function problemOf(failure: Failure): string {
   return failure instanceof LostRun ? failure.problem : failure.message;
 }
 
+/** A pool learns of its worker's run only when that ends, so it is then a new source. */
 function sourceKey({ run, worker }: RunSource): string {
-  return `${runKey(run)} ${worker}`;
+  const isEarly = worker !== run.worker && run.end === undefined;
+  return `${runKey(run)} ${worker}${isEarly ? " early" : ""}`;
 }
