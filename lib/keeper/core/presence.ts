@@ -31,7 +31,7 @@ interface Sync {
   /** The queries that an answer may refer to. Earlier ones predate the current link. */
   readonly firstQuery: number;
   isAnswered: boolean;
-  /** The tasks whose records the worker has sent while its answer was due. */
+  /** The tasks that the worker was reported to hold while its answer was due. */
   readonly reported: Set<JobId>;
   /** The first query since this keeper began to leave, and whether the worker has answered that it stays. */
   intent?: { readonly query: number; readonly askedAt: Instant; stays?: boolean } | undefined;
@@ -209,7 +209,7 @@ export class RoomPresence {
     return true;
   }
 
-  /** A worker has sent its record of a task. */
+  /** A worker has said that it holds a task, or another has passed that on. */
   reported(worker: PeerId, id: JobId): void {
     const sync = this.#syncs.get(worker);
     if (sync?.isAnswered === false) sync.reported.add(id);
@@ -217,7 +217,7 @@ export class RoomPresence {
 
   /**
    * Returns those of the tasks unknown to a worker's answer that it really lacks. It may have taken one
-   * after it answered, and offers travel on a link of their own.
+   * after it answered, and that news can arrive first, on another link or through another worker.
    */
   denied(worker: PeerId, unknown: readonly JobId[]): JobId[] {
     const reported = this.#syncs.get(worker)?.reported;

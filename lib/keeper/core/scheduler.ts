@@ -536,10 +536,14 @@ export class TaskScheduler {
   ): void {
     const entry = this.#tasks.get(id);
     if (entry === undefined) return;
+    const earlier = entry.record.holders;
     this.#merge(entry, record, now);
     if (from === undefined) return;
     entry.isHeardOf = true;
-    this.presence.reported(from, id);
+    for (const { worker, version } of entry.record.holders) {
+      const isNews = !earlier.some((one) => one.worker === worker && one.version === version);
+      if (worker === from || isNews) this.presence.reported(worker, id);
+    }
     const informed = this.#changed.get(entry);
     const knowsAll = isSameRecord(entry.record, record) ||
       isSameRecord(entry.record, mergeRecords(EMPTY_RECORD, record));

@@ -1,6 +1,7 @@
 /** Tests that a task which has ended does not run again, however long a laptop or keeper was away. */
 
 import assert from "node:assert/strict";
+import type { PeerId } from "../../../lib/base/id.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { claimedChange, type OwnRunClaim } from "../../../lib/keeper/core/claim_reading.ts";
 import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
@@ -157,15 +158,20 @@ Deno.test("endings: an offer is saved before it is sent, and counts until it is 
 });
 
 Deno.test("endings: a denial that an accepted offer has overtaken removes no keeper", () => {
-  const bench = new SchedulerBench(undefined, [task()], []);
-  bench.silent = A.peer_id;
-  bench.workers = [A];
-  bench.wait(0);
-  const query = bench.effects.findLast((effect) => effect.type === "query");
-  assert.ok(query);
-  bench.step({ type: "record_update", id: INFO.id, record: KEPT.record, from: A.peer_id });
-  bench.step({ ...query, type: "synced", unknown: [INFO.id] });
-  assert.deepEqual(bench.task.record.holders, KEPT.record.holders);
+  const holdingAfter = (known: Task, from: PeerId) => {
+    const bench = new SchedulerBench(undefined, [known], []);
+    bench.silent = A.peer_id;
+    bench.workers = [A];
+    bench.wait(0);
+    const query = bench.effects.findLast((effect) => effect.type === "query");
+    assert.ok(query);
+    bench.step({ type: "record_update", id: INFO.id, record: KEPT.record, from });
+    bench.step({ ...query, type: "synced", unknown: [INFO.id] });
+    return bench.task.record.holders[0]?.has;
+  };
+  assert.equal(holdingAfter(task(), A.peer_id), "inputs");
+  assert.equal(holdingAfter(task(), B.peer_id), "inputs", "another worker passes the news on");
+  assert.equal(holdingAfter(KEPT, B.peer_id), "nothing", "the entry is older than the query");
 });
 
 Deno.test("endings: a temporary worker that has left does not keep a forgotten task open", () => {
