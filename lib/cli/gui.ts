@@ -9,6 +9,7 @@ import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { explainStartError } from "../os/executable.ts";
+import { signalChild } from "../os/platform/process_group.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { findSleapPython, writeGuiProgram } from "../drop_in/gui_launcher.ts";
@@ -61,7 +62,7 @@ async function runPython(python: string, args: string[], io: Io): Promise<number
   }
   // Only SIGTERM is forwarded. SLEAP gets Ctrl-C directly and Qt ignores it, and killing SLEAP then
   // would lose unsaved labels.
-  const forwardSignal = () => interruption.reason === "SIGTERM" && child.kill("SIGTERM");
+  const forwardSignal = () => interruption.reason === "SIGTERM" && signalChild(child, "SIGTERM");
   interruption.addEventListener("abort", forwardSignal);
   const { code, success } = await child.status;
   interruption.removeEventListener("abort", forwardSignal);

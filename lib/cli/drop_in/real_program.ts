@@ -1,6 +1,7 @@
 /** Finds and runs the real `sleap` or `sleap-nn`, for commands that do not run in the room. */
 
 import { explainStartError } from "../../os/executable.ts";
+import { signalChild } from "../../os/platform/process_group.ts";
 import { findPrograms } from "../../worker/trainer/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
 import { SignalTrap } from "../terminal/signal_trap.ts";
@@ -54,7 +55,7 @@ export async function runRealProgram(
     return EXIT_CANNOT_RUN;
   }
   // Ctrl-C reaches the whole process group, and a second one would cut the child's clean-up short.
-  using trap = new SignalTrap((signal) => signal === "SIGTERM" && child.kill(signal));
+  using trap = new SignalTrap((signal) => signal === "SIGTERM" && signalChild(child, signal));
   const { code, signal } = await child.status;
   return signal === "SIGINT" || signal === "SIGTERM" ? await trap.reraise(signal) : code;
 }

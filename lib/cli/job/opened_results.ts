@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { jobsFolderIn, LocalJobs } from "../../api/local_jobs.ts";
+import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
 import { installationFolder } from "../../settings/config.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
@@ -36,7 +37,7 @@ export async function fetchAndOpen(
     stderr: "inherit",
   }).spawn();
   // SIGTERM may have been sent to this process alone.
-  const forwardSignal = () => interruption.reason === "SIGTERM" && child.kill("SIGTERM");
+  const forwardSignal = () => interruption.reason === "SIGTERM" && signalChild(child, "SIGTERM");
   interruption.addEventListener("abort", forwardSignal);
   const { code } = await child.status;
   interruption.removeEventListener("abort", forwardSignal);

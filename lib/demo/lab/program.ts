@@ -5,6 +5,7 @@ import { addMs, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { variableKey } from "../../os/platform/environment.ts";
 import { type PipedChild, startPiped } from "../../os/platform/piped_child.ts";
+import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
 
 /** One line of JSON that a process printed. */
@@ -139,7 +140,7 @@ export class Program {
 
   /** Sends a signal, unless the process has exited. */
   signal(signal: Deno.Signal): void {
-    if (!this.#ended) this.#child.kill(signal);
+    if (!this.#ended) signalChild(this.#child, signal);
   }
 
   /**

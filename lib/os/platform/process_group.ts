@@ -125,6 +125,16 @@ export function bindDescendants(): void {
   jobObjects.set(Deno.pid, job);
 }
 
+/** Sends `signal` to a child, unless it has exited. Its `status` may not show that yet. */
+export function signalChild(child: Pick<Deno.ChildProcess, "kill">, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch (error) {
+    // Deno reports a child that it has already reaped with a TypeError.
+    if (!(error instanceof TypeError || error instanceof Deno.errors.NotFound)) throw error;
+  }
+}
+
 /** Sends `signal` to the group of `pid`, if any of it is left. On Windows every signal kills. */
 export function signalGroup(pid: number, signal: Deno.Signal): void {
   const job = jobObjects.get(pid);

@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import type { Log } from "../../base/log.ts";
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
+import { signalChild } from "../../os/platform/process_group.ts";
 import { folderForPrograms } from "../../os/start_folder.ts";
 import { SEATS } from "../../protocol/worker/pool.ts";
 import type { Allocation } from "../core/allocation.ts";
@@ -145,7 +146,7 @@ export class Slurm implements Scheduler {
 
   async #run(program: string, args: string[], { input = "", env = {} } = {}) {
     const child = this.#spawn(program, args, env);
-    const timer = setTimeout(() => child.kill("SIGKILL"), COMMAND_MS);
+    const timer = setTimeout(() => signalChild(child, "SIGKILL"), COMMAND_MS);
     // A command that rejects its options exits without reading, and its exit code reports that.
     const written = Promise.allSettled([new Blob([input]).stream().pipeTo(child.stdin)]);
     const { code, signal, stdout, stderr } = await child.output();

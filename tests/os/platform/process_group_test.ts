@@ -4,6 +4,7 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import {
   groupMembers,
   isGroupGone,
+  signalChild,
   signalGroup,
   startGroup,
 } from "../../../lib/os/platform/process_group.ts";
@@ -88,4 +89,12 @@ Deno.test("process group: input arrives, and writing to an ended process is a br
   await quitter.stderr.cancel();
   equal((await quitter.status).code, 3);
   for (const { pid } of [reader, quitter]) equal(await isGroupGone(pid), true);
+});
+
+Deno.test("process group: a child can be signalled, also after it has exited", async () => {
+  const child = new Deno.Command(Deno.execPath(), { args: ["eval", "setInterval(() => {}, 1000)"] })
+    .spawn();
+  signalChild(child, "SIGKILL");
+  equal((await child.status).success, false);
+  signalChild(child, "SIGKILL");
 });
