@@ -123,8 +123,14 @@ async function zip(name: string, bytes: Uint8Array): Promise<Uint8Array> {
 /** Returns the regular files below a folder, if it exists. */
 export async function filesBelow(folder: string): Promise<string[]> {
   if (!existsSync(folder)) return [];
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
-  return entries.filter((entry) => entry.isFile()).map((one) => join(one.parentPath, one.name));
+  try {
+    const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+    return entries.filter((entry) => entry.isFile()).map((one) => join(one.parentPath, one.name));
+  } catch (error) {
+    // A running worker may delete a subfolder meanwhile.
+    if (!(error instanceof Error && "code" in error && error.code === "ENOENT")) throw error;
+    return await filesBelow(folder);
+  }
 }
 
 /** Returns the text of each file in a result folder. Intact predictions are reduced to their stamp. */
