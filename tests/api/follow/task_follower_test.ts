@@ -238,8 +238,8 @@ Deno.test("follower: after a second loss of one worker, the room again has time 
   ], ["waiting", "attached", "reconnecting", "waiting", "ended"]);
 });
 
-Deno.test("follower: a stopping worker gets time to return, whether or not it is still listed", () => {
-  for (const online of [[], [{ ...A, status: "draining" } as const]]) {
+Deno.test("follower: a worker that reports a lost run gets time to be ready, however it is listed", () => {
+  for (const online of [[], [{ ...A, status: "draining" } as const], [A]]) {
     const scheduler = schedulerWith([task({ runs: [run(1, "lost")] })], online);
     const follower = new TaskFollower(
       INFO.id,

@@ -63,7 +63,6 @@ import {
   type TaskRecord,
 } from "../../../protocol/job/task.ts";
 import { workerName } from "../../../protocol/name/peer_name.ts";
-import { isLeaving } from "../../../protocol/worker/leaving.ts";
 
 /**
  * The time that the room needs to detect a dead worker. If it still lists the worker after that,
@@ -487,7 +486,6 @@ export class TaskFollower<Result extends { readonly folder: string }> {
    * @param isListed Whether the room still lists a worker that has the run.
    */
   #failureAfterLoss(run: Run, isListed: boolean, { at: now, wallMs }: Moment): Failure | undefined {
-    const { presence } = this.#room.scheduler;
     const { reattachMs, waitsForWorkers } = this.#rules;
     const task = this.#task;
     const { failure, worker, at } = this.#loss ??= {
@@ -512,11 +510,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
     }
-    // A worker that restarts reports its lost run as it leaves, or before the list shows it again.
-    const seen = presence.get(worker);
-    const isRestarting = (!seen?.alive || isLeaving(seen)) &&
-      msBetween(this.#lossReportedAt, now) < NOTICE_MS;
-    if (isRestarting) return undefined;
+    // A worker that restarts reports its lost run as it leaves, or before the list shows it as ready.
+    if (msBetween(this.#lossReportedAt, now) < NOTICE_MS) return undefined;
     const follow = `sleap-rtc follow ${parentJobId(this.#id)}`;
     const message = `${problemOf(failure)}. No other worker can run the job. ` +
       `When one is available, run \`${follow}\` to resume it.`;
