@@ -14,7 +14,6 @@ import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
   failureReason,
   isFinished,
-  keepersOf,
   newestRun,
   type Task,
   taskState,
@@ -52,7 +51,6 @@ export class JoinedDelivery implements Delivery {
   readonly #settings: FollowSettings;
   /** In task order. Shards are omitted, because they have no results to deliver. */
   readonly #outcomes = new Map<JobId, TaskOutcome | undefined>();
-  readonly #listening: Disposable;
   #info: RequestInfo | undefined;
   #models: JobModel[] = [];
   #tracker: ModelTracker | undefined;
@@ -77,8 +75,7 @@ export class JoinedDelivery implements Delivery {
     this.#emit = given.watch;
     this.#target = given.target;
     this.#settings = given.settings;
-    this.#parts = new PartEvents(id, [], given.watch, () => this.#isStored);
-    this.#listening = context.keeper.onChange(() => this.#parts.reportHandOver());
+    this.#parts = new PartEvents(id, [], given.watch);
   }
 
   /**
@@ -185,7 +182,6 @@ export class JoinedDelivery implements Delivery {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    this.#listening[Symbol.dispose]();
     return Promise.resolve(releaseShards(this.#tasks, this.#context.keeper));
   }
 
@@ -195,12 +191,6 @@ export class JoinedDelivery implements Delivery {
 
   get #isSplit(): boolean {
     return this.#context.keeper.tasksOf(this.#id).some(({ info }) => info.id !== this.#id);
-  }
-
-  get #isStored(): boolean {
-    const tasks = this.#tasks;
-    return tasks.length === tasks[0]?.info.count &&
-      tasks.every((task) => keepersOf(task).length > 0 || isFinished(taskState(task)));
   }
 
   get #isSweep(): boolean {
@@ -244,7 +234,7 @@ export class JoinedDelivery implements Delivery {
       return this.#models.length > 0 ? PREDICTION_TITLE : undefined;
     };
     const titled = parts.map(({ info }) => ({ id: info.id, title: titleOf(info) }));
-    this.#parts = new PartEvents(this.#id, titled, this.#emit, () => this.#isStored);
+    this.#parts = new PartEvents(this.#id, titled, this.#emit);
     if (this.#models.length < 2 || this.#settings.isFetchOnly) return;
     this.#tracker = new ModelTracker(
       this.#models,
