@@ -37,7 +37,7 @@ import {
   taskStatus,
 } from "./public/public_form.ts";
 import { type JobDescription, parseJobOptions } from "./requests/job_description.ts";
-import { awaitHandOver } from "./submit/hand_over.ts";
+import { awaitHandOver } from "./tasks/hand_over.ts";
 import { rerunDescription, type RerunOptions } from "./submit/job_rerun.ts";
 import type { PreparedPlan } from "./submit/prepared_plan.ts";
 import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/submission.ts";

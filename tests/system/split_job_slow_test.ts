@@ -130,6 +130,8 @@ Deno.test("e2e: the models of a pair train at once, and a sweep ranks its runs",
     for (const once of ["started", "trained", "saved", "done"]) {
       assert.equal(events.filter((event) => event === once).length, 1, once);
     }
+    assert.ok(events.includes("handed_over"));
+    assert.ok(events.lastIndexOf("handed_over") < events.indexOf("started"), String(events));
     await ended(after);
     const again = doneSchema.parse((await ended(onLaptop(stage, "results", jobId)))["job"]);
     assert.deepEqual(again.files, pair.files);

@@ -22,6 +22,7 @@ import { parentJobId, type TaskInfo, type TaskState } from "../../protocol/job/t
 import { PREDICTION_TITLE, trainingTitle } from "../../sleap/runner/stage_title.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
+import { awaitParts, isStored } from "../tasks/hand_over.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { isShard, knownTasks, releaseShards, taskIds, unfinished } from "../tasks/job_tasks.ts";
 import { findMissingModels } from "../tasks/missing_models.ts";
@@ -51,10 +52,13 @@ export class JoinedDelivery implements Delivery {
   readonly #settings: FollowSettings;
   /** In task order. Shards are omitted, because they have no results to deliver. */
   readonly #outcomes = new Map<JobId, TaskOutcome | undefined>();
+  readonly #listening: Disposable;
   #info: RequestInfo | undefined;
   #models: JobModel[] = [];
   #tracker: ModelTracker | undefined;
   #parts: PartEvents;
+  /** Whether this command has just submitted the parts of a split job. */
+  #hasNewParts = false;
   #isReplayed = false;
   #reportedShards = "";
   #shardFailure: Promise<void> | undefined;
@@ -75,7 +79,8 @@ export class JoinedDelivery implements Delivery {
     this.#emit = given.watch;
     this.#target = given.target;
     this.#settings = given.settings;
-    this.#parts = new PartEvents(id, [], given.watch);
+    this.#parts = new PartEvents(id, [], given.watch, () => this.#isStored);
+    this.#listening = context.keeper.onChange(() => this.#parts.reportHandOver());
   }
 
   /**
@@ -119,6 +124,7 @@ export class JoinedDelivery implements Delivery {
 
   add(_input: number, entries: readonly SubmittedTask[]): TaskDriver | undefined {
     this.#begin(entries.map(({ id }) => id), entries[0]?.request_facts);
+    this.#hasNewParts = this.#isSplit;
     return entries.map((entry) =>
       this.#outcomes.has(entry.id) ? this.#follow(entry.id, entry) : undefined
     )[0];
@@ -129,6 +135,7 @@ export class JoinedDelivery implements Delivery {
   }
 
   async step(): Promise<boolean> {
+    if (this.#hasNewParts) await this.#awaitHandOver();
     const shards = this.#isSplit && !this.#settings.isFetchOnly ? this.#tasks.filter(isShard) : [];
     const inState = (state: TaskState) => shards.filter((task) => taskState(task) === state);
     const [ended] = [...inState("failed"), ...inState("cancelled")];
@@ -182,6 +189,7 @@ export class JoinedDelivery implements Delivery {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#listening[Symbol.dispose]();
     return Promise.resolve(releaseShards(this.#tasks, this.#context.keeper));
   }
 
@@ -191,6 +199,11 @@ export class JoinedDelivery implements Delivery {
 
   get #isSplit(): boolean {
     return this.#context.keeper.tasksOf(this.#id).some(({ info }) => info.id !== this.#id);
+  }
+
+  get #isStored(): boolean {
+    const tasks = this.#tasks;
+    return tasks.length === tasks[0]?.info.count && tasks.every(isStored);
   }
 
   get #isSweep(): boolean {
@@ -204,6 +217,16 @@ export class JoinedDelivery implements Delivery {
   #stateOf(id: JobId): TaskState | undefined {
     const task = this.#context.keeper.scheduler.get(id);
     return task && taskState(task);
+  }
+
+  /** People close their laptops once a job has started, so no part is followed before all are stored. */
+  async #awaitHandOver(): Promise<void> {
+    const { keeper, options: { log } } = this.#context;
+    this.#hasNewParts = false;
+    if (await awaitParts(taskIds(this.#tasks), keeper, this.#settings.signal)) return;
+    const message = `Workers have stored only some parts of ${this.#id}. ` +
+      "Keep this command running, so that it can send them the others.";
+    log.write("warning", message, { event: "job_partly_stored" });
   }
 
   #requireParts(tasks: readonly Task[]): void {
@@ -234,7 +257,7 @@ export class JoinedDelivery implements Delivery {
       return this.#models.length > 0 ? PREDICTION_TITLE : undefined;
     };
     const titled = parts.map(({ info }) => ({ id: info.id, title: titleOf(info) }));
-    this.#parts = new PartEvents(this.#id, titled, this.#emit);
+    this.#parts = new PartEvents(this.#id, titled, this.#emit, () => this.#isStored);
     if (this.#models.length < 2 || this.#settings.isFetchOnly) return;
     this.#tracker = new ModelTracker(
       this.#models,

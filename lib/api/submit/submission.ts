@@ -14,7 +14,7 @@ import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
-import { awaitHandOver, type JobHandOver } from "./hand_over.ts";
+import { awaitHandOver, type JobHandOver } from "../tasks/hand_over.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
 

@@ -38,7 +38,7 @@ import { withAbsolutePaths } from "../requests/job_description.ts";
 import { reportWithdrawals } from "../tasks/job_tasks.ts";
 import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
-import { awaitHandOver, awaitKeeper } from "./hand_over.ts";
+import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
 import {

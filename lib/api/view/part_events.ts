@@ -29,14 +29,20 @@ export class PartEvents {
   readonly #emit: (event: SubmissionEvent) => void;
   /** The parts that are not fully reported, with their buffered events. */
   readonly #parts: { part: ReportedPart; held: SubmissionEvent[]; isEnded: boolean }[];
+  readonly #isStored: () => boolean;
+  /** The handover of one part, which is not yet true of the job. */
+  #handOver: SubmissionEvent | undefined;
   #hasStarted = false;
   #durationMs: number | undefined;
 
+  /** @param isStored Returns whether the job can finish without this computer. */
   constructor(
     jobId: JobId,
     parts: readonly ReportedPart[],
     emit: (event: SubmissionEvent) => void,
+    isStored: () => boolean,
   ) {
+    this.#isStored = isStored;
     this.#jobId = jobId;
     this.#emit = emit;
     this.#parts = parts.map((part) => ({ part, held: [], isEnded: false }));
@@ -64,8 +70,20 @@ export class PartEvents {
     }
   }
 
-  /** Reports an event at once. */
+  /** Reports a part's handover once all parts are stored, because people close their laptops on it. */
+  reportHandOver(): void {
+    const event = this.#handOver;
+    if (event === undefined || !this.#isStored()) return;
+    this.#handOver = undefined;
+    this.#emit(event);
+  }
+
+  /** Reports an event without waiting for the earlier parts. */
   report(event: SubmissionEvent, title?: string): void {
+    if (event.type === "handed_over") {
+      this.#handOver = { ...event, jobId: this.#jobId };
+      return this.reportHandOver();
+    }
     if (event.type === "trained") {
       this.#durationMs = Math.max(this.#durationMs ?? 0, event.durationMs);
     }

@@ -16,7 +16,7 @@ Deno.test("parts that run at once are reported one after the other, under the jo
     if (event.type === "output") told.push(event.text);
     else if (event.type === "trained") told.push(`trained ${event.durationMs}`);
     else told.push("jobId" in event ? `${event.type} ${event.jobId}` : event.type);
-  });
+  }, () => true);
   for (const [id, durationMs] of [[two, 9], [one, 5]] as const) {
     events.watch(id, { type: "started", jobId: id, epochsMax: 1 });
     if (id === two) events.watch(id, { type: "stalled", worker: idOf("b") });
@@ -31,4 +31,18 @@ Deno.test("parts that run at once are reported one after the other, under the jo
     ...["first", `line of ${one}`, "second", `line of ${two}`],
     ...["trained 9", "saved"],
   ]);
+});
+
+Deno.test("a split job is reported as handed over only once all of its parts are stored", () => {
+  const shard = taskIdIn(INFO.id, 1);
+  const told: unknown[] = [];
+  let isStored = false;
+  const events = new PartEvents(INFO.id, [], (event) => told.push(event), () => isStored);
+  events.report({ type: "handed_over", jobId: shard, keeper: idOf("a") });
+  events.reportHandOver();
+  assert.deepEqual(told, []);
+  isStored = true;
+  events.reportHandOver();
+  events.reportHandOver();
+  assert.deepEqual(told, [{ type: "handed_over", jobId: INFO.id, keeper: idOf("a") }]);
 });

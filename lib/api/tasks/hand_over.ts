@@ -5,6 +5,7 @@ import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   isClosedTask,
+  isFinished,
   keepersOf,
   newestRun,
   type Task,
@@ -38,10 +39,17 @@ export interface JobHandOver {
   readonly obstacle: string | undefined;
 }
 
+type WaitingKeeper = Pick<LocalKeeper, "scheduler" | "outageMs" | "next" | "waitFor">;
+
+/** Returns whether a task no longer needs the computer that submitted it. */
+export function isStored(task: Task): boolean {
+  return keepersOf(task).length > 0 || isFinished(taskState(task));
+}
+
 /** Waits until a worker holds the task, or none will take it for now. */
 export async function awaitKeeper(
   id: JobId,
-  keeper: Pick<LocalKeeper, "scheduler" | "outageMs" | "next" | "waitFor">,
+  keeper: WaitingKeeper,
   signal: AbortSignal,
 ): Promise<void> {
   const { scheduler } = keeper;
@@ -56,6 +64,25 @@ export async function awaitKeeper(
     if (isDecided() || limitMs <= 0) return;
     await keeper.waitFor("the room to be reachable again", isDecided, { limitMs, signal });
   }
+}
+
+/**
+ * Waits until workers hold either all parts of a split job or none. Returns `false` if they still hold
+ * only some, so that the job can start without this computer, but cannot finish.
+ */
+export async function awaitParts(
+  ids: readonly JobId[],
+  keeper: WaitingKeeper,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isAllOrNone = () => {
+    const tasks = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);
+    return tasks.every(isStored) || !tasks.some(isStored);
+  };
+  for (const id of ids) await awaitKeeper(id, keeper, signal);
+  const patience = { limitMs: PATIENCE_MS, signal };
+  await keeper.waitFor("workers to store the other parts of the job", isAllOrNone, patience);
+  return isAllOrNone();
 }
 
 /** Waits until the tasks have all the keepers that they can get, and summarizes the handover. */
