@@ -217,12 +217,14 @@ export class RoomPresence {
 
   /**
    * Returns those of the tasks unknown to a worker's answer that it really lacks. It may have taken one
-   * after it answered, and that news can arrive first, on another link or through another worker.
+   * after it answered, and that news can arrive first, on another link or through another worker. It may
+   * also have lost the task since that news, so it is asked again.
    */
   denied(worker: PeerId, unknown: readonly JobId[]): JobId[] {
     const reported = this.#syncs.get(worker)?.reported;
     const denied = unknown.filter((id) => !reported?.has(id));
     reported?.clear();
+    if (denied.length < unknown.length) this.unsync(worker);
     return denied;
   }
 

@@ -157,21 +157,23 @@ Deno.test("endings: an offer is saved before it is sent, and counts until it is 
   assert.equal(bench.task.record.offered_to, undefined);
 });
 
-Deno.test("endings: a denial that an accepted offer has overtaken removes no keeper", () => {
-  const holdingAfter = (known: Task, from: PeerId) => {
-    const bench = new SchedulerBench(undefined, [known], []);
+Deno.test("endings: a denial that an accepted offer has overtaken counts only if it is repeated", () => {
+  const holdingAfter = (known: Task, from: PeerId, wiped: PeerId[] = []) => {
+    const bench = new SchedulerBench(undefined, [known], [], { wiped });
     bench.silent = A.peer_id;
     bench.workers = [A];
     bench.wait(0);
     const query = bench.effects.findLast((effect) => effect.type === "query");
     assert.ok(query);
     bench.step({ type: "record_update", id: INFO.id, record: KEPT.record, from });
+    bench.silent = undefined;
     bench.step({ ...query, type: "synced", unknown: [INFO.id] });
     return bench.task.record.holders[0]?.has;
   };
   assert.equal(holdingAfter(task(), A.peer_id), "inputs");
   assert.equal(holdingAfter(task(), B.peer_id), "inputs", "another worker passes the news on");
   assert.equal(holdingAfter(KEPT, B.peer_id), "nothing", "the entry is older than the query");
+  assert.equal(holdingAfter(task(), B.peer_id, [A.peer_id]), "nothing", "the news is outdated");
 });
 
 Deno.test("endings: a temporary worker that has left does not keep a forgotten task open", () => {
