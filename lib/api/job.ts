@@ -143,8 +143,11 @@ export class Job implements PublicJob {
 
   /** Returns the last recorded state without a request, or `undefined` if the job has no task. */
   async recordedState(): Promise<TaskState | undefined> {
-    const tasks = this.#room.isOpen ? knownTasks(this.id, (await this.#room.open()).keeper) : [];
-    return tasks.length === 0 ? undefined : summarizeJob(tasks).state;
+    if (!this.#room.isOpen) return undefined;
+    const { keeper } = await this.#room.open();
+    const tasks = knownTasks(this.id, keeper);
+    const states = tasks.map((task) => keeper.scheduler.stateOf(task));
+    return tasks.length === 0 ? undefined : summarizeJob(tasks, { states }).state;
   }
 
   /** Returns the job's submission, if it was submitted from this computer. */

@@ -24,7 +24,13 @@ import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import { parentJobId, type Run, type TaskRecord, TASKS_MAX } from "../protocol/job/task.ts";
+import {
+  parentJobId,
+  type Run,
+  type TaskRecord,
+  TASKS_MAX,
+  type TaskState,
+} from "../protocol/job/task.ts";
 import type { CopyFromClient } from "../protocol/link/copy_message.ts";
 import { personOf } from "../protocol/member/person.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
@@ -654,6 +660,10 @@ export class RoomKeeper implements KeptTasks {
   /** Returns the tasks that it has of a job. */
   tasksOf(jobId: JobId): Task[] {
     return [...this.#jobs.get(jobId)?.all ?? []].flatMap((id) => this.#task(id) ?? []);
+  }
+
+  stateOf(task: Task): TaskState {
+    return this.#keeper.scheduler.stateOf(task);
   }
 }
 

@@ -20,6 +20,7 @@ import { datedEntries, removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { type JobNotification, postWebhook } from "../os/webhook.ts";
+import type { TaskState } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
 import { decodeNames } from "../protocol/name/name_encoding.ts";
@@ -45,6 +46,7 @@ export interface LabWebhookParts {
   readonly log: Log;
   /** Returns the tasks that this worker has of a job. */
   tasksOf(jobId: JobId): readonly Task[];
+  readonly stateOf: (task: Task) => TaskState;
   send(worker: PeerId, message: TaskMessage): void;
 }
 
@@ -102,7 +104,8 @@ export class LabWebhook {
     if (message.type === "job_finished") return this.#post(message.notice);
     const { job_id: jobId } = message.share;
     const heard = mergeShares(this.#shares.get(jobId), message.share);
-    const notice = noticeOf(mergeShares(shareOf(this.#parts.tasksOf(jobId)), heard));
+    const own = shareOf(this.#parts.tasksOf(jobId), this.#parts.stateOf);
+    const notice = noticeOf(mergeShares(own, heard));
     this.#shares.delete(jobId);
     if (notice !== undefined) return this.#post(notice);
     const [oldest] = this.#shares.set(jobId, heard).keys();
@@ -128,7 +131,8 @@ export class LabWebhook {
       (last, task) => Math.max(last, lastEventMs(task), task.record.trouble?.at_ms ?? 0),
       0,
     );
-    const share = systemClock.wallMs() - lastMs > NOTICE_MS ? undefined : shareOf(tasks);
+    if (systemClock.wallMs() - lastMs > NOTICE_MS) return [];
+    const share = shareOf(tasks, this.#parts.stateOf);
     if (share === undefined) return [];
     const notice = noticeOf(share);
     return [notice ? { type: "job_finished", notice } : { type: "job_share", share }];

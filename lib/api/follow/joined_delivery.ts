@@ -215,8 +215,9 @@ export class JoinedDelivery implements Delivery {
   }
 
   #stateOf(id: JobId): TaskState | undefined {
-    const task = this.#context.keeper.scheduler.get(id);
-    return task && taskState(task);
+    const { scheduler } = this.#context.keeper;
+    const task = scheduler.get(id);
+    return task && scheduler.stateOf(task);
   }
 
   /** People close their laptops once a job has started, so no part is followed before all are stored. */

@@ -17,10 +17,9 @@ import {
   newestRun,
   resultRuns,
   type Task,
-  taskState,
 } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { compareTaskIds, parentJobId, type Run } from "../../protocol/job/task.ts";
+import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
@@ -42,6 +41,7 @@ export interface ViewSources {
   /** The last known state of the runs that this computer has followed. */
   readonly followed: readonly TaskView[];
   runId(id: JobId, run: Run): JobId;
+  stateOf(task: Task): TaskState;
   nextStep(task: Task): NextStep;
   /** Returns the files of a run that ended early, if they were downloaded. */
   partialResults(id: JobId): readonly string[] | undefined;
@@ -110,12 +110,13 @@ function taskView(
   sources: ViewSources,
 ): TaskView {
   const { info, record } = task;
-  const isOver = isFinished(taskState(task));
-  const run = taskState(task) === "succeeded" ? resultRuns(record)[0] : newestRun(record);
+  const recorded = sources.stateOf(task);
+  const isOver = isFinished(recorded);
+  const run = recorded === "succeeded" ? resultRuns(record)[0] : newestRun(record);
   const keepers = isClosedTask(task) ? [] : keepersOf(task);
   const runId = run === undefined ? info.id : sources.runId(info.id, run);
   const next = sources.nextStep(task);
-  const { state, detail } = currentState(task, next, { runId, seen }, room);
+  const { state, detail } = currentState(task, recorded, next, { runId, seen }, room);
   const isQueued = state === "queued";
   const trouble = isQueued ? currentTrouble(task) : undefined;
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
@@ -146,7 +147,7 @@ function taskView(
     next,
     isDownloaded: fetchedRun(record) !== undefined,
     ...(expires && { expiresAtMs: resultExpiryMs(task, Math.min(...days)) }),
-    ...(taskState(task) === "failed" && { failure: failureReason(task) }),
+    ...(recorded === "failed" && { failure: failureReason(task) }),
     ...(trouble !== undefined && { trouble }),
     ...(isQueued && waitsFor.length > 0 && { waitsFor }),
   };
@@ -155,11 +156,11 @@ function taskView(
 /** The record is authoritative for a finished task. Until then, the worker list is more recent. */
 function currentState(
   task: Task,
+  state: TaskState,
   next: NextStep,
   { runId, seen }: { readonly runId: JobId; readonly seen: TaskView | undefined },
   { workers, present }: RoomInfo,
 ): Pick<TaskView, "state" | "detail"> {
-  const state = taskState(task);
   if (isFinished(state)) return { state, detail: isLostTask(task) ? "lost" : undefined };
   if (seen !== undefined && isActive(seen) && seen.detail !== "away") return seen;
   if (state === "queued") {

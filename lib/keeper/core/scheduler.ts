@@ -45,6 +45,7 @@ import {
   type Run,
   type TaskInfo,
   type TaskRecord,
+  type TaskState,
 } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
@@ -86,6 +87,7 @@ import {
   taskState,
   TEMPORARY_RANK,
 } from "./task_record.ts";
+import { effectiveState } from "./task_results.ts";
 import { WorkerPolicy } from "./worker_policy.ts";
 
 /** An event for the scheduler. */
@@ -295,6 +297,11 @@ export class TaskScheduler {
   /** Returns who acts next on a task, and until when (invariant 1). */
   nextStep(task: Task): NextStep {
     return nextStep(task, this.#room);
+  }
+
+  /** Returns a task's state. Unlike its record alone, this does not count an outdated success. */
+  stateOf(task: Task): TaskState {
+    return effectiveState(task, this.dependenciesOf(task));
   }
 
   /** Returns the tasks that a task depends on, as far as they are known. */

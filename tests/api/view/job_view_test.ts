@@ -7,8 +7,9 @@ import { type JobView, stateLabel } from "../../../lib/api/view/task_view.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { nextStep } from "../../../lib/keeper/core/next_step.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
+import { effectiveState } from "../../../lib/keeper/core/task_results.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
-import { jobIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { jobIdSchema, roomIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
 import { list, view, waiting } from "../../client/job/waiting_room.ts";
 import { INFO, roomFacts, run, task } from "../../keeper/core/tasks.ts";
@@ -24,9 +25,11 @@ const HELD: Partial<TaskRecord> = { holders: [{ worker: A, version: 1, rank: 0, 
 function rows(tasks: Task[], sources: Partial<ViewSources> = {}): JobView[] {
   const { list: seen = list([KEEPER], []) } = sources;
   const online = seen.workers.filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
+  const room = roomFacts(online, tasks);
   return jobViews({
     list: seen,
-    nextStep: (one) => nextStep(one, roomFacts(online, tasks)),
+    stateOf: (one) => effectiveState(one, one.info.after.map(room.taskOf)),
+    nextStep: (one) => nextStep(one, room),
     followed: [],
     partialResults: () => undefined,
     submissions: [],
@@ -64,6 +67,24 @@ for (const [name, record, worker, expected] of STANDINGS) {
     assert.deepEqual(found.map((job) => `${stateLabel(job)} ${job.state}`), [expected]);
   });
 }
+
+Deno.test("job view: a success that is outdated hides neither a failure nor a cancellation", () => {
+  const [read, downloaded] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
+  assert.ok(read && downloaded);
+  const [training, id] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
+  const fetched = { runs: [run(1, undefined, { end, is_fetched: true })] };
+  const states = (ending: Partial<TaskRecord>) =>
+    [downloaded, read].map((origin) => {
+      const runs = [run(1, "succeeded", { origins: [origin] })];
+      return rows([
+        task(fetched, { id: training, count: 2 }),
+        task({ ...ending, runs }, { id, count: 2, after: [training] }),
+      ])[0]?.state;
+    });
+  assert.deepEqual(states({ failure: "no inputs" }), ["succeeded", "failed"]);
+  assert.deepEqual(states({ request: "cancel" }), ["succeeded", "cancelled"]);
+});
 
 const DONE = { runs: [run(1, "succeeded")] };
 const FAILED = { runs: [run(1, "failed")] };

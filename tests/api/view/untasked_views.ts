@@ -19,6 +19,7 @@ export function untaskedViews(
     self,
     followed,
     runId: (id) => id,
+    stateOf: () => fail("It has no task"),
     nextStep: () => fail("It has no task"),
     ...none,
   });

@@ -11,7 +11,6 @@ import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention
 import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
 import { ENDING_DAYS, lastEventMs } from "../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../lib/keeper/core/task_record.ts";
-import { effectiveState } from "../../../lib/keeper/core/task_results.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -508,7 +507,7 @@ class PlanWorld implements ReplacedWorld {
         if (!isDue(host, history) || (role === "desktop" && history.downloads.size > 0)) continue;
         const scheduler = this.keepers.get(host)?.scheduler;
         const task = scheduler?.get(history.info.id);
-        const state = scheduler && task && effectiveState(task, scheduler.dependenciesOf(task));
+        const state = task && scheduler?.stateOf(task);
 
         const isExpired = history.forgotten.size > 0 && task?.record.failure !== undefined;
         const isOver = (task !== undefined && isClosedTask(task)) || isExpired ||

@@ -55,7 +55,7 @@ import {
   type Task,
   taskState,
 } from "../../../keeper/core/task_record.ts";
-import { effectiveState, isOutdated } from "../../../keeper/core/task_results.ts";
+import { isOutdated } from "../../../keeper/core/task_results.ts";
 import {
   parentJobId,
   type Run,
@@ -448,7 +448,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   #finalFailure({ at: now, wallMs }: Moment): Failure | undefined {
     const { scheduler } = this.#room;
     const task = this.#task;
-    const state = effectiveState(task, scheduler.dependenciesOf(task));
+    const state = scheduler.stateOf(task);
     const run = newestRun(task.record);
     if (state === "cancelled") {
       const what = run === undefined ? "queued job" : "job";
