@@ -74,7 +74,9 @@ export class Share {
   async hang(): Promise<void> {
     await this.restore();
     const device = openSync("/dev/fuse", "r+");
-    const options = "fd=0,rootmode=40000,user_id=0,group_id=0";
+    // Calls then block in the permission check. In a lookup, one worker would wait for another's, which
+    // no signal interrupts. That cannot happen between real machines.
+    const options = "fd=0,rootmode=40000,user_id=0,group_id=0,default_permissions";
     const script = `mount -icn -t fuse -o ${options} hung "$0" && echo mounted && exec sleep 86400`;
     const holder = spawn("sh", ["-c", script, this.path], { stdio: [device, "pipe", "inherit"] });
     closeSync(device);
