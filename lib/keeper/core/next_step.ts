@@ -29,6 +29,8 @@ export interface RoomFacts {
   /** Returns the pool that serves a worker's finished runs, if it is online. */
   poolOf(worker: PeerId): PeerId | undefined;
   taskOf(id: JobId): Task | undefined;
+  /** Returns whether a worker has turned out to lack the results of a run, despite the record. */
+  isCopyMissing(task: Task, run: Run, worker: PeerId): boolean;
   /** Returns the date at which the task fails if nothing of its job has run. */
   deadlineMs(task: Task): number;
   /** Returns whether this is the computer that submitted the task, and it may still start it. */
@@ -74,11 +76,18 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
   }
   const results = state === "succeeded" ? validResults(task, dependencies) : [];
   const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
-  if (results.some((one) => isServed(one, room))) return { actor: "owner", ...expiry };
+  const mayRun = mayRunAgain(task);
+  // If this computer cannot replace a missing copy, the download reports the loss.
+  const isReplaced = (one: Run, worker: PeerId) =>
+    mayRun && room.canResubmit(task) && room.isCopyMissing(task, one, worker);
+  const isDownloadable = (one: Run) =>
+    [one.worker, ...one.copies].some((worker) =>
+      room.poolOf(worker) !== undefined || (room.isOnline(worker) && !isReplaced(one, worker))
+    );
+  if (results.some(isDownloadable)) return { actor: "owner", ...expiry };
 
   // It needs another run, or the return of a worker.
   const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };
-  const mayRun = mayRunAgain(task);
   const keepers = record.holders.flatMap(({ worker, has }) => has === "inputs" ? worker : []);
   const keeper = keepers.find((worker) => room.isOnline(worker));
   if (mayRun && keeper !== undefined) return { actor: "keeper", worker: keeper, ...wait };

@@ -82,6 +82,7 @@ import {
   mergeRecords,
   needsDependencies,
   newestRun,
+  resultRuns,
   runChange,
   type Task,
   taskState,
@@ -247,6 +248,8 @@ export class TaskScheduler {
     isOnline: (worker) => this.presence.isAlive(worker),
     poolOf: (worker) => this.presence.poolOf(worker),
     taskOf: (id) => this.#tasks.get(id),
+    isCopyMissing: ({ info }, run, worker) =>
+      this.#tasks.get(info.id)?.missingCopies?.has(copyKey(run, worker)) === true,
     deadlineMs: (task) => {
       const activeAtMs = this.#activeAtMs.get(parentJobId(task.info.id)) ?? lastEventMs(task);
       return deadlineMs(task, this.dependenciesOf(task), activeAtMs);
@@ -615,9 +618,29 @@ export class TaskScheduler {
     if (this.#self === undefined && isPublicationId(id)) return;
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
-    if (entry === undefined || holder === undefined || holder.has === "nothing") return;
+    if (entry === undefined || holder === undefined) return;
+    this.#loseResults(entry, worker);
+    if (holder.has === "nothing") return;
     this.#merge(entry, { holders: [emptied(holder)] }, now);
     this.#giveUpIfForgotten(entry, worker, now);
+  }
+
+  /**
+   * A holder that denies a task sooner than it could forget it has lost its folder, and the results with
+   * it. Workers find that out when they copy them. It matters to a laptop only if it can start the task.
+   */
+  #loseResults(entry: Entry, worker: PeerId): void {
+    if (this.#self !== undefined || entry.info.after.length > 0 || isClosedTask(entry)) return;
+    if (this.#wallMs >= earliestExpiryMs(entry, keepDaysOf(this.presence.get(worker)))) return;
+    for (const run of resultRuns(entry.record)) {
+      if (run.worker === worker || run.copies.includes(worker)) this.#loseCopy(entry, run, worker);
+    }
+  }
+
+  #loseCopy(entry: Entry, run: Run, worker: PeerId): void {
+    const { id } = entry.info;
+    (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
+    this.#touch([id, ...this.#dependents.get(id) ?? []]);
   }
 
   /** A worker does not have a run: either its copy of the run's files is gone, or the run has died. */
@@ -635,10 +658,7 @@ export class TaskScheduler {
         reason: "its worker no longer has it",
       } as const;
       this.#merge(entry, runChange(run, { end }), now);
-    } else if (hasRunEnded(run) && this.#self !== undefined) {
-      (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
-      this.#touch([id, ...this.#dependents.get(id) ?? []]);
-    }
+    } else if (hasRunEnded(run) && this.#self !== undefined) this.#loseCopy(entry, run, worker);
   }
 
   /**

@@ -17,6 +17,7 @@ import { resultRuns, runKey, type Task } from "../../../lib/keeper/core/task_rec
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../lib/protocol/name/name.ts";
+import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { idOf, poolEntry } from "../../pool/core/members.ts";
 
@@ -207,6 +208,27 @@ Deno.test("follower: a pool that has denied an unfinished run is asked again whe
   scheduler.step({ type: "record_update", id: INFO.id, record }, instant(0), 0);
   assert.deepEqual(asked(due, ...UNKNOWN, due), [pool.peer_id]);
   assert.equal(follower.state.name, "ended");
+});
+
+Deno.test("follower: it waits for the run that replaces the result of a wiped worker", () => {
+  const done = task({ ...DONE, holders: held("record", A) });
+  const bench = new SchedulerBench(undefined, [done], [A]);
+  const follower = new TaskFollower<{ folder: string }>(
+    INFO.id,
+    { scheduler: bench.scheduler, mayRestart: () => true, canRun: () => true },
+    { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
+  );
+  const asked = (ms: number, ...inputs: Input[]) =>
+    inputs.flatMap((input) => follower.step(input, { at: instant(ms), wallMs: ms }))
+      .flatMap((effect) => effect.type === "attach" ? effect.source.run.number : []);
+  const due = { type: "due" } as const;
+  // The refusal can arrive before the worker has answered the keeper's query.
+  assert.deepEqual(asked(0, due, ...UNKNOWN, due), [1]);
+  bench.wiped = [A.peer_id];
+  bench.step({ type: "relinked", worker: A.peer_id });
+  assert.deepEqual(asked(MINUTE_MS, due), []);
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: [run(2)] } });
+  assert.deepEqual(asked(MINUTE_MS, due), [2]);
 });
 
 Deno.test("follower: a download replaces a loss that was presumed meanwhile", () => {

@@ -122,3 +122,18 @@ Deno.test("a task fails if its dependency was cancelled and has only an outdated
   };
   deepEqual([stateWith(read), stateWith(downloaded)], ["failed", "queued"]);
 });
+
+Deno.test("a laptop repeats a task whose only result was on a wiped worker", () => {
+  const after = (has: "record" | "nothing", { day = 1, copies = [A], runsMax = 3 } = {}) => {
+    const runs = [run(1, "succeeded", { copies: copies.map(({ peer_id }) => peer_id) })];
+    const done = task({ holders: held(has, ...copies), runs }, { runs_max: runsMax });
+    const bench = new SchedulerBench(undefined, [done], [A, B], { day, wiped: [A.peer_id] });
+    const operations = bench.scheduler.operationsOf(INFO.id).map(({ type }) => type);
+    return [bench.scheduler.nextStep(bench.task).actor, ...operations];
+  };
+  deepEqual(after("record"), ["submitter", "start"]);
+  deepEqual(after("nothing"), ["submitter", "start"], "an earlier command has heard the denial");
+  deepEqual(after("record", { copies: [A, B] }), ["owner"], "the backup has a copy");
+  deepEqual(after("record", { runsMax: 1 }), ["owner"]);
+  deepEqual(after("record", { day: 8 }), ["nobody"], "it may have been downloaded elsewhere");
+});

@@ -40,6 +40,7 @@ import {
   type RunSource,
   sourcesOf,
 } from "../../../keeper/core/run_sources.ts";
+import type { KeptTask } from "../../../keeper/core/task_decision.ts";
 import {
   failureReason,
   fetchedRun,
@@ -470,10 +471,15 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     // Only the run's own worker knows of a run that has not ended. Its pool does not.
     const isRefusalFinal = run.end !== undefined || scheduler.presence.isAlive(run.worker);
     if (refused !== undefined && isRefusalFinal) {
-      if (run.end !== undefined) return refused.refusal;
       // A keeper needs some time to detect that the worker has lost the run.
       const mayMove = run.number < task.info.runs_max && msBetween(refused.at, now) < NOTICE_MS;
-      return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
+      if (run.end === undefined) {
+        return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
+      }
+      // Lost results are made again, if this computer has the inputs.
+      const isLost = refused.refusal?.cause instanceof UnknownRun;
+      const isRepeated = step.actor === "submitter" || step.actor === "keeper";
+      return isLost && (isRepeated || (mayMove && task.hasInputs)) ? undefined : refused.refusal;
     }
     const isListed = refused === undefined && this.#sources().length > 0;
     return this.#failureAfterLoss(run, isListed, { at: now, wallMs });
@@ -537,7 +543,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     this.#state = { name: "ended", outcome };
   }
 
-  get #task(): Task {
+  get #task(): KeptTask {
     const task = this.#room.scheduler.get(this.#id);
     if (task === undefined) throw new Error(`${this.#id} is not known`);
     return task;
