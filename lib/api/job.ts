@@ -146,8 +146,7 @@ export class Job implements PublicJob {
     if (!this.#room.isOpen) return undefined;
     const { keeper } = await this.#room.open();
     const tasks = knownTasks(this.id, keeper);
-    const states = tasks.map((task) => keeper.scheduler.stateOf(task));
-    return tasks.length === 0 ? undefined : summarizeJob(tasks, { states }).state;
+    return tasks.length === 0 ? undefined : summarizeJob(tasks).state;
   }
 
   /** Returns the job's submission, if it was submitted from this computer. */

@@ -53,7 +53,11 @@ export class Keeper {
 
   constructor(parts: KeeperParts) {
     this.#parts = parts;
-    this.scheduler = new TaskScheduler(parts.self);
+    const { self, store, results } = parts;
+    this.scheduler = new TaskScheduler(
+      self,
+      results && { copyState: (id, run) => results.copyState(store.runId(id, run), run.end) },
+    );
   }
 
   /** Hands the scheduler an input. Its effects are complete before the next input. */

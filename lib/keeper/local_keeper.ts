@@ -80,6 +80,8 @@ export class LocalKeeper implements AsyncDisposable {
   /** Workers that may have taken a task whose upload was aborted. */
   readonly #offeredTo = new Set<PeerId>();
   readonly #lostAt = new Map<PeerId, Instant>();
+  /** The scheduler's latest query to each worker. Its answer reveals the tasks that the worker has lost. */
+  readonly #queries = new Map<PeerId, Promise<void>>();
   readonly #ticking: Promise<void>;
   #takesAll = false;
   #list: WorkerList | undefined;
@@ -117,7 +119,8 @@ export class LocalKeeper implements AsyncDisposable {
       queue: ({ runId, needs, signal }) => this.#queue(runId, needs, signal),
       watch: (id, event) => this.#watchers.get(id)?.(event),
       tell: (worker, tasks) => this.#links.tell(worker, tasks),
-      query: (worker, query, ids) => void this.#query(worker, query, ids),
+      query: (worker, query, ids) =>
+        void this.#queries.set(worker, this.#query(worker, query, ids)),
       saved: (tasks) => tasks.forEach((task) => this.#listeners.forEach((hear) => hear(task))),
       stepped: () => this.wake(),
       refused: (id, reason) => this.#refusals.set(parentJobId(id), reason),
@@ -224,7 +227,9 @@ export class LocalKeeper implements AsyncDisposable {
     const limitMs = holders.size > 0
       ? KNOWN_ANSWER_MS + ANSWER_MS_PER_TASK * tasks.length
       : UNKNOWN_ANSWER_MS;
-    await this.#awaitAnswers(Promise.allSettled(answers), limitMs);
+    // A wiped holder does not advertise tasks, so only the scheduler asks it.
+    const denials = [...holders].flatMap((worker) => this.#queries.get(worker) ?? []);
+    await this.#awaitAnswers(Promise.allSettled([...answers, ...denials]), limitMs);
     // A task is handed only to the holders of the tasks that it depends on. Those are loaded first,
     // because a driven task fails if they are unknown.
     const needed = () =>

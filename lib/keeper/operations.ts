@@ -40,6 +40,7 @@ import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
+import { hasFiles } from "./core/run_copies.ts";
 import { DELETED_INPUTS, type SchedulerInput, type TaskScheduler } from "./core/scheduler.ts";
 import {
   currentTrouble,
@@ -398,6 +399,7 @@ export class RunningOperation {
     const end = runEndOf(found.verdict, run.end?.at_ms ?? systemClock.wallMs());
     const isOwn = run.worker === self || scheduler.presence.poolOf(run.worker) === self;
     if (!isOwn && (end.state !== run.end?.state || end.digest !== run.end.digest)) return false;
+    if (hasFiles(end) && results?.copyState(this.#runId(run), end) === "lost") return false;
     if (hasFiles(end)) await Promise.all(found.folder.servedPaths.map(syncTree));
     this.#ended(run, end, hasFiles(end) ? [self] : []);
     return true;
@@ -408,7 +410,7 @@ export class RunningOperation {
     const runId = this.#runId(run);
     const order = (await store.copy(this.#taskId))?.info;
     // Another run with this number has the folder's name.
-    if (self === undefined || order === undefined || results?.has(runId) !== false) {
+    if (self === undefined || order === undefined || results?.canAdd(runId, run.end) !== true) {
       return void await this.#readEnd(link, run, source);
     }
     const isStored = await results.add(runId, order, async (folder, partsFolder) => {
@@ -588,10 +590,6 @@ export class RunningOperation {
   #record(record: Partial<TaskRecord>): void {
     this.#parts.push({ type: "record_update", id: this.#taskId, record });
   }
-}
-
-function hasFiles({ state }: RunOutcome): boolean {
-  return state === "succeeded" || state === "failed";
 }
 
 /** Waits until a resumed run has trained an epoch of its own: stopped sooner, it may leave no model. */

@@ -7,7 +7,6 @@ import { isJobId, type JobId, type PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { expiryMs } from "../files/core/retention.ts";
-import type { JobFinder } from "../files/jobs/job_archive.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { FileCache } from "../files/transfer/file_cache.ts";
@@ -24,13 +23,7 @@ import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import {
-  parentJobId,
-  type Run,
-  type TaskRecord,
-  TASKS_MAX,
-  type TaskState,
-} from "../protocol/job/task.ts";
+import { parentJobId, type Run, type TaskRecord, TASKS_MAX } from "../protocol/job/task.ts";
 import type { CopyFromClient } from "../protocol/link/copy_message.ts";
 import { personOf } from "../protocol/member/person.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
@@ -41,6 +34,7 @@ import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { Departure } from "./core/handover.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
+import { workersWith } from "./core/run_copies.ts";
 import { DELETED_INPUTS, type TaskScheduler } from "./core/scheduler.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
@@ -60,7 +54,7 @@ import type { JobCopy } from "./job_copy.ts";
 import { Keeper } from "./keeper.ts";
 import { OwnQueue, type QueueNode } from "./own_queue.ts";
 import type { KeptTasks } from "./retention_pass.ts";
-import { RunResults } from "./run_results.ts";
+import { type PooledRuns, RunResults } from "./run_results.ts";
 import { SessionPool, type SessionPoolOptions } from "./session_pool.ts";
 import { TaskExchange } from "./task_exchange.ts";
 import { TaskIntake } from "./task_intake.ts";
@@ -75,7 +69,7 @@ const JOINING_MS = 5 * SECOND_MS;
 const NOTICE_MS = SECOND_MS / 4;
 
 /** The worker's services that its keeper uses. */
-export interface RoomKeeperOptions extends SessionPoolOptions {
+export interface RoomKeeperOptions extends SessionPoolOptions, PooledRuns {
   readonly self: PeerId;
   /** The worker's folder. */
   readonly folder: string;
@@ -86,7 +80,6 @@ export interface RoomKeeperOptions extends SessionPoolOptions {
   readonly relieveQuota?: QuotaRelief | undefined;
   /** Limits the inputs of one task. */
   readonly inputsBytesMax?: number | undefined;
-  readonly findJob?: JobFinder | undefined;
   /** Called when the keeper's properties or claims may have changed. */
   changed(): void;
   /** Called after `enter`, when all its tasks of a job have finished. Others may be elsewhere. */
@@ -144,7 +137,7 @@ export class RoomKeeper implements KeptTasks {
     const store = new TaskStore(folder, log, options.inputsBytesMax);
     this.#options = options;
     this.#store = store;
-    this.#results = new RunResults(folder, roomId, options.findJob);
+    this.#results = new RunResults(folder, roomId, options);
     this.#sessions = new SessionPool(options);
     this.#background = new BackgroundTasks(log);
     this.intake = new TaskIntake({ ...options, store, partsFolder: join(folder, "parts") });
@@ -378,7 +371,7 @@ export class RoomKeeper implements KeptTasks {
       const runs = this.#task(id)?.record.runs.filter((run) =>
         this.#store.runId(id, run) === runId
       );
-      const run = runs?.find(({ worker, copies }) => [worker, ...copies].includes(self)) ??
+      const run = runs?.find((one) => workersWith(one).includes(self)) ??
         runs?.at(-1);
       if (run === undefined) return;
       this.#keeper.push({
@@ -660,10 +653,6 @@ export class RoomKeeper implements KeptTasks {
   /** Returns the tasks that it has of a job. */
   tasksOf(jobId: JobId): Task[] {
     return [...this.#jobs.get(jobId)?.all ?? []].flatMap((id) => this.#task(id) ?? []);
-  }
-
-  stateOf(task: Task): TaskState {
-    return this.#keeper.scheduler.stateOf(task);
   }
 }
 

@@ -1,19 +1,27 @@
 /** Keeps the logs and results of finished runs among a worker's own jobs, from where it serves them. */
 
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId, RoomId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { JobArchive, type JobFinder } from "../files/jobs/job_archive.ts";
 import { JobFolder } from "../files/jobs/job_folder.ts";
+import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
-import type { TaskInfo } from "../protocol/job/task.ts";
+import type { CopyState, Run, TaskInfo } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import { syncTree } from "./file_linking.ts";
 import type { CopyInfo } from "./job_copy.ts";
+import { runEndOf } from "./task_order.ts";
+
+/** Where a pool finds the runs of its workers. */
+export interface PooledRuns {
+  readonly findJob?: JobFinder | undefined;
+  readonly seatFolders?: readonly string[] | undefined;
+}
 
 /** The finished runs on one worker. */
 export class RunResults {
@@ -21,9 +29,11 @@ export class RunResults {
   readonly #jobs: string;
   readonly #staging: string;
   readonly #roomId: RoomId;
+  /** This worker's folder, and then those of a pool's workers. */
+  readonly #storages: readonly WorkerStorage[];
 
-  /** @param findJob Finds the runs of a pool's workers. */
-  constructor(folder: string, roomId: RoomId, findJob: JobFinder | undefined) {
+  constructor(folder: string, roomId: RoomId, { findJob, seatFolders = [] }: PooledRuns = {}) {
+    this.#storages = [folder, ...seatFolders].map((one) => new WorkerStorage(one));
     this.#jobs = join(folder, "jobs");
     this.#staging = join(folder, "collected");
     this.#roomId = roomId;
@@ -49,9 +59,22 @@ export class RunResults {
     return { folder: this.#archive.folderOf(runId), verdict: record.verdict };
   }
 
-  /** Returns whether a folder for that run exists, finished or not. */
-  has(runId: JobId): boolean {
-    return existsSync(join(this.#jobs, runId));
+  /**
+   * Returns what has become of the files of a run that has ended like that. It reads no result, because
+   * a download verifies the content. The answer is `undefined` if the run's verdict cannot be read.
+   */
+  copyState(runId: JobId, end: Run["end"]): CopyState | undefined {
+    for (const { folder } of this.#storages) {
+      const found = inspect(new JobFolder(join(folder, "jobs"), runId), end);
+      if (found === "whole") return "stored";
+      if (found === "unreadable") return undefined;
+    }
+    return this.#storages.some((storage) => storage.hasRemoved(runId)) ? "removed" : "lost";
+  }
+
+  /** Returns whether the run's folder is free, or holds only a part of that same run. */
+  canAdd(runId: JobId, end: Run["end"]): boolean {
+    return ["absent", "partial"].includes(inspect(new JobFolder(this.#jobs, runId), end));
   }
 
   /**
@@ -73,10 +96,35 @@ export class RunResults {
       if (!await fill(folder, join(staging, "parts"))) return false;
       await Promise.all(folder.servedPaths.map(syncTree));
       await Deno.mkdir(this.#jobs, { recursive: true, mode: 0o700 });
-      await renamePath(folder.path, join(this.#jobs, runId));
+      const stored = new JobFolder(this.#jobs, runId);
+      const verdict = await folder.events.verdict();
+      if (verdict !== undefined && inspect(stored, runEndOf(verdict, 0)) === "partial") {
+        await renamePath(stored.path, join(staging, "replaced"));
+      }
+      await renamePath(folder.path, stored.path);
       return true;
     } finally {
       await removeTree(staging);
     }
+  }
+}
+
+/** Compares a folder with a run's end. `other` means that it holds another run with the same number. */
+function inspect(
+  folder: JobFolder,
+  end: Run["end"],
+): "absent" | "unreadable" | "other" | "partial" | "whole" {
+  const isMissing = (path: string) => statSync(path, { throwIfNoEntry: false }) === undefined;
+  try {
+    const verdict = folder.events.verdictSync();
+    // A run has no verdict on disk while it runs, or while the disk is full.
+    if (verdict === undefined) return isMissing(folder.path) ? "absent" : "unreadable";
+    const { state, digest } = runEndOf(verdict, 0);
+    if (state !== end?.state || digest !== (end.digest ?? digest)) return "other";
+    const files = verdict.type === "job_done" ? verdict.results.files : [];
+    return files.some(({ path }) => isMissing(join(folder.output, path))) ? "partial" : "whole";
+  } catch {
+    // An error of the disk may pass, so it proves no loss. A download reports it.
+    return "unreadable";
   }
 }

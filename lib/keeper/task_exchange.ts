@@ -197,7 +197,10 @@ export class TaskExchange {
       for (let at = 0; at < ids.length; at += PAGE_TASKS) {
         if (at > 0) await link.drainedTo(BUFFERED_BYTES);
         if (link.hello === undefined) return;
-        this.#show(link, ids.slice(at, at + PAGE_TASKS).flatMap((id) => scheduler.get(id) ?? []));
+        const page = ids.slice(at, at + PAGE_TASKS);
+        // A client names the jobs that it acts on. A listing does not justify reading the disk.
+        if (typeof jobs !== "string") this.#parts.push({ type: "check_copies", ids: page });
+        this.#show(link, page.flatMap((id) => scheduler.get(id) ?? []));
       }
       if (query !== undefined) this.#confirm(link, query);
     }
@@ -207,6 +210,7 @@ export class TaskExchange {
     const { scheduler, push } = this.#parts;
     push({ type: "queried", worker });
     const proven = asked.filter(([id, proof]) => this.#isProven(id, proof, worker));
+    push({ type: "check_copies", ids: proven.map(([id]) => id) });
     this.tell(worker, proven.flatMap(([id]) => scheduler.get(id) ?? []));
   }
 

@@ -92,7 +92,6 @@ export class FailoverService implements TaskListener {
       ...options,
       url: options.webhook === undefined ? undefined : new URL(options.webhook),
       tasksOf: (jobId) => keeper.tasksOf(jobId),
-      stateOf: (task) => keeper.stateOf(task),
       send: (worker, message) => keeper.exchange.send(worker, message),
     });
     const keeper: RoomKeeper = await RoomKeeper.open({

@@ -20,7 +20,6 @@ import { datedEntries, removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { type JobNotification, postWebhook } from "../os/webhook.ts";
-import type { TaskState } from "../protocol/job/task.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
 import { decodeNames } from "../protocol/name/name_encoding.ts";
@@ -46,7 +45,6 @@ export interface LabWebhookParts {
   readonly log: Log;
   /** Returns the tasks that this worker has of a job. */
   tasksOf(jobId: JobId): readonly Task[];
-  readonly stateOf: (task: Task) => TaskState;
   send(worker: PeerId, message: TaskMessage): void;
 }
 
@@ -104,7 +102,7 @@ export class LabWebhook {
     if (message.type === "job_finished") return this.#post(message.notice);
     const { job_id: jobId } = message.share;
     const heard = mergeShares(this.#shares.get(jobId), message.share);
-    const own = shareOf(this.#parts.tasksOf(jobId), this.#parts.stateOf);
+    const own = shareOf(this.#parts.tasksOf(jobId));
     const notice = noticeOf(mergeShares(own, heard));
     this.#shares.delete(jobId);
     if (notice !== undefined) return this.#post(notice);
@@ -132,7 +130,7 @@ export class LabWebhook {
       0,
     );
     if (systemClock.wallMs() - lastMs > NOTICE_MS) return [];
-    const share = shareOf(tasks, this.#parts.stateOf);
+    const share = shareOf(tasks);
     if (share === undefined) return [];
     const notice = noticeOf(share);
     return [notice ? { type: "job_finished", notice } : { type: "job_share", share }];

@@ -241,6 +241,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const failover: FailoverService = await FailoverService.open({
     ...host,
     findJob: options.manager?.findJob,
+    seatFolders: options.manager?.seatFolders,
     jobService,
     changed: () => describe(),
   });

@@ -163,7 +163,7 @@ export class JoinedDelivery implements Delivery {
     }));
     const results = outcomes.flatMap(({ result }) => result ?? []);
     // `stop` cancels the parts that have not started. That is intended, and not a failure.
-    const isLeftOut = (id: JobId) => this.#stateOf(id) === "cancelled" && wasStopped(this.#tasks);
+    const isLeftOut = (id: JobId) => this.#partState(id) === "cancelled" && wasStopped(this.#tasks);
     const failed = outcomes.filter(({ id, result }) => result === undefined && !isLeftOut(id))
       .toSorted((one, other) =>
         Number(isCancellation(one.error)) - Number(isCancellation(other.error))
@@ -214,10 +214,9 @@ export class JoinedDelivery implements Delivery {
     return this.#tasks.some((task) => taskState(task) === "failed");
   }
 
-  #stateOf(id: JobId): TaskState | undefined {
-    const { scheduler } = this.#context.keeper;
-    const task = scheduler.get(id);
-    return task && scheduler.stateOf(task);
+  #partState(id: JobId): TaskState | undefined {
+    const task = this.#context.keeper.scheduler.get(id);
+    return task && taskState(task);
   }
 
   /** People close their laptops once a job has started, so no part is followed before all are stored. */
@@ -291,7 +290,7 @@ export class JoinedDelivery implements Delivery {
 
   async #ended(id: JobId, outcome: TaskOutcome): Promise<void> {
     const { result, error } = outcome;
-    const state = this.#stateOf(id) ?? "failed";
+    const state = this.#partState(id) ?? "failed";
     const hasEnded = error instanceof Failure && (state === "failed" || state === "cancelled");
     // The task is still running, or its results cannot be saved. Later parts could wait forever.
     if (result === undefined && !hasEnded && !this.#settings.isFetchOnly) throw error;

@@ -19,7 +19,12 @@ import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
-import { mergeRecords, resultRuns, type Task } from "../../keeper/core/task_record.ts";
+import {
+  acceptedOrigins,
+  mergeRecords,
+  resultRuns,
+  type Task,
+} from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { TaskStore } from "../../keeper/task_store.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
@@ -200,12 +205,20 @@ export class LocalTasks {
 
   #taskOf(id: JobId, keeper: ReadOptions["keeper"]): Task | undefined {
     if (keeper !== undefined) return keeper.scheduler.get(id);
-    for (const { info, record } of this.#journals.read(parentJobId(id))) {
+    this.#readJournal(parentJobId(id));
+    const task = this.#journaled.get(id);
+    if (task === undefined || task.info.after.length === 0) return task;
+    for (const jobId of new Set(task.info.after.map(parentJobId))) this.#readJournal(jobId);
+    const dependencies = task.info.after.map((one) => this.#journaled.get(one));
+    return { ...task, accepted: acceptedOrigins(dependencies) };
+  }
+
+  #readJournal(jobId: JobId): void {
+    for (const { info, record } of this.#journals.read(jobId)) {
       // Several processes append to a journal, so a later line may lack what an earlier one has.
       const known = this.#journaled.get(info.id)?.record;
       this.#journaled.set(info.id, { info, record: known ? mergeRecords(known, record) : record });
     }
-    return this.#journaled.get(id);
   }
 
   /** Returns the destination of each run that may have been downloaded to `place`. */

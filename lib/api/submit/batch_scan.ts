@@ -5,7 +5,7 @@ import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
-import { isClosedTask, keepersOf } from "../../keeper/core/task_record.ts";
+import { isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -131,7 +131,7 @@ async function isPending(
   const { keeper, options: { signal } } = context;
   const [task] = id === parentJobId(id) ? await findTasks(id, context) : knownTasks(id, keeper);
   if (task === undefined) return false;
-  const state = keeper.scheduler.stateOf(task);
+  const state = taskState(task);
   if (state === "failed" || state === "cancelled") return false;
   if (state !== "succeeded" && !isOldJob(task)) return true;
   if (isClosedTask(task) && !countsDownloaded) return false;

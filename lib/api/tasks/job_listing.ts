@@ -84,7 +84,6 @@ export async function subscribedJobs(
     submissions: await store.submissions(unread),
     followed: followedRuns(followed, options.room.roomId, keeper.list),
     runId: (id, run) => keeper.store.runId(id, run),
-    stateOf: (task) => keeper.scheduler.stateOf(task),
     nextStep: (task) => keeper.scheduler.nextStep(task),
     partialResults: (id) => partial.get(id),
   });

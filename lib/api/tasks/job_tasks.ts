@@ -6,15 +6,15 @@ import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
-import { holdersOf, sourcesOf } from "../../keeper/core/run_sources.ts";
+import { sourcesOf, workersToAsk } from "../../keeper/core/run_sources.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {
   isFinished,
   newestRun,
-  resultRuns,
   runChange,
   type Task,
   taskState,
+  validResults,
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
@@ -129,7 +129,7 @@ export async function locateRun(id: JobId, context: JobContext): Promise<RunPlac
   const isKept = task.record.holders.some(({ worker }) => presence.keepsTasks(worker));
   return {
     runId: run && keeper.store.runId(task.info.id, run),
-    workers: run === undefined ? [] : holdersOf(run, presence),
+    workers: run === undefined ? [] : workersToAsk(run, presence),
     mayRun: !isFinished(taskState(task)) &&
       (run === undefined || (isKept && run.number < task.info.runs_max)),
   };
@@ -137,8 +137,8 @@ export async function locateRun(id: JobId, context: JobContext): Promise<RunPlac
 
 /** Marks shards as downloaded, so that workers can delete them. No client really downloads them. */
 export function releaseShards(tasks: readonly Task[], keeper: LocalKeeper): void {
-  for (const { info, record } of tasks.every(isShard) ? [] : tasks.filter(isShard)) {
-    const [run] = resultRuns(record);
+  for (const task of tasks.every(isShard) ? [] : tasks.filter(isShard)) {
+    const [{ info }, [run]] = [task, validResults(task)];
     if (run === undefined || keeper.scheduler.isAwaited(info.id)) continue;
     keeper.record(info.id, runChange(run, { is_fetched: true }));
   }

@@ -5,6 +5,7 @@ import { queueStatuses } from "../../client/job/queue_status.ts";
 import { keepDaysOf } from "../../files/core/retention.ts";
 import { summarizeJob } from "../../keeper/core/job_summary.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";
+import { workersWith } from "../../keeper/core/run_copies.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
 import {
   currentTrouble,
@@ -15,8 +16,9 @@ import {
   isLostTask,
   keepersOf,
   newestRun,
-  resultRuns,
   type Task,
+  taskState,
+  validResults,
 } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
@@ -41,7 +43,6 @@ export interface ViewSources {
   /** The last known state of the runs that this computer has followed. */
   readonly followed: readonly TaskView[];
   runId(id: JobId, run: Run): JobId;
-  stateOf(task: Task): TaskState;
   nextStep(task: Task): NextStep;
   /** Returns the files of a run that ended early, if they were downloaded. */
   partialResults(id: JobId): readonly string[] | undefined;
@@ -110,9 +111,9 @@ function taskView(
   sources: ViewSources,
 ): TaskView {
   const { info, record } = task;
-  const recorded = sources.stateOf(task);
+  const recorded = taskState(task);
   const isOver = isFinished(recorded);
-  const run = recorded === "succeeded" ? resultRuns(record)[0] : newestRun(record);
+  const run = recorded === "succeeded" ? validResults(task)[0] : newestRun(record);
   const keepers = isClosedTask(task) ? [] : keepersOf(task);
   const runId = run === undefined ? info.id : sources.runId(info.id, run);
   const next = sources.nextStep(task);
@@ -121,7 +122,7 @@ function taskView(
   const trouble = isQueued ? currentTrouble(task) : undefined;
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
   const waitsFor = "waitsFor" in next ? next.waitsFor : [];
-  const days = [...keepers, ...run ? [run.worker] : []]
+  const days = [...keepers, ...run ? workersWith(run).slice(0, 1) : []]
     .flatMap((worker) => keepDaysOf(room.workers.get(worker)) ?? []);
   const expires = isOver && !isClosedTask(task) && run !== undefined && days.length > 0;
   return {

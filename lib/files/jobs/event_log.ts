@@ -89,11 +89,14 @@ export class EventLog {
    *
    * @throws {Error} If it is damaged.
    */
-  async verdict(): Promise<VerdictEvent | undefined> {
+  verdict(): Promise<VerdictEvent | undefined> {
+    return Promise.try(() => this.verdictSync());
+  }
+
+  /** Like {@linkcode verdict}, for callers that cannot wait. */
+  verdictSync(): VerdictEvent | undefined {
     const path = join(this.#folder, VERDICT_NAME);
-    const event = await Promise.try(() =>
-      readJsonFileSync(path, jobEventSchema, `the worker file ${path}`)
-    );
+    const event = readJsonFileSync(path, jobEventSchema, `the worker file ${path}`);
     return event !== undefined && isVerdict(event) ? event : undefined;
   }
 

@@ -1,5 +1,6 @@
 /** Classifies and removes the job data in a worker's folder. Safe to use while the worker runs. */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
@@ -90,6 +91,12 @@ export class WorkerStorage {
   async removalNotice(jobId: JobId): Promise<z.infer<typeof noticeSchema> | undefined> {
     const path = this.#noticePath(jobId);
     return await readJsonFile(path, noticeSchema, `a removal notice in ${path}`);
+  }
+
+  /** Returns whether a job's unfetched results were removed on purpose, or are being removed. */
+  hasRemoved(jobId: JobId): boolean {
+    return existsSync(join(this.folder, "jobs", jobId + TRASH_SUFFIX)) ||
+      existsSync(this.#noticePath(jobId));
   }
 
   #noticePath(jobId: JobId): string {

@@ -20,6 +20,7 @@ import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
 import { isClosedTask, keepersOf, resultHolders, type Task, taskState } from "./task_record.ts";
+import { declinesCopy } from "./task_results.ts";
 
 /**
  * How a worker leaves. `restart`: it expects to return, and hands over only last copies. `retirement`:
@@ -108,6 +109,7 @@ export class Handover {
       ? presence.keepsModels(worker)
       : presence.keepsTasks(worker);
     if (seen === undefined || !isAble || isTemporary(seen) || isLeaving(seen)) return false;
+    if (!isClosedTask(this.#task) && declinesCopy(this.#task, seen)) return false;
     const { stays, silentAt } = presence.intentOf(worker);
     return stays ?? !isPast(silentAt);
   }
@@ -132,7 +134,9 @@ export class Handover {
   #mayBeFetched(): boolean {
     const { self, presence, isPast } = this.#context;
     const copies = resultHolders(this.#task);
-    const others = presence.workers.map(({ peer_id }) => peer_id)
+    const others = presence.workers.filter((seen) => !declinesCopy(this.#task, seen)).map((
+      { peer_id },
+    ) => peer_id)
       .filter((worker) => worker !== self && presence.keepsTasks(worker));
     if (!copies.includes(self) || others.some((worker) => copies.includes(worker))) return false;
     return others.some((worker) => {

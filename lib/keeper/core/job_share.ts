@@ -7,7 +7,7 @@ import { parentJobId, taskNumber, TASKS_MAX, type TaskState } from "../../protoc
 import type { JobNotice, JobShare } from "../../protocol/link/task_message.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { highest, submittedTasks, wasStopped } from "./job_summary.ts";
-import type { Task } from "./task_record.ts";
+import { type Task, taskState } from "./task_record.ts";
 
 const UNKNOWN = "-";
 const LETTERS: Readonly<Record<TaskState, string>> = {
@@ -19,15 +19,12 @@ const LETTERS: Readonly<Record<TaskState, string>> = {
 };
 
 /** Returns what a keeper's tasks of one job tell about it, if it has any. */
-export function shareOf(
-  tasks: readonly Task[],
-  stateOf: (task: Task) => TaskState,
-): JobShare | undefined {
+export function shareOf(tasks: readonly Task[]): JobShare | undefined {
   const info = tasks[0]?.info;
   if (info === undefined) return undefined;
   // The owner signs the count, and may claim any.
   const length = Math.min(info.count, TASKS_MAX);
-  const states = new Map(tasks.map((task) => [taskNumber(task.info.id), LETTERS[stateOf(task)]]));
+  const states = new Map(tasks.map((task) => [taskNumber(task.info.id), LETTERS[taskState(task)]]));
   return {
     job_id: parentJobId(info.id),
     person: personOf(info.owner),

@@ -111,8 +111,6 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
     if (record.holders.some(({ worker, has }) => has === "inputs" && !this.isGone(worker))) {
       return [];
     }
-    // The record still lists a missing copy, so its worker would take the task for finished.
-    if (this.task.missingCopies !== undefined) return [this.start];
     const offers = this.offer({ keepers: [], needed: dependencies });
     // Only a worker has the results of other tasks.
     return offers.length > 0 || info.after.length > 0 ? offers : [this.start];

@@ -10,6 +10,7 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { Run } from "../../protocol/job/task.ts";
+import { workersWith } from "./run_copies.ts";
 import { resultExpiryMs } from "./task_expiry.ts";
 import {
   hasRunEnded,
@@ -17,11 +18,11 @@ import {
   isForgottenTask,
   mayRunAgain,
   newestRun,
-  resultRuns,
   type Task,
   taskState,
+  validResults,
 } from "./task_record.ts";
-import { effectiveState, validResults } from "./task_results.ts";
+import { areResultsGone } from "./task_results.ts";
 
 /** What the answer depends on besides the task's record. */
 export interface RoomFacts {
@@ -29,8 +30,6 @@ export interface RoomFacts {
   /** Returns the pool that serves a worker's finished runs, if it is online. */
   poolOf(worker: PeerId): PeerId | undefined;
   taskOf(id: JobId): Task | undefined;
-  /** Returns whether a worker has turned out to lack the results of a run, despite the record. */
-  isCopyMissing(task: Task, run: Run, worker: PeerId): boolean;
   /** Returns the date at which the task fails if nothing of its job has run. */
   deadlineMs(task: Task): number;
   /** Returns whether this is the computer that submitted the task, and it may still start it. */
@@ -46,7 +45,7 @@ interface Wait {
 
 /** Who has to act on a task. */
 export type NextStep =
-  /** It has failed, or was cancelled, downloaded or forgotten. */
+  /** It has failed, or was cancelled, downloaded or forgotten, or its results are gone for good. */
   | { readonly actor: "nobody" }
   /** A worker runs it. */
   | { readonly actor: "runner"; readonly worker: PeerId }
@@ -64,30 +63,22 @@ export type NextStep =
   } & Wait;
 
 export function nextStep(task: Task, room: RoomFacts): NextStep {
-  const { info, record } = task;
-  const dependencies = info.after.map(room.taskOf);
-  const state = effectiveState(task, dependencies);
+  const { record } = task;
+  const state = taskState(task);
   const hasEnded = state === "failed" || state === "cancelled" || isClosedTask(task) ||
-    isForgottenTask(task);
+    isForgottenTask(task) || areResultsGone(task, room.poolOf);
   if (hasEnded) return { actor: "nobody" };
   const run = newestRun(record);
   if (state === "running" && run !== undefined && room.isOnline(run.worker)) {
     return { actor: "runner", worker: run.worker };
   }
-  const results = state === "succeeded" ? validResults(task, dependencies) : [];
+  const results = state === "succeeded" ? validResults(task) : [];
   const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
-  const mayRun = mayRunAgain(task);
-  // If this computer cannot replace a missing copy, the download reports the loss.
-  const isReplaced = (one: Run, worker: PeerId) =>
-    mayRun && room.canResubmit(task) && room.isCopyMissing(task, one, worker);
-  const isDownloadable = (one: Run) =>
-    [one.worker, ...one.copies].some((worker) =>
-      room.poolOf(worker) !== undefined || (room.isOnline(worker) && !isReplaced(one, worker))
-    );
-  if (results.some(isDownloadable)) return { actor: "owner", ...expiry };
+  if (results.some((one) => isServed(one, room))) return { actor: "owner", ...expiry };
 
   // It needs another run, or the return of a worker.
   const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };
+  const mayRun = mayRunAgain(task);
   const keepers = record.holders.flatMap(({ worker, has }) => has === "inputs" ? worker : []);
   const keeper = keepers.find((worker) => room.isOnline(worker));
   if (mayRun && keeper !== undefined) return { actor: "keeper", worker: keeper, ...wait };
@@ -95,7 +86,7 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
     return { actor: "submitter", ...wait };
   }
   if (results.length > 0) {
-    const workers = [...new Set(results.flatMap(({ worker, copies }) => [worker, ...copies]))];
+    const workers = [...new Set(results.flatMap((one) => workersWith(one)))];
     return { actor: "offline_workers", workers, have: "results", ...expiry };
   }
   if (run !== undefined && !hasRunEnded(run) && !room.isOnline(run.worker)) {
@@ -111,8 +102,8 @@ export function isAbandoned(step: NextStep, wallMs: number): boolean {
   return (step.actor === "submitter" || step.actor === "offline_workers") && wallMs >= step.untilMs;
 }
 
-function isServed({ worker, copies }: Run, room: RoomFacts): boolean {
-  return [worker, ...copies].some((one) => room.isOnline(one) || room.poolOf(one) !== undefined);
+function isServed(run: Run, room: RoomFacts): boolean {
+  return workersWith(run, room.poolOf).some(room.isOnline);
 }
 
 function unservedDependencies({ info }: Task, room: RoomFacts): JobId[] {
@@ -120,6 +111,6 @@ function unservedDependencies({ info }: Task, room: RoomFacts): JobId[] {
     if (isPublicationId(id)) return false;
     const task = room.taskOf(id);
     return task === undefined || taskState(task) !== "succeeded" ||
-      !resultRuns(task.record).some((run) => isServed(run, room));
+      !validResults(task).some((run) => isServed(run, room));
   });
 }

@@ -3,9 +3,9 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import type { RoomPresence } from "./presence.ts";
+import { removersOf, workersWith } from "./run_copies.ts";
 import type { TaskScheduler } from "./scheduler.ts";
-import { type Task, taskState } from "./task_record.ts";
-import { validResults } from "./task_results.ts";
+import { type Task, taskState, validResults } from "./task_record.ts";
 
 /** A run, and a worker that has it. */
 export interface RunSource {
@@ -22,16 +22,17 @@ export interface KnownTasks {
 export function sourcesOf(task: Task, { scheduler }: KnownTasks): RunSource[] {
   const state = taskState(task);
   const runs = state === "succeeded"
-    ? validResults(task, scheduler.dependenciesOf(task))
-    : task.record.runs.slice(-1).filter(() => state !== "queued");
+    ? validResults(task)
+    : task.record.runs.slice(-1).filter(({ end }) =>
+      state !== "queued" && end?.state !== "succeeded"
+    );
   return runs.flatMap((run) =>
-    holdersOf(run, scheduler.presence).map((worker) => ({ run, worker }))
+    workersToAsk(run, scheduler.presence).map((worker) => ({ run, worker }))
   );
 }
 
-/** Returns the live workers that have a run. A pool serves those of the workers that it started. */
-export function holdersOf({ worker, copies }: Run, presence: RoomPresence): PeerId[] {
-  const holders = [worker, ...copies];
-  return [...new Set([...holders, ...holders.flatMap((one) => presence.poolOf(one) ?? [])])]
-    .filter((one) => presence.isAlive(one));
+/** Returns the live workers that have a run, and then those that can say why they have removed it. */
+export function workersToAsk(run: Run, presence: RoomPresence): PeerId[] {
+  return [...workersWith(run, (worker) => presence.poolOf(worker)), ...removersOf(run)]
+    .filter((worker) => presence.isAlive(worker));
 }

@@ -40,14 +40,16 @@ import {
 import { keepDaysOf } from "../../files/core/retention.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
+  type CopyState,
   type Holder,
   parentJobId,
   type Run,
   type TaskInfo,
   type TaskRecord,
-  type TaskState,
 } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import { poolOf } from "../../protocol/worker/pool.ts";
 import { BACKLOG_MAX, type Needs } from "../../protocol/worker/queue_message.ts";
 import type { Departure, HandoverState } from "./handover.ts";
 import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
@@ -61,9 +63,9 @@ import {
 } from "./operation_queue.ts";
 import { RoomPresence, type SeenWorker } from "./presence.ts";
 import { decidePublication, mirrorPublication } from "./publication_decision.ts";
+import { corrected, hasFiles, namesWorker } from "./run_copies.ts";
 import { deadlineMs, StalledJobs } from "./stalled_job.ts";
 import {
-  copyKey,
   type InputLoss,
   isHeld,
   isOpenTask,
@@ -72,7 +74,9 @@ import {
 } from "./task_decision.ts";
 import { earliestExpiryMs, lastEventMs } from "./task_expiry.ts";
 import {
+  acceptedOrigins,
   EMPTY_RECORD,
+  fetchedRun,
   hasRunEnded,
   isClosedTask,
   isEndingConfirmed,
@@ -82,14 +86,18 @@ import {
   mergeRecords,
   needsDependencies,
   newestRun,
-  resultRuns,
   runChange,
   type Task,
   taskState,
   TEMPORARY_RANK,
 } from "./task_record.ts";
-import { effectiveState } from "./task_results.ts";
 import { WorkerPolicy } from "./worker_policy.ts";
+
+/** A read-only view of a worker's disk, like the `Storage` of a Raft node. */
+export interface StoredRuns {
+  /** Returns what has become of this worker's files of a finished run; `undefined` if it cannot tell. */
+  copyState(id: JobId, run: Run): CopyState | undefined;
+}
 
 /** An event for the scheduler. */
 export type SchedulerInput =
@@ -113,6 +121,8 @@ export type SchedulerInput =
   | { readonly type: "relinked"; readonly worker: PeerId }
   /** A worker has asked for records, so it is alive. */
   | { readonly type: "queried"; readonly worker: PeerId }
+  /** Somebody is about to rely on the records of these tasks, so they are compared with the disk. */
+  | { readonly type: "check_copies"; readonly ids: readonly JobId[] }
   /** A worker has answered a query. It does not have the tasks in `unknown`. */
   | {
     readonly type: "synced";
@@ -201,7 +211,10 @@ interface Entry extends KeptTask {
   /** Whether its files here were deleted, and have not been sent again. */
   isReleased: boolean;
   runSeenAt: Instant;
-  missingCopies?: Set<string>;
+  accepted: Task["accepted"];
+  knownBy?: Map<PeerId, boolean> | undefined;
+  /** The record that was last compared with the disk; undefined if the disk may have changed since. */
+  checked: TaskRecord | undefined;
   readonly passedOver: Map<PeerId, Instant>;
   /** The `start` that has recorded its run, and must not be aborted. */
   committed: number | undefined;
@@ -211,6 +224,7 @@ interface Entry extends KeptTask {
 export class TaskScheduler {
   readonly presence = new RoomPresence();
   readonly #self: PeerId | undefined;
+  readonly #stored: StoredRuns | undefined;
   readonly #tasks = new Map<JobId, Entry>();
   /** Tasks that are neither cancelled nor downloaded, or still have work to do. */
   readonly #open = new Set<Entry>();
@@ -248,8 +262,6 @@ export class TaskScheduler {
     isOnline: (worker) => this.presence.isAlive(worker),
     poolOf: (worker) => this.presence.poolOf(worker),
     taskOf: (id) => this.#tasks.get(id),
-    isCopyMissing: ({ info }, run, worker) =>
-      this.#tasks.get(info.id)?.missingCopies?.has(copyKey(run, worker)) === true,
     deadlineMs: (task) => {
       const activeAtMs = this.#activeAtMs.get(parentJobId(task.info.id)) ?? lastEventMs(task);
       return deadlineMs(task, this.dependenciesOf(task), activeAtMs);
@@ -259,9 +271,10 @@ export class TaskScheduler {
       this.#wallMs < this.#room.deadlineMs(task),
   };
 
-  /** @param self This worker; undefined on a client. */
-  constructor(self: PeerId | undefined) {
+  /** Both arguments describe this worker, and are undefined on a client. */
+  constructor(self: PeerId | undefined, stored?: StoredRuns) {
     this.#self = self;
+    this.#stored = stored;
   }
 
   /** Whether the room can change nothing. */
@@ -300,11 +313,6 @@ export class TaskScheduler {
   /** Returns who acts next on a task, and until when (invariant 1). */
   nextStep(task: Task): NextStep {
     return nextStep(task, this.#room);
-  }
-
-  /** Returns a task's state. Unlike its record alone, this does not count an outdated success. */
-  stateOf(task: Task): TaskState {
-    return effectiveState(task, this.dependenciesOf(task));
   }
 
   /** Returns the tasks that a task depends on, as far as they are known. */
@@ -401,6 +409,12 @@ export class TaskScheduler {
         if (this.presence.isAlive(input.worker)) return;
         this.presence.heard(input.worker, now);
         return this.#touch("all");
+      case "check_copies":
+        for (const entry of input.ids.flatMap((id) => this.#tasks.get(id) ?? [])) {
+          entry.checked = undefined;
+          this.#checkCopies(entry, now);
+        }
+        return;
       case "synced":
         if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
         for (const id of this.presence.denied(input.worker, input.unknown)) {
@@ -493,9 +507,12 @@ export class TaskScheduler {
       isReleased: false,
       passedOver: new Map(),
       runSeenAt: now,
+      accepted: acceptedOrigins(this.dependenciesOf(input.task)),
+      checked: undefined,
       committed: undefined,
     };
     this.#hasUnaskedTasks ||= this.#self === undefined && hasInputs && !isNew;
+    entry.checked = undefined;
     entry.hasInputs ||= hasInputs;
     entry.isReleased &&= !hasInputs;
     this.#tasks.set(info.id, entry);
@@ -509,7 +526,7 @@ export class TaskScheduler {
     }
     for (const id of info.after) setMember(this.#dependents, id, info.id, true);
     this.#index(entry);
-    this.#touch([...info.after, ...this.#dependents.get(info.id) ?? []]);
+    this.#touchRelated(entry);
     this.#merge(entry, record, now);
   }
 
@@ -550,6 +567,7 @@ export class TaskScheduler {
     this.#merge(entry, record, now);
     if (from === undefined) return;
     entry.isHeardOf = true;
+    this.#noteKnownBy(entry, from, true);
     for (const { worker, version } of entry.record.holders) {
       const isNews = !earlier.some((one) => one.worker === worker && one.version === version);
       if (worker === from || isNews) this.presence.reported(worker, id);
@@ -575,7 +593,28 @@ export class TaskScheduler {
     this.#index(entry);
     this.#changed.set(entry, new Set());
     this.#dirty.add(entry);
-    this.#touch([...entry.info.after, ...this.#dependents.get(entry.info.id) ?? []]);
+    this.#touchRelated(entry);
+  }
+
+  /** The download of a task's result can outdate its dependents, although their records stay the same. */
+  #touchRelated({ info, record }: Task): void {
+    const dependents = [...this.#dependents.get(info.id) ?? []];
+    this.#touch([...info.after, ...dependents]);
+    if (fetchedRun(record) === undefined) return;
+    for (const entry of dependents.flatMap((id) => this.#tasks.get(id) ?? [])) {
+      const state = taskState(entry);
+      entry.accepted = acceptedOrigins(this.dependenciesOf(entry));
+      if (taskState(entry) === state) continue;
+      this.#index(entry);
+      this.#changed.set(entry, new Set());
+      this.#touchRelated(entry);
+    }
+  }
+
+  #noteKnownBy(entry: Entry, worker: PeerId, isKnown: boolean): void {
+    if (!this.isAwaited(entry.info.id) || entry.knownBy?.get(worker) === isKnown) return;
+    (entry.knownBy ??= new Map()).set(worker, isKnown);
+    this.#touchRelated(entry);
   }
 
   #index(task: Task): void {
@@ -619,28 +658,32 @@ export class TaskScheduler {
     const entry = this.#tasks.get(id);
     const holder = entry?.record.holders.find((one) => one.worker === worker);
     if (entry === undefined || holder === undefined) return;
-    this.#loseResults(entry, worker);
+    this.#noteKnownBy(entry, worker, false);
+    this.#merge(entry, { runs: this.#runsLostBy(holder, entry) }, now);
     if (holder.has === "nothing") return;
     this.#merge(entry, { holders: [emptied(holder)] }, now);
     this.#giveUpIfForgotten(entry, worker, now);
   }
 
   /**
-   * A holder that denies a task sooner than it could forget it has lost its folder, and the results with
-   * it. Workers find that out when they copy them. It matters to a laptop only if it can start the task.
+   * A holder that denies a task has lost its folder, and the task's results with it. That is uncertain if
+   * it could have forgotten the task after a download, or if a pool keeps its runs.
    */
-  #loseResults(entry: Entry, worker: PeerId): void {
-    if (this.#self !== undefined || entry.info.after.length > 0 || isClosedTask(entry)) return;
-    if (this.#wallMs >= earliestExpiryMs(entry, keepDaysOf(this.presence.get(worker)))) return;
-    for (const run of resultRuns(entry.record)) {
-      if (run.worker === worker || run.copies.includes(worker)) this.#loseCopy(entry, run, worker);
-    }
-  }
-
-  #loseCopy(entry: Entry, run: Run, worker: PeerId): void {
-    const { id } = entry.info;
-    (entry.missingCopies ??= new Set()).add(copyKey(run, worker));
-    this.#touch([id, ...this.#dependents.get(id) ?? []]);
+  #runsLostBy({ worker, has }: Holder, task: Task): Run[] {
+    const seen = this.presence.get(worker);
+    const mayBeForgotten = (this.#self === undefined || isClosedTask(task)) &&
+      this.#wallMs >= earliestExpiryMs(task, keepDaysOf(seen));
+    if (mayBeForgotten || (seen !== undefined && poolOf(seen) !== undefined)) return [];
+    // A laptop cannot start a task with dependencies, and a worker of an earlier release would not.
+    const isUnrepeatable = this.#self === undefined && task.info.after.length > 0 &&
+      !this.presence.workers.some(({ metadata }) => isCapable(metadata, "copy_checks"));
+    if (isUnrepeatable) return [];
+    // A former holder may since have run the task for another keeper.
+    const hadFiles = (run: Run) =>
+      run.copies.includes(worker) ||
+      (run.worker === worker && (has !== "nothing" || run.is_fetched));
+    return task.record.runs.filter((run) => hasFiles(run.end) && hadFiles(run))
+      .flatMap((run) => corrected(run, worker, "lost") ?? []);
   }
 
   /** A worker does not have a run: either its copy of the run's files is gone, or the run has died. */
@@ -658,7 +701,10 @@ export class TaskScheduler {
         reason: "its worker no longer has it",
       } as const;
       this.#merge(entry, runChange(run, { end }), now);
-    } else if (hasRunEnded(run) && this.#self !== undefined) this.#loseCopy(entry, run, worker);
+    } else if (hasFiles(run.end)) {
+      // The correction builds on the run as it was asked for, so a later word of the worker wins.
+      this.#merge(entry, { runs: [corrected(run, worker, "lost") ?? run] }, now);
+    }
   }
 
   /**
@@ -702,6 +748,7 @@ export class TaskScheduler {
     if (finished === undefined || entry === undefined) return;
     const { operation, attempts } = finished;
     if (entry.committed === id) entry.committed = undefined;
+    if (operation.type === "collect") entry.checked = undefined;
     const isHopeless = outcome === "refused" ||
       (outcome === "failed" && attempts >= REPLICATIONS_MAX);
     if (operation.type === "replicate" && isHopeless) {
@@ -782,6 +829,7 @@ export class TaskScheduler {
   }
 
   #reconcile(entry: Entry, now: Instant): void {
+    this.#checkCopies(entry, now);
     if (entry.committed !== undefined) {
       // The run may end before its start is reported, so a leaving worker waits for that report.
       if (this.isLeaving) this.#handovers.set(entry, { isLastCopy: false, isPending: true });
@@ -791,6 +839,7 @@ export class TaskScheduler {
     const isOpen = this.#isOpen(entry);
     if (isOpen) this.#open.add(entry);
     else this.#open.delete(entry);
+    if (!this.isAwaited(id)) entry.knownBy &&= undefined;
     this.#recordHolding(entry, isOpen, now);
     if (this.#owesEnding(entry)) this.#endings.add(entry);
     else this.#endings.delete(entry);
@@ -814,6 +863,21 @@ export class TaskScheduler {
       keepersOf(entry).length < (this.#self === undefined ? 1 : KEEPERS_WANTED) &&
       !decision.operations.some(({ type }) => type === "replicate");
     this.#noteRefusal(entry, isRefused);
+  }
+
+  /** Keeps what the record says about this worker's files true, for as long as anybody needs them. */
+  #checkCopies(entry: Entry, now: Instant): void {
+    const [worker, { info, record }] = [this.#self, entry];
+    if (worker === undefined) return;
+    if (!this.#isOpen(entry)) return void (entry.checked = undefined);
+    if (entry.checked === record) return;
+    const runs = record.runs.filter((run) => hasFiles(run.end) && namesWorker(run, worker))
+      .flatMap((run) => {
+        const state = this.#stored?.copyState(info.id, run);
+        return (state && corrected(run, worker, state)) ?? [];
+      });
+    if (runs.length > 0) this.#merge(entry, { runs }, now);
+    entry.checked = entry.record;
   }
 
   /** Keeps this worker's entry in the record true, whatever others have written about it. */
@@ -879,8 +943,8 @@ function emptied(holder: Holder): Holder {
   return { ...holder, version: holder.version + 1, has: "nothing" };
 }
 
-function snapshot({ info, record }: Task): Task {
-  return { info, record };
+function snapshot({ info, record, accepted }: Task): Task {
+  return { info, record, ...(accepted && { accepted }) };
 }
 
 /** Adds a member to the set under `key`, or removes it. The map has no empty sets. */

@@ -13,19 +13,19 @@ import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
 import type { RoomFacts } from "./next_step.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
+import { workersWith } from "./run_copies.ts";
 import {
   hasRunEnded,
   isClosedTask,
   keepersOf,
   mayRunAgain,
   newestRun,
-  resultRuns,
   runChange,
-  runKey,
   type Task,
   taskState,
+  validResults,
 } from "./task_record.ts";
-import { lacksModel, validResults } from "./task_results.ts";
+import { areResultsGone, declinesCopy, lacksModel, resultsToKeep } from "./task_results.ts";
 
 /** Why and when a keeper found that its copy of a task's inputs is unusable. */
 export interface InputLoss {
@@ -46,8 +46,11 @@ export interface KeptTask extends Task {
   readonly passedOver: ReadonlyMap<PeerId, Instant>;
   /** When this keeper first heard of the newest run. */
   readonly runSeenAt: Instant;
-  /** The copies of runs, by {@linkcode copyKey}, that their workers have said they no longer have. */
-  readonly missingCopies?: ReadonlySet<string>;
+  /**
+   * Whether each worker that has spoken of the task still knows it, for as long as another task awaits it.
+   * Once a task is closed, its record no longer tells an intact holder from a wiped one.
+   */
+  readonly knownBy?: ReadonlyMap<PeerId, boolean> | undefined;
 }
 
 /** What a decision depends on besides the task. */
@@ -92,10 +95,8 @@ export interface OfferTerms {
   readonly isEnding?: boolean;
 }
 
-/** Identifies one worker's copy of a run's results. */
-export function copyKey(run: Run, worker: PeerId): string {
-  return `${runKey(run)} ${worker}`;
-}
+const OUTDATED = "It was made from other results than those that were downloaded, " +
+  "and may not run again. Submit it again with the downloaded files.";
 
 /** Returns whether this keeper has or has had the task's inputs. A laptop that has not only looks on. */
 export function isHeld({ hasInputs, inputLoss }: KeptTask): boolean {
@@ -124,7 +125,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     this.context = context;
     this.state = taskState(task);
     this.newest = newestRun(task.record);
-    this.results = validResults(task, context.dependencies);
+    this.results = validResults(task);
     this.isClosed = isClosedTask(task);
     this.isActive = !this.isClosed || context.isAwaited;
   }
@@ -166,7 +167,9 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
   protected get needsRun(): boolean {
     if (this.isClosed || !mayRunAgain(this.task)) return false;
     if (this.state === "queued") return true;
-    if (this.state === "succeeded") return !this.#isReachable(this.task, this.results);
+    if (this.state === "succeeded") {
+      return !this.#isReachable(this.task) && !areResultsGone(this.task, this.context.room.poolOf);
+    }
     return this.state === "running" && !this.isRunning;
   }
 
@@ -211,11 +214,10 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** Asks for a run's end and files. A pool looks in its own workers' folders first. */
   protected collect(run: Run): TaskOperation[] {
-    const { self, presence } = this.context;
-    const pool = presence.poolOf(run.worker);
-    const candidates = [pool === self ? self : undefined, ...workersWith(this.task, run), pool];
-    const sources = [...new Set(candidates)]
-      .flatMap((worker) => worker !== undefined && this.canReach(worker) ? [worker] : []);
+    const { self, room } = this.context;
+    const isOwnPool = (worker: PeerId) => worker === self && room.poolOf(run.worker) === self;
+    const sources = workersWith(run, room.poolOf).filter((worker) => this.canReach(worker))
+      .sort((one, other) => Number(isOwnPool(other)) - Number(isOwnPool(one)));
     return sources.length === 0 ? [] : [{ type: "collect", task: this.task.info.id, run, sources }];
   }
 
@@ -228,7 +230,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     const { hasInputs, inputLoss } = this.task;
     const lacksInputs = !hasInputs && inputLoss && this.state !== "succeeded" && this.needsRun;
     const failure = (lacksInputs ? this.inputFailure(inputLoss) : undefined) ??
-      (this.state === "queued" ? this.#dependencyFailure() : undefined);
+      (this.state === "queued" ? this.#dependencyFailure() ?? this.#outdatedFailure() : undefined);
     return failure === undefined ? undefined : { failure };
   }
 
@@ -249,7 +251,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
         isEnding,
         isExcluded: (worker) =>
           this.#isPassedOver(this.task, worker) || mayStay?.(worker) === false ||
-          !isSuitable(worker),
+          (!isEnding && this.#declinesCopy(worker)) || !isSuitable(worker),
       });
     const lackedBy = (worker: PeerId) =>
       needed.filter((dependency) => dependency === undefined || !this.#holds(worker, dependency));
@@ -289,9 +291,14 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     const run = this.newest;
     if (run === undefined || run.end !== undefined || !this.isGone(run.worker)) return undefined;
     const isLast = this.state === "failed" || run.number >= this.task.info.runs_max ||
-      this.#isReachable(this.task, this.results);
+      this.#isReachable(this.task);
     const end = { state: "lost", at_ms: run.at_ms, reason: OFFLINE } as const;
     return isLast ? runChange(run, { end }) : undefined;
+  }
+
+  /** A result whose origins are still unknown may turn out to be valid, so it waits for the deadline. */
+  #outdatedFailure(): string | undefined {
+    return mayRunAgain(this.task) || resultsToKeep(this.task).length > 0 ? undefined : OUTDATED;
   }
 
   #dependencyFailure(): string | undefined {
@@ -318,62 +325,52 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
       if (keepersOf(dependency).length > 0) return undefined;
       return `${needs} no worker has any more. Publish it again.`;
     }
-    if (this.#isLostForGood(dependency)) return missing;
+    if (areResultsGone(dependency, this.context.room.poolOf)) return missing;
     const { record } = dependency;
     // A task whose cancellation came too late has a result, but will not make another.
-    const results = validResults(dependency, dependency.info.after.map(this.context.room.taskOf));
-    const isWithdrawn = record.request === "cancel" && !this.#isReachable(dependency, results);
-    const state = isWithdrawn ? "cancelled" : taskState(dependency);
-    if (state === "cancelled") return `It needs the results of ${id}, which was cancelled`;
+    const state = taskState(dependency);
+    if (state === "cancelled" || (record.request === "cancel" && !this.#isReachable(dependency))) {
+      return `It needs the results of ${id}, which was cancelled`;
+    }
     const hasFailed = state === "failed" &&
       (record.failure !== undefined || !isPresumedEnd(newestRun(record)?.end));
     return hasFailed ? `It needs the results of ${id}, which has failed` : undefined;
   }
 
-  /**
-   * Returns whether a dependent task may go to a worker. One that has lost the dependency qualifies only if
-   * all have, so that it fails the task. A closed task's record does not tell who has lost it.
-   */
-  #holds(worker: PeerId, dependency: Task): boolean {
-    if (dependency.info.model !== undefined && !this.context.presence.keepsModels(worker)) {
-      return false;
+  /** Returns whether a worker has a dependency or will fetch it, so that a dependent task may go there. */
+  #holds(worker: PeerId, dependency: KeptTask): boolean {
+    const { self, presence } = this.context;
+    const { info, record: { holders }, knownBy } = dependency;
+    if (info.model !== undefined) {
+      return presence.keepsModels(worker) && !lacksModel(dependency, worker);
     }
-    const { holders } = dependency.record;
-    const intact = holders.filter(({ has }) => has !== "nothing");
-    const candidates = intact.length === 0 || isClosedTask(dependency) ? holders : intact;
-    return candidates.some((holder) => holder.worker === worker) && !lacksModel(dependency, worker);
+    // A worker sends a closed task ahead if in doubt. A laptop has deleted its order, and cannot.
+    const intact = holders.filter((one) =>
+      one.has !== "nothing" ||
+      (isClosedTask(dependency) && (knownBy?.get(one.worker) ?? self === undefined))
+    );
+    // If nobody can supply the dependency any more, a former holder gets the task, and fails it.
+    const candidates = intact.length === 0 && !dependency.hasInputs ? holders : intact;
+    return candidates.some((one) => one.worker === worker);
+  }
+
+  #declinesCopy(worker: PeerId): boolean {
+    const seen = this.context.presence.get(worker);
+    return seen !== undefined && declinesCopy(this.task, seen);
   }
 
   #isPassedOver({ passedOver }: KeptTask, worker: PeerId): boolean {
     return !this.isPast(passedOver.get(worker) ?? FAR_PAST);
   }
 
-  #isReachable(task: KeptTask, results: readonly Run[]): boolean {
-    return results.some((run) =>
-      this.context.presence.poolOf(run.worker) !== undefined ||
-      workersWith(task, run).some((source) => !this.isGone(source))
+  #isReachable(task: Task): boolean {
+    return validResults(task).some((run) =>
+      workersWith(run, this.context.room.poolOf).some((source) => !this.isGone(source))
     );
-  }
-
-  /** Returns whether a task has succeeded and will not run again, and even an offline worker has no copy. */
-  #isLostForGood(task: KeptTask): boolean {
-    const isLast = isClosedTask(task) ||
-      (newestRun(task.record)?.number ?? 0) >= task.info.runs_max;
-    return taskState(task) === "succeeded" && isLast &&
-      resultRuns(task.record).every((run) =>
-        workersWith(task, run, this.context.presence.poolOf(run.worker)).length === 0
-      );
   }
 }
 
 /** Returns whether a task looks for no further keeper by itself. */
 function hasItsKeepers(task: Task): boolean {
   return taskState(task) === "succeeded" || keepersOf(task).length >= KEEPERS_WANTED;
-}
-
-/** Returns the workers that may still have the results of a run. A record never drops a copy. */
-function workersWith({ missingCopies }: KeptTask, run: Run, pool?: PeerId): PeerId[] {
-  return [run.worker, ...run.copies, ...pool ? [pool] : []].filter((worker) =>
-    !missingCopies?.has(copyKey(run, worker))
-  );
 }

@@ -3,10 +3,12 @@
  * commutative, associative and idempotent, so keepers that exchange records agree without consensus.
  */
 
-import type { PeerId } from "../../base/id.ts";
+import type { PeerId, Sha256 } from "../../base/id.ts";
 import { isPresumedEnd, isUnkept } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
+  type CopyState,
+  type Correction,
   type Holder,
   HOLDERS_MAX,
   RECORDED_RUNS_MAX,
@@ -16,11 +18,17 @@ import {
   type TaskRecord,
   type TaskState,
 } from "../../protocol/job/task.ts";
+import { areFilesLost, durableCopies } from "./run_copies.ts";
 
 /** A task with its history. */
 export interface Task {
   readonly info: TaskInfo;
   readonly record: TaskRecord;
+  /**
+   * For each task in `after`, the digest of the result that its owner has downloaded, if any. It is
+   * derived by {@linkcode acceptedOrigins}, and never stored or sent.
+   */
+  readonly accepted?: readonly (Sha256 | undefined)[] | undefined;
 }
 
 /** The record of a task that was just submitted. */
@@ -30,11 +38,12 @@ export const EMPTY_RECORD: TaskRecord = { holders: [], runs: [] };
 export const TEMPORARY_RANK = 1_000;
 
 const END_STATES: readonly RunOutcome["state"][] = ["lost", "cancelled", "failed", "succeeded"];
+const COPY_STATES: readonly CopyState[] = ["stored", "lost", "removed"];
 const HOLDINGS: readonly Holder["has"][] = ["nothing", "record", "inputs"];
 
 /** Returns a record with everything that either one knows. */
 export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskRecord {
-  const holders = mergeBy(one.holders, other.holders, (a, b) => a.worker === b.worker, newer)
+  const holders = mergeBy(one.holders, other.holders, isSameWorker, newerHolder)
     .sort((a, b) => a.rank - b.rank || compareText(a.worker, b.worker));
   const runs = mergeBy(one.runs, other.runs, isSameRun, mergeRuns)
     .sort((a, b) => a.number - b.number || compareText(b.worker, a.worker));
@@ -115,17 +124,42 @@ export function resultRuns(record: TaskRecord): Run[] {
     .filter(({ end }) => end?.state === "succeeded");
 }
 
-export function taskState({ info, record }: Task): TaskState {
+/** Returns a task's `accepted`, given the tasks in its `after`. */
+export function acceptedOrigins(dependencies: readonly (Task | undefined)[]): Task["accepted"] {
+  const digests = dependencies.map((one) => one && fetchedRun(one.record)?.end?.digest);
+  return digests.some((digest) => digest !== undefined) ? digests : undefined;
+}
+
+/** Returns whether a run has read other results than those that its owner has downloaded. */
+export function isOutdated(run: Run, { accepted = [] }: Task): boolean {
+  return !run.is_fetched &&
+    accepted.some((digest, at) => digest !== undefined && digest !== run.origins?.[at]);
+}
+
+/**
+ * Returns the successful runs that need no replacement, best first. A result that is lost everywhere
+ * stays final if it was downloaded, or if its owner allows no further run.
+ */
+export function validResults(task: Task): Run[] {
+  return resultRuns(task.record).filter((run) =>
+    !isOutdated(run, task) &&
+    (!areFilesLost(run) || run.is_fetched || run.number >= task.info.runs_max)
+  );
+}
+
+/** Returns a task's state. One whose result is lost or outdated is `queued` again. */
+export function taskState(task: Task): TaskState {
+  const { info, record } = task;
   // The result of a publication is its inputs.
   if (isPublicationId(info.id)) return record.request === "cancel" ? "cancelled" : "succeeded";
   const newest = newestRun(record);
   const state = newest?.end?.state;
   const isCancelled = record.request === "cancel" || state === "cancelled";
   const isSettled = state !== undefined || isCancelled || fetchedRun(record) !== undefined;
-  if (isSettled && resultRuns(record).length > 0) return "succeeded";
+  if (isSettled && validResults(task).length > 0) return "succeeded";
   if (isCancelled) return "cancelled";
   if (state === "failed" || record.failure !== undefined) return "failed";
-  if (newest === undefined) return "queued";
+  if (newest === undefined || state === "succeeded") return "queued";
   if (state === undefined) return "running";
   return newest.number < info.runs_max ? "queued" : "failed";
 }
@@ -216,7 +250,7 @@ export function keepersOf(task: Task): PeerId[] {
 export function resultHolders(task: Task): PeerId[] {
   const { record } = task;
   const served = taskState(task) === "failed" ? record.runs.slice(-1) : resultRuns(record);
-  return served.flatMap((run) => run.copies);
+  return served.flatMap(durableCopies);
 }
 
 function isListed(holders: readonly Holder[], worker: PeerId): boolean {
@@ -236,6 +270,13 @@ function mergeRuns(one: Run, other: Run): Run {
     end.digest ?? "",
     Number(end.stopped_early === true),
   ]);
+  const corrections = mergeBy(
+    one.corrections ?? [],
+    other.corrections,
+    isSameWorker,
+    newerCorrection,
+  )
+    .sort((a, b) => compareText(a.worker, b.worker)).slice(0, HOLDERS_MAX);
   return {
     number: one.number,
     worker: one.worker,
@@ -252,11 +293,20 @@ function mergeRuns(one: Run, other: Run): Run {
       },
     }),
     copies: [...new Set([...one.copies, ...other.copies])].toSorted().slice(0, HOLDERS_MAX),
+    ...(corrections.length > 0 && { corrections }),
     ...((one.is_fetched ?? other.is_fetched) && { is_fetched: true }),
   };
 }
 
-function newer(one: Holder, other: Holder): Holder {
+/** A tie goes to the loss. If that is wrong, the worker corrects it, and nobody has relied on a copy. */
+function newerCorrection(one: Correction, other: Correction): Correction {
+  const lead = other.version - one.version ||
+    COPY_STATES.indexOf(other.state) - COPY_STATES.indexOf(one.state);
+  const { worker, version, state } = lead > 0 ? other : one;
+  return { worker, version, state };
+}
+
+function newerHolder(one: Holder, other: Holder): Holder {
   const lead = other.version - one.version ||
     HOLDINGS.indexOf(other.has) - HOLDINGS.indexOf(one.has) || other.rank - one.rank;
   const { worker, version, rank, has } = lead > 0 ? other : one;
@@ -278,6 +328,10 @@ function mergeBy<T>(
     merged[at] = merge(merged[at] ?? item, item);
   }
   return merged;
+}
+
+function isSameWorker(one: { worker: PeerId }, other: { worker: PeerId }): boolean {
+  return one.worker === other.worker;
 }
 
 function isSameRun(one: Run, other: Pick<Run, "number" | "worker">): boolean {

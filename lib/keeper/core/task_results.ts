@@ -1,45 +1,46 @@
-/** Decides which of a task's results count, given the results that it was made from. */
+/** Chooses the results that a worker keeps, and those that it passes to dependent tasks. */
 
 import type { PeerId } from "../../base/id.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import type { Run, TaskState } from "../../protocol/job/task.ts";
-import { fetchedRun, keepersOf, resultRuns, type Task, taskState } from "./task_record.ts";
+import type { Run } from "../../protocol/job/task.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import type { WorkerEntry } from "../../protocol/worker/worker.ts";
+import { areFilesLost, durableCopies, lacksFiles, removersOf, workersWith } from "./run_copies.ts";
+import { keepersOf, resultRuns, type Task, taskState, validResults } from "./task_record.ts";
 
 /** The tasks in a task's `after`, in that order. A keeper may lack some. */
 export type Dependencies = readonly (Task | undefined)[];
-
-/** Returns the successful runs that did not read other results than those their owner has downloaded. */
-export function validResults(task: Task, dependencies: Dependencies): Run[] {
-  return resultRuns(task.record).filter((run) => !isOutdated(run, dependencies));
-}
 
 /**
  * Returns the results that a worker must keep: the valid ones, or else those that may turn out to be valid.
  * Only the keeper that has started a run knows what it has read, so the run's own worker may not.
  */
-export function resultsToKeep(task: Task, dependencies: Dependencies): Run[] {
-  const valid = validResults(task, dependencies);
+export function resultsToKeep(task: Task): Run[] {
+  const valid = validResults(task);
   if (valid.length > 0) return valid;
   return resultRuns(task.record).filter(({ origins }) => origins === undefined);
 }
 
-/**
- * Returns a task's state, given the results that its owner has downloaded. A success overrides a
- * cancellation or a failure in the record, but only while its result is not outdated.
- */
-export function effectiveState(task: Task, dependencies: Dependencies): TaskState {
-  const state = taskState(task);
-  if (state !== "succeeded" || isPublicationId(task.info.id)) return state;
-  if (validResults(task, dependencies).length > 0) return state;
-  if (task.record.request === "cancel") return "cancelled";
-  return task.record.failure === undefined ? state : "failed";
+/** Returns whether a task has succeeded and will not run again, and even an offline worker has no copy. */
+export function areResultsGone(
+  task: Task,
+  poolOf: (worker: PeerId) => PeerId | undefined,
+): boolean {
+  return taskState(task) === "succeeded" && !isPublicationId(task.info.id) &&
+    validResults(task).every((run) => workersWith(run, poolOf).length === 0);
 }
 
-/** Returns whether a run has read other results than those that its owner has downloaded. */
-export function isOutdated(run: Run, dependencies: Dependencies): boolean {
-  const settled = dependencies.map((one) => one && fetchedRun(one.record)?.end?.digest);
-  return !run.is_fetched &&
-    settled.some((digest, at) => digest !== undefined && digest !== run.origins?.[at]);
+/**
+ * Returns whether a worker would not replace a task's missing files. It has either removed them on
+ * purpose, or is of an earlier release, which believes every copy that the record has ever listed.
+ */
+export function declinesCopy(task: Task, { peer_id, metadata }: WorkerEntry): boolean {
+  const misleads = (run: Run) =>
+    (lacksFiles(run, peer_id) && run.copies.includes(peer_id)) ||
+    (areFilesLost(run) && taskState(task) === "queued");
+  return task.record.runs.some((run) =>
+    removersOf(run).includes(peer_id) || (misleads(run) && !isCapable(metadata, "copy_checks"))
+  );
 }
 
 /**
@@ -57,7 +58,7 @@ export function originRuns(
     }
     if (lacksModel(task, self)) return undefined;
     if (isPublicationId(task.info.id)) continue;
-    const run = resultRuns(task.record).find(({ copies }) => copies.includes(self));
+    const run = validResults(task).find((one) => durableCopies(one).includes(self));
     if (run === undefined) return undefined;
     runs.push(run);
   }

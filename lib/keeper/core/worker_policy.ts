@@ -9,6 +9,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { HOLDERS_MAX, parentJobId } from "../../protocol/job/task.ts";
 import { type Departure, Handover, type HandoverState } from "./handover.ts";
 import type { TaskOperation } from "./operation_queue.ts";
+import { durableCopies, removersOf } from "./run_copies.ts";
 import {
   type DecisionContext,
   type InputLoss,
@@ -92,18 +93,20 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
   #isReleased(): boolean {
     if (this.isClosed || this.state === "failed") return true;
     return this.state === "succeeded" && this.task.info.after.every(isPublicationId) &&
-      this.results.some(({ copies }) => copies.includes(this.context.self));
+      this.results.some((run) => durableCopies(run).includes(this.context.self));
   }
 
   /** Every holder copies the result, or the files of a failed run. */
   #collect(): TaskOperation[] {
-    const { self, presence, dependencies } = this.context;
+    const { self, presence, isAwaited } = this.context;
     const { unreportedRun: run, newest } = this;
     if (!this.isActive || newest === undefined) return [];
     if (run !== undefined) return presence.lists(this.task.info.id, run) ? [] : this.collect(run);
     const hasFailed = this.state === "failed" && newest.end?.state === "failed";
-    const wanted = hasFailed ? [newest] : resultsToKeep(this.task, dependencies);
-    if (wanted.some(({ copies }) => copies.includes(self))) return [];
+    const wanted = hasFailed ? [newest] : resultsToKeep(this.task);
+    if (wanted.some((one) => durableCopies(one).includes(self))) return [];
+    // Files that the operator has discarded come back only for a task that needs them.
+    if (!isAwaited && wanted.some((one) => removersOf(one).includes(self))) return [];
     return wanted.flatMap((one) => this.collect(one)).slice(0, 1);
   }
 

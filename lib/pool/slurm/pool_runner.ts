@@ -4,7 +4,7 @@ import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
-import { poolText } from "../../protocol/worker/pool.ts";
+import { poolText, SEATS } from "../../protocol/worker/pool.ts";
 import { timeLeftProperties } from "../../protocol/worker/time_left.ts";
 import { Pool, type PoolSettings } from "../core/pool.ts";
 import type { PoolInput, SchedulerRequest } from "../core/pool_step.ts";
@@ -33,6 +33,10 @@ export class PoolRunner implements WorkerManager {
   constructor(options: PoolRunnerOptions) {
     this.#options = options;
     this.#pool = new Pool({ ...options, scheduler: options.scheduler.name });
+  }
+
+  get seatFolders(): string[] {
+    return SEATS.map((seat) => this.#options.folder.seatFolder(seat));
   }
 
   get properties(): WorkerManager["properties"] {

@@ -25,6 +25,8 @@ export interface WorkerManager {
   /** Why the worker never runs jobs itself. Absent if it does. */
   readonly refusal?: string;
   readonly findJob?: JobFinder;
+  /** The folders in which `findJob` looks. */
+  readonly seatFolders?: readonly string[];
   /** Runs until `ended` is aborted. If it throws, the worker exits. */
   run(worker: ManagedWorker, ended: AbortSignal): Promise<void>;
 }

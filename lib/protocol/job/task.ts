@@ -75,6 +75,17 @@ const runEndSchema = z.object({
 /** How a run ended. */
 export type RunOutcome = z.infer<typeof runEndSchema>;
 
+const correctionSchema = z.object({
+  worker: peerIdSchema,
+  /** Incremented with each change. */
+  version: z.int().min(1).max(2 ** 31),
+  state: z.enum(["stored", "lost", "removed"]),
+});
+/** What has become of one worker's files of a run. */
+export type Correction = z.infer<typeof correctionSchema>;
+/** `removed` files were discarded or have expired. `lost` ones are gone for any other reason. */
+export type CopyState = Correction["state"];
+
 const runSchema = z.object({
   number: z.int().min(1).max(RUNS_MAX),
   worker: peerIdSchema,
@@ -82,8 +93,10 @@ const runSchema = z.object({
   /** The result digest of each task in `after` that this run read. */
   origins: z.array(sha256Schema).max(DEPENDENCIES_MAX).exactOptional(),
   end: runEndSchema.exactOptional(),
-  /** The holders that have its log and results. */
+  /** The holders that have ever stored its log and results. */
   copies: z.array(peerIdSchema).max(HOLDERS_MAX),
+  /** Overrides what `worker` and `copies` imply. Earlier releases drop it. */
+  corrections: z.array(correctionSchema).max(HOLDERS_MAX).exactOptional(),
   is_fetched: z.literal(true).exactOptional(),
 });
 /** One attempt to run a task on one worker. */

@@ -28,6 +28,7 @@ const CAPABILITIES = "capabilities";
  * - `rendering`: exports predictions as `mp4`, or refuses a job if it cannot.
  * - `smaller_batches`: halves the batch size if the GPU runs out of memory, and obeys `auto_batch_size`.
  * - `filters`: applies filters to existing predictions, or refuses a job if it cannot.
+ * - `copy_checks`: compares a task's record with its disk, and copies a lost result again.
  */
 export type Capability =
   | "queue"
@@ -47,6 +48,7 @@ export type Capability =
   | "rendering"
   | "smaller_batches"
   | "filters"
+  | "copy_checks"
   | "snapshots";
 
 /** The capabilities of this version. */
@@ -69,6 +71,7 @@ const KNOWN: readonly Capability[] = [
   "rendering",
   "smaller_batches",
   "filters",
+  "copy_checks",
 ];
 
 /** Returns the property that advertises this version's capabilities. */

@@ -329,7 +329,7 @@ function dependentFollower(record: Partial<TaskRecord>) {
   );
   return {
     follower,
-    actor: scheduler.nextStep(prediction).actor,
+    actor: scheduler.nextStep(scheduler.get(id) ?? prediction).actor,
     step: (type: "due" | "tick") =>
       follower.step({ type }, { at: instant(0), wallMs: 0 }).map((effect) => effect.type),
     learn: (...origins: Sha256[]) => {

@@ -6,8 +6,7 @@ import { jobViews, type ViewSources } from "../../../lib/api/view/job_view.ts";
 import { type JobView, stateLabel } from "../../../lib/api/view/task_view.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { nextStep } from "../../../lib/keeper/core/next_step.ts";
-import type { Task } from "../../../lib/keeper/core/task_record.ts";
-import { effectiveState } from "../../../lib/keeper/core/task_results.ts";
+import { acceptedOrigins, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
@@ -28,13 +27,15 @@ function rows(tasks: Task[], sources: Partial<ViewSources> = {}): JobView[] {
   const room = roomFacts(online, tasks);
   return jobViews({
     list: seen,
-    stateOf: (one) => effectiveState(one, one.info.after.map(room.taskOf)),
     nextStep: (one) => nextStep(one, room),
     followed: [],
     partialResults: () => undefined,
     submissions: [],
     self: INFO.owner,
-    tasks,
+    tasks: tasks.map((one) => ({
+      ...one,
+      accepted: acceptedOrigins(one.info.after.map(room.taskOf)),
+    })),
     runId: (id) => id,
     ...sources,
   });

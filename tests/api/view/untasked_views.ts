@@ -19,7 +19,6 @@ export function untaskedViews(
     self,
     followed,
     runId: (id) => id,
-    stateOf: () => fail("It has no task"),
     nextStep: () => fail("It has no task"),
     ...none,
   });

@@ -3,7 +3,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { mergeShares, noticeOf, shareOf } from "../../../lib/keeper/core/job_share.ts";
 import { summarizeJob } from "../../../lib/keeper/core/job_summary.ts";
-import { type Task, taskState } from "../../../lib/keeper/core/task_record.ts";
+import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { taskMessageSchema } from "../../../lib/protocol/link/task_message.ts";
 import { INFO, run, task } from "./tasks.ts";
@@ -18,7 +18,7 @@ function batch(count: number, records: Partial<TaskRecord>[]): Task[] {
 
 function countsOf(...keepers: Task[][]) {
   const shares = keepers.map((tasks) => {
-    const share = shareOf(tasks, taskState);
+    const share = shareOf(tasks);
     ok(share && taskMessageSchema.safeParse({ type: "job_share", share }).success);
     return share;
   });
@@ -51,7 +51,7 @@ Deno.test("a task counts once, however many keepers have it", () => {
 
 Deno.test("the parts of a split job count as one, and a stop is a success", () => {
   const counts = (...records: Partial<TaskRecord>[]) => {
-    const share = shareOf(batch(2, records), taskState);
+    const share = shareOf(batch(2, records));
     const notice = share && noticeOf({ ...share, is_split: true });
     return [notice?.succeeded, notice?.failed, notice?.cancelled];
   };

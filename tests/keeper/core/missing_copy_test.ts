@@ -134,6 +134,6 @@ Deno.test("a laptop repeats a task whose only result was on a wiped worker", () 
   deepEqual(after("record"), ["submitter", "start"]);
   deepEqual(after("nothing"), ["submitter", "start"], "an earlier command has heard the denial");
   deepEqual(after("record", { copies: [A, B] }), ["owner"], "the backup has a copy");
-  deepEqual(after("record", { runsMax: 1 }), ["owner"]);
+  deepEqual(after("record", { runsMax: 1 }), ["nobody"]);
   deepEqual(after("record", { day: 8 }), ["nobody"], "it may have been downloaded elsewhere");
 });

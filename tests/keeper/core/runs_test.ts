@@ -1,7 +1,7 @@
 /** Tests how a keeper queues, replaces and gives up runs. */
 
 import assert from "node:assert/strict";
-import { validResults } from "../../../lib/keeper/core/task_results.ts";
+import { acceptedOrigins, validResults } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { type Run, taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../lib/protocol/name/name.ts";
@@ -30,8 +30,9 @@ Deno.test("runs: a result counts only if it was made from the result that was do
   assert.ok(first && second);
   const end = { state: "succeeded", at_ms: 0, digest: first } as const;
   const training = task({ runs: [run(1, undefined, { end, is_fetched: true })] });
+  const accepted = acceptedOrigins([training]);
   const counts = (origins: NonNullable<Run["origins"]>) =>
-    validResults(task({ runs: [run(1, "succeeded", { origins })] }), [training]).length;
+    validResults({ ...task({ runs: [run(1, "succeeded", { origins })] }), accepted }).length;
   assert.deepEqual([counts([first]), counts([second])], [1, 0]);
 });
 

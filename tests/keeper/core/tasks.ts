@@ -65,7 +65,6 @@ export function roomFacts(online: readonly PeerId[], tasks: readonly Task[]): Ro
     isOnline: (worker) => online.includes(worker),
     poolOf: () => undefined,
     taskOf,
-    isCopyMissing: () => false,
     deadlineMs: (one) => deadlineMs(one, one.info.after.map(taskOf), activeAtMs(one)),
     canResubmit: () => false,
   };

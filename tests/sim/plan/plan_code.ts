@@ -3,7 +3,7 @@
 import { TaskFollower } from "../../../lib/api/follow/core/task_follower.ts";
 import { claimedChange } from "../../../lib/keeper/core/claim_reading.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
-import { originRuns, validResults } from "../../../lib/keeper/core/task_results.ts";
+import { originRuns } from "../../../lib/keeper/core/task_results.ts";
 import { taskExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
 import { workersNeeded } from "../../../lib/pool/core/demand.ts";
 
@@ -13,7 +13,6 @@ export const PLAN_CODE = {
   TaskFollower,
   claimedChange,
   originRuns,
-  validResults,
   taskExpiryMs,
   workersNeeded,
 };

@@ -40,10 +40,11 @@ import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
 import type { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
-import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
 import { resultExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
 import {
+  acceptedOrigins,
   fetchedRun,
+  hasRunEnded,
   isClosedTask,
   keepersOf,
   mergeRecords,
@@ -51,9 +52,14 @@ import {
   runKey,
   type Task,
   taskState,
+  validResults,
 } from "../../../lib/keeper/core/task_record.ts";
-import { effectiveState, validResults } from "../../../lib/keeper/core/task_results.ts";
-import type { Run, TaskInfo, TaskState } from "../../../lib/protocol/job/task.ts";
+import {
+  parentJobId,
+  type Run,
+  type TaskInfo,
+  type TaskState,
+} from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
@@ -67,12 +73,20 @@ const DEMAND_MS = 150 * SECOND_MS;
 /** The time allowed for a keeper to hear from the others, and to wait out the grace period of a leader. */
 const ACTION_MS = 100 * SECOND_MS;
 
+/** As the manual states it. */
+export const DEADLINE_DAYS = 60;
+
 /** What really happened to a task. */
 export interface History {
   readonly info: TaskInfo;
   readonly runs: SimRun[];
   /** The keepers that its laptop has reported. */
   readonly keepers: Set<SimHost>;
+  /** The hosts that have ever had its inputs, and those that have ever had its record. */
+  readonly recipients: Set<SimHost>;
+  readonly holders: Set<SimHost>;
+  /** When each run was first recorded, and when its worker first denied it. */
+  readonly eventsMs: Map<string, number>;
   readonly downloads: Set<SimRun>;
   /** The workers that know its outcome, with their last record. */
   readonly witnesses: Map<SimHost, { since: SimTime; task: Task }>;
@@ -117,6 +131,9 @@ export class PlanReferee {
       info,
       runs: [],
       keepers: new Set(),
+      recipients: new Set(),
+      holders: new Set(),
+      eventsMs: new Map(),
       downloads: new Set(),
       witnesses: new Map(),
       forgotten: new Map(),
@@ -149,6 +166,7 @@ export class PlanReferee {
     const history = this.of(task.info);
     const isCancelled = task.record.request === "cancel" || taskState(task) === "cancelled";
     check(history.isCancelled || !isCancelled, 1, task, "is cancelled, but not by its owner");
+    history.holders.add(host);
     if (!host.isClient) {
       const since = history.witnesses.get(host)?.since ?? this.#room.now;
       if (hasOutcome(host, task, [])) history.witnesses.set(host, { since, task });
@@ -174,6 +192,7 @@ export class PlanReferee {
   ): Sha256[] {
     const { info } = task;
     const { witnesses, forgotten } = this.of(info);
+    this.#noteEvent(info.id, `start ${runKey(details.run)}`);
     const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
       // A pool's worker may have come back with an empty folder.
@@ -196,7 +215,7 @@ export class PlanReferee {
     return info.after.map((id, at) => {
       const source = details.sources[at];
       const real = source && this.runOf(id, source);
-      const digest = real && keeper.copies.has(real) ? real.end?.digest : undefined;
+      const digest = real && this.#room.serves(keeper, real) ? real.end?.digest : undefined;
       check(digest !== undefined, 3, task, `is started without a result of ${id}`);
       return digest;
     });
@@ -240,6 +259,43 @@ export class PlanReferee {
     const hasHadIt = [...record.holders, ...record.runs].some((one) => one.worker === worker);
     const isWeekOld = this.#room.wallMs >= info.submitted_at_ms + SPARE_DAYS * DAY_MS;
     this.of(info).maySeemForgotten ||= hasHadIt && isWeekOld;
+  }
+
+  /** A worker denies a run. Unless its end was known, it ends now. */
+  missed(id: JobId, run: Run): void {
+    if (!hasRunEnded(run)) this.#noteEvent(id, `end ${runKey(run)}`);
+  }
+
+  /**
+   * A calm room has lost files. From now on, it owes only the results that are still on a disk. Each
+   * promise covers one loss at a time.
+   */
+  recount(): void {
+    const workers = this.#room.hosts.filter(({ role, state }) =>
+      state === "on" && (role === "worker" || role === "pool")
+    );
+    for (const history of this.histories) {
+      const wasPromised = history.isReplicated ||
+        history.keepers.values().some(({ state }) => state !== "lost");
+      history.isReplicated = false;
+      history.keepers.clear();
+      for (const host of wasPromised ? workers : []) {
+        const isKept = (run: SimRun) =>
+          run.end?.state === "succeeded" && host.copies.has(run) && !this.isOutdated(run);
+        if (history.runs.some(isKept)) history.keepers.add(host);
+      }
+    }
+  }
+
+  /** Returns the deadline that the manual gives a task: 60 days after the last event of its job. */
+  deadlineMs({ id }: TaskInfo): number {
+    const eventsMs = this.histories.filter(({ info }) => parentJobId(info.id) === parentJobId(id))
+      .flatMap(({ info, runs, eventsMs }) => [
+        info.submitted_at_ms,
+        ...eventsMs.values(),
+        ...runs.flatMap(({ end }) => end?.at_ms ?? []),
+      ]);
+    return Math.max(...eventsMs) + DEADLINE_DAYS * DAY_MS;
   }
 
   /** A worker exits for good, after its handover. */
@@ -351,27 +407,25 @@ export class PlanReferee {
 
   /**
    * Returns whether a task's result is on a lost machine, and nobody may make it again: the task has a
-   * single run, or only a laptop has its inputs and its deadline has passed.
+   * single run, or only a laptop has its inputs, and its deadline has passed or it seems forgotten.
    */
-  isSpent({ info, runs }: History): boolean {
+  isSpent({ info, runs, maySeemForgotten }: History): boolean {
     const isKept = this.#room.hosts.some(({ isClient, state, inputs }) =>
       !isClient && state === "on" && inputs.has(info.id)
     );
-    const isLate = this.#room.wallMs >= info.submitted_at_ms + STALL_DAYS * DAY_MS;
+    const isLate = maySeemForgotten || this.#room.wallMs >= this.deadlineMs(info);
     return (info.runs_max === 1 || (isLate && !isKept)) &&
       runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
   }
 
   /** Returns whether a task waits for files that only a lost machine may have, perhaps through a dependency. */
-  isStranded({ info, isSpoiled, maySeemForgotten, runs }: History): boolean {
+  isStranded({ info, isSpoiled, maySeemForgotten, runs, recipients }: History): boolean {
     // Nobody can know whether a lost keeper still has the inputs, or whether its disk was wiped.
-    const { hosts } = this.#room;
-    const holders = hosts.find(({ id }) => id === info.owner.client_id)?.journal.get(info.id)
-      ?.record.holders ?? [];
-    const isHeldByLost = hosts.some(({ id, state, role, journal }) =>
-      (state === "lost" || (state === "off" && role === "seat")) &&
-      (journal.has(info.id) || holders.some(({ worker, has }) => worker === id && has === "inputs"))
-    );
+    const isHeldByLost = this.#room.hosts.some((host) => {
+      const { state, role } = this.#room.host(host.id) ?? host;
+      return (state === "lost" || (state === "off" && role === "seat")) &&
+        (host.journal.has(info.id) || recipients.has(host));
+    });
     const mayNeedRepeating = runs.some((run) =>
       run.end?.state === "succeeded" && (info.after.length > 0 || !this.#isServed(run))
     );
@@ -413,13 +467,15 @@ export class PlanReferee {
   /** Returns whether a task has a real reason to fail. */
   mayFail({ info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency }: History): boolean {
     if (maySeemForgotten || hasExpiredDependency) return true;
-    if (this.#room.wallMs >= info.submitted_at_ms + STALL_DAYS * DAY_MS) return true;
+    if (this.#room.wallMs >= this.deadlineMs(info)) return true;
     if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
       return runs.length === 0 || runs.some((run) => !this.#isServed(run) || !run.end?.digest);
     }
     return this.#dependenciesOf(info).some((one) =>
-      one.isCancelled || one.forgotten.size > 0 ||
+      one.isCancelled || one.forgotten.size > 0 || one.downloads.values().some((run) =>
+        this.#isWiped(run)
+      ) ||
       this.mayFail(one)
     );
   }
@@ -446,8 +502,19 @@ export class PlanReferee {
     return undefined;
   }
 
+  #noteEvent(id: JobId, event: string): void {
+    const eventsMs = this.#histories.get(id)?.eventsMs;
+    if (eventsMs?.has(event) === false) eventsMs.set(event, this.#room.wallMs);
+  }
+
   #dependenciesOf({ after }: TaskInfo): History[] {
     return after.flatMap((id) => this.#histories.get(id) ?? []);
+  }
+
+  /** Returns whether a run's files are on no disk at all, not even on that of a lost machine. */
+  #isWiped(run: SimRun): boolean {
+    const room = this.#room;
+    return !room.hosts.some((host) => room.host(host.id) === host && room.serves(host, run));
   }
 
   #isServed(run: SimRun): boolean {
@@ -460,7 +527,10 @@ export class PlanReferee {
     const isComplete = (id: PeerId) =>
       task.info.after.length === 0 ||
       task.record.holders.some(({ worker, has }) => worker === id && has === "inputs");
-    return keepersOf(task).filter(isComplete).flatMap((id) => this.#room.host(id) ?? [])
+    // The record may still speak of a disk that has since been wiped.
+    const { holders } = this.of(task.info);
+    return keepersOf(task).filter(isComplete)
+      .flatMap((id) => [...holders].findLast((host) => host.id === id) ?? [])
       .filter(({ role }) => role !== "seat");
   }
 }
@@ -474,16 +544,22 @@ function check(holds: boolean, ...info: Parameters<typeof report>): asserts hold
   if (!holds) throw new Violation(report(...info));
 }
 
-function hasOutcome(host: SimHost, task: Task, dependencies: (Task | undefined)[]): boolean {
+function hasOutcome(host: SimHost, known: Task, dependencies: (Task | undefined)[]): boolean {
+  const task = { ...known, accepted: acceptedOrigins(dependencies) };
   if (isClosedTask(task) || task.record.request === "cancel") return true;
   if (taskState(task) === "failed") return newestRun(task.record)?.end?.state === "failed";
   return taskState(task) === "succeeded" &&
-    validResults(task, dependencies).some(({ copies }) => copies.includes(host.id));
+    validResults(task).some(({ end }) =>
+      host.copies.values().some((real) =>
+        real.info.id === task.info.id && real.end?.digest === end?.digest
+      )
+    );
 }
 
-function stateOn({ journal }: SimHost, { id, after }: TaskInfo): TaskState | undefined {
+export function stateOn({ journal }: SimHost, { id, after }: TaskInfo): TaskState | undefined {
   const task = journal.get(id);
-  return task && effectiveState(task, after.map((one) => journal.get(one)));
+  return task &&
+    taskState({ ...task, accepted: acceptedOrigins(after.map((one) => journal.get(one))) });
 }
 
 function isHolder({ record }: Task, host: SimHost): boolean {

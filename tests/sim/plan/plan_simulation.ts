@@ -1,15 +1,14 @@
 /**
- * Simulates jobs under the real `TaskScheduler`, in a room whose machines crash, pause, fill up and
- * are partitioned. After the faults, the room must finish its work without the owners, and then
- * converge with them. The invariants are in `plan_referee.ts`.
+ * Simulates jobs under the real `TaskScheduler`, in a room whose machines crash, pause, fill up, are
+ * wiped and are partitioned. After the faults, the room must finish its work without the owners, and
+ * then converge with them. The invariants are in `plan_referee.ts`.
  */
 
 import type { JobId } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../lib/files/core/retention.ts";
-import { STALL_DAYS } from "../../../lib/keeper/core/stalled_job.ts";
-import { ENDING_DAYS, lastEventMs } from "../../../lib/keeper/core/task_expiry.ts";
+import { ENDING_DAYS } from "../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../lib/protocol/job/task.ts";
@@ -17,7 +16,7 @@ import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
-import { type History, PlanReferee, report } from "./plan_referee.ts";
+import { DEADLINE_DAYS, type History, PlanReferee, report, stateOn } from "./plan_referee.ts";
 import { type ReplacedWorld, replaceWorkers } from "./rolling_replacement.ts";
 import { SimCommands } from "./sim_commands.ts";
 import { hostId, type Role, SimHost } from "./sim_host.ts";
@@ -30,6 +29,8 @@ const TROUBLE_S = 240;
  * minutes.
  */
 const CALM_S_MAX = 2_400;
+/** A run that starts or ends renews its job's deadline, but a room without faults needs few runs. */
+const DEADLINES_MAX = 3;
 const FAULTS = [
   ...["crash", "crash", "fuse", "fuse", "power", "blackout", "pause"],
   ...["partition", "cut", "link", "disk", "laptop"],
@@ -133,6 +134,7 @@ class PlanWorld implements ReplacedWorld {
     this.#phase("calm, without the owners");
     for (const host of this.#hosts(({ isClient }) => isClient)) this.crash(host);
     for (const host of room.hosts) this.#mend(host);
+    if (room.oneIn(3)) this.#loseFinishedWork();
     if (this.#isReplaced) replaceWorkers(this);
     this.#await(() => referee.unfinished());
     if (room.oneIn(4)) this.#skipDays(room.between(1, KEEP_DAYS_DEFAULT / 2 - 1));
@@ -145,7 +147,8 @@ class PlanWorld implements ReplacedWorld {
 
     this.#phase("the laptops return");
     const isFound = !room.oneIn(3);
-    for (const host of this.#hosts(({ state }) => state === "lost" && isFound)) host.state = "off";
+    const lost = this.#hosts((host) => host.state === "lost" && room.host(host.id) === host);
+    for (const host of isFound ? lost : []) host.state = "off";
     this.#startAll(() => true);
     this.#commands?.calm();
     this.#await(() =>
@@ -154,13 +157,13 @@ class PlanWorld implements ReplacedWorld {
     );
 
     this.#phase("the deadline passes");
-    // A job's deadline is renewed whenever a run starts, or a keeper learns of its end.
-    for (let sinceMs = 0; this.#unfinished() !== undefined && this.#hasEventSince(sinceMs);) {
-      sinceMs = room.wallMs;
+    for (let round = 1; this.#unfinished() !== undefined; round++) {
       this.#passDeadline();
+      const { info, reason } = this.#unfinished() ?? {};
+      if (info === undefined || reason === undefined) break;
+      const isRenewed = room.wallMs < referee.deadlineMs(info);
+      if (!isRenewed || round === DEADLINES_MAX) throw new Violation(reason);
     }
-    const unfinished = this.#unfinished();
-    if (unfinished !== undefined) throw new Violation(unfinished);
 
     this.#phase("everything expires");
     this.#skipDays(Math.max(KEEP_DAYS_DEFAULT, ENDING_DAYS) + 1);
@@ -379,10 +382,14 @@ class PlanWorld implements ReplacedWorld {
     this.room.closeLinks();
   }
 
-  /** Permanently loses one machine, if another remains. A pool's seats are lost with it. */
+  /** Wipes a worker, or loses a machine for good if another remains. A pool's seats are lost with it. */
   #lose(): void {
     const lasting = this.#hosts(({ role }) => role === "worker" || role === "pool");
     const chosen = pick(lasting, this.room.random);
+    if (chosen?.role === "worker" && this.room.oneIn(2)) {
+      const host = this.#wipe(chosen);
+      return this.#later(() => this.start(host));
+    }
     const lost = this.#hosts(({ traits, role }) =>
       traits.machine === chosen?.traits.machine || (role === "seat" && chosen?.role === "pool")
     );
@@ -392,6 +399,33 @@ class PlanWorld implements ReplacedWorld {
       this.room.note(`### ${host.name} is lost`);
       host.state = "lost";
     }
+  }
+
+  /** Returns the host that takes the worker's place. */
+  #wipe(worker: SimHost): SimHost {
+    this.crash(worker, { isKilled: true });
+    this.room.note(`### ${worker.name} is wiped`);
+    worker.state = "lost";
+    const host = worker.reinstalled();
+    this.room.hosts.push(host);
+    return host;
+  }
+
+  /** Once the room has done its work, one worker is reinstalled, or restarts without its runs' folders. */
+  #loseFinishedWork(): void {
+    const { room, referee } = this;
+    this.#await(() => referee.unfinished());
+    const workers = this.#hosts(({ role, state }) => role === "worker" && state === "on");
+    const worker = pick(workers, room.random);
+    if (worker === undefined) return;
+    if (room.oneIn(3)) {
+      this.crash(worker, { isKilled: true });
+      room.note(`### the runs of ${worker.name} are wiped`);
+      worker.runs.length = 0;
+      worker.copies.clear();
+      this.start(worker);
+    } else this.start(this.#wipe(worker));
+    referee.recount();
   }
 
   #mend(host: SimHost): void {
@@ -418,7 +452,7 @@ class PlanWorld implements ReplacedWorld {
   /** Lets the deadline pass, and then the day for which a worker still waits. */
   #passDeadline(): void {
     const { room } = this;
-    this.#skipDays(STALL_DAYS + 1);
+    this.#skipDays(DEADLINE_DAYS + 1);
     for (let hour = 0; hour < 30 && this.#unfinished() !== undefined; hour++) {
       // A keeper takes a long gap between two steps for a suspension, and looks at the room again.
       for (let second = 0; second < 120; second++) this.tick();
@@ -430,17 +464,14 @@ class PlanWorld implements ReplacedWorld {
     }
   }
 
-  #hasEventSince(wallMs: number): boolean {
-    return this.room.hosts.some(({ journal }) =>
-      journal.values().some((task) => lastEventMs(task) > wallMs)
-    );
-  }
-
   /** Describes the first task that has not finished on its laptop or on a worker, if any. */
-  #unfinished(): string | undefined {
+  #unfinished(): { info: TaskInfo; reason: string } | undefined {
     for (const host of this.#hosts(({ state, role }) => state === "on" && role !== "desktop")) {
-      const open = host.journal.values().find((task) => !isFinished(taskState(task)));
-      if (open !== undefined) return report(9, open, `never finishes on ${host.name}`);
+      const open = host.journal.values().find(({ info }) =>
+        !isFinished(stateOn(host, info) ?? "queued")
+      );
+      if (open === undefined) continue;
+      return { info: open.info, reason: report(9, open, `never finishes on ${host.name}`) };
     }
     return undefined;
   }
@@ -507,7 +538,7 @@ class PlanWorld implements ReplacedWorld {
         if (!isDue(host, history) || (role === "desktop" && history.downloads.size > 0)) continue;
         const scheduler = this.keepers.get(host)?.scheduler;
         const task = scheduler?.get(history.info.id);
-        const state = task && scheduler?.stateOf(task);
+        const state = task && taskState(task);
 
         const isExpired = history.forgotten.size > 0 && task?.record.failure !== undefined;
         const isOver = (task !== undefined && isClosedTask(task)) || isExpired ||

@@ -12,13 +12,14 @@ import type {
   FollowOutcome,
   TaskFollower,
 } from "../../../lib/api/follow/core/task_follower.ts";
+import { workersWith } from "../../../lib/keeper/core/run_copies.ts";
 import type { RunSource } from "../../../lib/keeper/core/run_sources.ts";
 import {
   fetchedRun,
-  resultRuns,
   runKey,
   type Task,
   taskState,
+  validResults,
 } from "../../../lib/keeper/core/task_record.ts";
 import type { TaskInfo } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
@@ -85,20 +86,11 @@ export class SimCommand {
     // It must say that the results are gone, and not just repeat a worker's refusal.
     const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
     if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
-    // A success overrides a cancellation or a failure only if it was made from the accepted results.
-    const accepted = this.keeper.scheduler.dependenciesOf(task)
-      .map((one) => one && fetchedRun(one.record)?.end?.digest);
-    const results = resultRuns(task.record)
-      .filter(({ origins = [] }) => String(origins) === String(accepted));
-    const { request, failure } = task.record;
-    if (error.kind === "job_cancelled") {
-      return taskState(task) === "cancelled" || (request === "cancel" && results.length === 0);
-    }
-    if (taskState(task) === "failed") return true;
-    if (results.length === 0) return failure !== undefined;
+    if (error.kind === "job_cancelled") return taskState(task) === "cancelled";
+    if (taskState(task) !== "succeeded") return taskState(task) === "failed";
     // A cancelled task does not run again, so its result can be out of reach for good.
-    return error.kind === "worker_lost" && request === "cancel" &&
-      results.flatMap(({ worker, copies }) => [worker, ...copies])
+    return error.kind === "worker_lost" && task.record.request === "cancel" &&
+      validResults(task).flatMap((run) => workersWith(run))
         .every((worker) => this.#stage.room.host(worker)?.state !== "on");
   }
 
@@ -159,7 +151,8 @@ export class SimCommand {
     if (source === undefined || !this.#host.reaches(source)) return this.#failed(lost, true);
     const real = referee.runOf(id, run);
     const isDeleted = real?.host === source
-      ? real.end !== undefined && referee.of(this.#info).forgotten.has(source)
+      ? !source.runs.includes(real) && !source.copies.has(real) ||
+        real.end !== undefined && referee.of(this.#info).forgotten.has(source)
       : real !== undefined && !room.serves(source, real);
     if (real === undefined || isDeleted) {
       return this.#failed(new UnknownRun(`${worker} does not know ${id}`), true);

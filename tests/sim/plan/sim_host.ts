@@ -144,7 +144,7 @@ export class SimHost {
       metadata: {
         tags: [],
         properties: {
-          capabilities: ["tasks", "models"],
+          capabilities: ["tasks", "models", "copy_checks"],
           machine: this.traits.machine,
           ...this.traits.properties,
           ...(this.#isLeaving && LEAVING_PROPERTIES),
@@ -174,6 +174,14 @@ export class SimHost {
       else if (this.state === "paused") this.#deferred.push(call);
     };
     this.#timeline.after(delayMs, call);
+  }
+
+  /** Returns the same machine after a reinstallation: it has its old ID, and an empty disk. */
+  reinstalled(): SimHost {
+    const host = new SimHost(this.name, this.role, this.traits, this.#timeline);
+    host.#incarnation = this.#incarnation;
+    host.forgetsEarly = this.forgetsEarly;
+    return host;
   }
 
   /** Starts a new process. */

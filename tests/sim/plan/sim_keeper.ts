@@ -7,6 +7,7 @@ import { SPARE_DAYS } from "../../../lib/files/core/retention.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
+import { workersWith } from "../../../lib/keeper/core/run_copies.ts";
 import {
   DELETED_INPUTS,
   type Outcome,
@@ -25,6 +26,7 @@ import {
   runKey,
   type Task,
   taskState,
+  validResults,
 } from "../../../lib/keeper/core/task_record.ts";
 import type { RunState } from "../../../lib/protocol/job/run_claim.ts";
 import {
@@ -87,7 +89,12 @@ export class SimKeeper implements Member {
     this.#room = stage.room;
     this.#host = host;
     this.clock = new SimClock(stage.room.timeline, host.name);
-    this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id);
+    this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id, {
+      copyState: (id, run) => {
+        const real = stage.referee.runOf(id, run);
+        return real !== undefined && stage.room.serves(host, real) ? "stored" : "lost";
+      },
+    });
   }
 
   get #isAlive(): boolean {
@@ -139,6 +146,7 @@ export class SimKeeper implements Member {
         this.#stage.referee.denied(input.worker, task);
       }
     }
+    if (input.type === "run_unknown") this.#stage.referee.missed(input.id, input.run);
     const effects = this.scheduler.step(input, this.clock.now(), room.wallMs);
     if (room.trace !== undefined && (input.type !== "tick" || effects.length > 0)) {
       room.note(`${this.#host.name} < ${describe(input)}`);
@@ -235,7 +243,7 @@ export class SimKeeper implements Member {
       const state = taskState(task);
       const isReady = dependencies.every((one) => one && fetchedRun(one.record));
       const runs = state === "succeeded" && isReady
-        ? this.#stage.code.validResults(task, dependencies)
+        ? validResults(task)
         : task.record.runs.slice(-1).filter(({ end }) =>
           state === "failed" && end?.state === state
         );
@@ -261,8 +269,8 @@ export class SimKeeper implements Member {
   /** Returns the real run, if a host that the record names can serve its results. */
   #sourceOf({ info }: Task, run: Run): SimRun | undefined {
     const real = this.#stage.referee.runOf(info.id, run);
-    const isServed = [run.worker, ...run.copies, this.scheduler.presence.poolOf(run.worker)]
-      .map((id) => id && this.#room.host(id))
+    const isServed = workersWith(run, (worker) => this.scheduler.presence.poolOf(worker))
+      .map((id) => this.#room.host(id))
       .some((host) => real && host && this.#host.reaches(host) && this.#room.serves(host, real));
     return isServed ? real : undefined;
   }
@@ -313,6 +321,14 @@ export class SimKeeper implements Member {
     const changed: SeenWorker[] = [];
     for (const worker of room.hosts) {
       if (worker.isClient) continue;
+      const successor = worker.state === "lost" ? room.host(worker.id) ?? worker : worker;
+      if (successor !== worker) {
+        // Others cannot tell a reinstalled machine from a restarted one.
+        const seen = this.#view.get(worker);
+        if (seen !== undefined) this.#view.set(successor, seen);
+        this.#view.delete(worker);
+        continue;
+      }
       const seen = this.#view.get(worker);
       const isReached = host.reaches(worker);
       if (isReached ? seen === worker.entry : seen?.alive !== true) {
@@ -352,6 +368,9 @@ export class SimKeeper implements Member {
     if (!this.#isAlive) return;
     if (info.hasInputs) {
       this.#host.inputs.add(task.info.id);
+      if (task.info.model === undefined) {
+        this.#stage.referee.of(task.info).recipients.add(this.#host);
+      }
       if (!this.scheduler.get(task.info.id)?.hasInputs) this.#host.spoiled.delete(task.info.id);
     }
     this.step({ type: "task", task, ...info });
@@ -373,7 +392,10 @@ export class SimKeeper implements Member {
     const room = this.#room;
     switch (effect.type) {
       case "save":
-        host.journal.set(effect.task.info.id, effect.task);
+        host.journal.set(effect.task.info.id, {
+          info: effect.task.info,
+          record: effect.task.record,
+        });
         if (effect.task.info.model !== undefined) return;
         this.#stage.referee.saved(host, effect.task);
         for (const client of host.isClient ? [] : room.hosts) {
@@ -412,6 +434,7 @@ export class SimKeeper implements Member {
 
   #answer(to: SimHost, { query, ids }: Extract<SchedulerEffect, { type: "query" }>): void {
     if (!to.isClient) this.step({ type: "queried", worker: to.id });
+    this.step({ type: "check_copies", ids });
     const unknown = ids.filter((id) => this.scheduler.get(id) === undefined);
     for (const task of ids.flatMap((id) => this.scheduler.get(id) ?? [])) this.#tell(to, task);
     const { isLeaving } = this.scheduler;
@@ -469,26 +492,12 @@ export class SimKeeper implements Member {
       const dependencies = scheduler.dependenciesOf(task);
       const sources = code.originRuns(dependencies, host.isClient ? undefined : host.id);
       if (sources === undefined) return undefined;
-      const deleted = task.info.after.find((id, at) => this.#hasDeleted(id, sources[at]));
-      if (deleted !== undefined) {
-        const reason = `It needs the results of ${deleted}, which were deleted`;
-        return void this.step({ type: "inputs_lost", id: task.info.id, reason });
-      }
       const origins = sources.flatMap(({ end }) => end?.digest ?? []);
       const record = task.record;
       this.step({ type: "starting", id, run: { ...run, ...(origins.length > 0 && { origins }) } });
       if (!this.#isAlive || !scheduler.isCommitted(id)) return undefined;
       return referee.committed(host, { info: task.info, record }, { run, sources, dependencies });
     });
-  }
-
-  /** A keeper that has forgotten a task can hear of it again, and the record still lists its copy. */
-  #hasDeleted(id: JobId, run: Run | undefined): boolean {
-    const host = this.#host;
-    const { referee } = this.#stage;
-    const real = run && referee.runOf(id, run);
-    return real !== undefined && !host.copies.has(real) &&
-      referee.of(real.info).forgotten.has(host);
   }
 
   /** Queues, uploads and starts a run. `commit` returns the results that the run reads, if it may start. */

@@ -83,8 +83,9 @@ export class SimRoom {
     this.trace?.(`${(this.now / SECOND_MS).toFixed(3)} ${what}`);
   }
 
+  /** Returns the host with that ID. A wiped disk stays in `hosts` as a lost host, before its successor. */
   host(id: PeerId): SimHost | undefined {
-    return this.hosts.find((host) => host.id === id);
+    return this.hosts.findLast((host) => host.id === id);
   }
 
   /** Returns whether two hosts have an open link. A client opens one if it can. */

@@ -30,7 +30,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
   3: [[
     "a task starts before its keeper has the results",
     "keeper/core/task_results.ts",
-    ".find(({ copies }) => copies.includes(self))",
+    ".find((one) => durableCopies(one).includes(self))",
     ".at(0)",
   ]],
   4: [[

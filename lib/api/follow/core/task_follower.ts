@@ -34,11 +34,12 @@ import {
 import type { JobState } from "../../../client/core/job_state.ts";
 import { isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
+import { workersWith } from "../../../keeper/core/run_copies.ts";
 import {
-  holdersOf,
   type KnownTasks,
   type RunSource,
   sourcesOf,
+  workersToAsk,
 } from "../../../keeper/core/run_sources.ts";
 import type { KeptTask } from "../../../keeper/core/task_decision.ts";
 import {
@@ -47,16 +48,17 @@ import {
   hasRunEnded,
   isClosedTask,
   isLostTask,
+  isOutdated,
   keepersOf,
   mayRunAgain,
   newestRun,
-  resultRuns,
   runChange,
   runKey,
   type Task,
   taskState,
+  validResults,
 } from "../../../keeper/core/task_record.ts";
-import { isOutdated } from "../../../keeper/core/task_results.ts";
+import { areResultsGone } from "../../../keeper/core/task_results.ts";
 import {
   parentJobId,
   type Run,
@@ -402,7 +404,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
    */
   #isOutdated(run: Run): boolean {
     const mayCount = run.end === undefined || run.end.state === "succeeded";
-    return mayCount && isOutdated(run, this.#room.scheduler.dependenciesOf(this.#task));
+    return mayCount && isOutdated(run, this.#task);
   }
 
   /** Returns the first refusal, if every source has refused. Only the record knows of a download. */
@@ -431,14 +433,15 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   #offlineFailure(wallMs: number): Failure | undefined {
     const { scheduler } = this.#room;
     const task = this.#task;
-    const run = resultRuns(task.record)[0] ?? newestRun(task.record);
+    const run = validResults(task)[0] ?? newestRun(task.record);
     if (run === undefined || !scheduler.presence.isWatching) return undefined;
-    if (holdersOf(run, scheduler.presence).length > 0) return undefined;
+    if (workersToAsk(run, scheduler.presence).length > 0) return undefined;
+    if (workersWith(run).length === 0) return deletedResults(task, undefined);
     const step = scheduler.nextStep(task);
     const have = run.end?.state === "succeeded" ? "results" : "run";
     const text = step.actor === "offline_workers"
       ? nextStepText(this.#id, step, wallMs)
-      : offlineText(have, [...new Set([run.worker, ...run.copies])]);
+      : offlineText(have, workersWith(run));
     const other = fetchedRun(task.record) === undefined
       ? ""
       : " They were downloaded earlier, so you can also copy them from that computer.";
@@ -449,7 +452,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   #finalFailure({ at: now, wallMs }: Moment): Failure | undefined {
     const { scheduler } = this.#room;
     const task = this.#task;
-    const state = scheduler.stateOf(task);
+    const state = taskState(task);
     const run = newestRun(task.record);
     if (state === "cancelled") {
       const what = run === undefined ? "queued job" : "job";
@@ -466,8 +469,11 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       return new Failure("job_failed", `${this.#id} has waited too long. ${reason}`);
     }
     // A task that has never run, or whose result must be made again, waits for its next step.
-    if (run === undefined || this.#isOutdated(run)) return undefined;
+    if (run === undefined || this.#isOutdated(run) || isRepeated(task)) return undefined;
     const refused = this.#refusal();
+    if (areResultsGone(task, (worker) => scheduler.presence.poolOf(worker))) {
+      return refused?.refusal ?? deletedResults(task, undefined);
+    }
     // Only the run's own worker knows of a run that has not ended. Its pool does not.
     const isRefusalFinal = run.end !== undefined || scheduler.presence.isAlive(run.worker);
     if (refused !== undefined && isRefusalFinal) {
@@ -476,10 +482,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       if (run.end === undefined) {
         return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
       }
-      // Lost results are made again, if this computer has the inputs.
       const isLost = refused.refusal?.cause instanceof UnknownRun;
-      const isRepeated = step.actor === "submitter" || step.actor === "keeper";
-      return isLost && (isRepeated || (mayMove && task.hasInputs)) ? undefined : refused.refusal;
+      return isLost && mayMove && task.hasInputs ? undefined : refused.refusal;
     }
     const isListed = refused === undefined && this.#sources().length > 0;
     return this.#failureAfterLoss(run, isListed, { at: now, wallMs });
@@ -557,6 +561,11 @@ function afterTraining({ message, exitCode }: TrainerFailure, place: string): Tr
   );
 }
 
+/** Returns whether a task waits for another run, although its last one has succeeded. */
+function isRepeated(task: Task): boolean {
+  return taskState(task) === "queued" && newestRun(task.record)?.end?.state === "succeeded";
+}
+
 /** Explains why no worker in reach knows a run that has left results. */
 function deletedResults(task: Task, cause: Failure | undefined): Failure | undefined {
   const results = `The results of ${task.info.id}`;
@@ -564,6 +573,11 @@ function deletedResults(task: Task, cause: Failure | undefined): Failure | undef
   if (fetchedRun(task.record) !== undefined) {
     const problem = "were downloaded earlier, and the workers have since deleted them.";
     return new Failure("job_refused", `${results} ${problem} ${advice}`);
+  }
+  if (isRepeated(task)) {
+    const follow = `\`sleap-rtc follow ${parentJobId(task.info.id)}\``;
+    const remedy = `To make them again, run ${follow} on the computer that submitted the job.`;
+    return new Failure("job_refused", `${results} were lost. ${remedy}`, { cause });
   }
   if (taskState(task) !== "succeeded") return undefined;
   const problem = "are no longer on any worker that is online. " +

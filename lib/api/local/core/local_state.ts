@@ -13,9 +13,9 @@ import {
   isForgottenTask,
   isLostTask,
   newestRun,
-  resultRuns,
   type Task,
   taskState,
+  validResults,
 } from "../../../keeper/core/task_record.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { runNumberOf } from "../../../protocol/job/run.ts";
@@ -82,7 +82,7 @@ const RECORDED_STATES = {
 
 export function localState(files: TaskFiles): LocalState {
   const { task, record, predictions } = files;
-  const state = stateOf(files);
+  const state = rankedState(files);
   const download = downloadOf(files, state);
   const isOwed = isOwedByWatch(files, state, download);
   const isLost = state === "failed" && (task ? isLostTask(task) : record?.standing === "lost");
@@ -103,7 +103,7 @@ export function recordedStatus({ state, isLost }: LocalState): RecordedStatus {
  * The journal wins, because it merges what every keeper knows: a training may succeed although it was
  * cancelled here. The run record only adds the end of a run that the journal still shows as running.
  */
-function stateOf({ task, record, predictions }: TaskFiles): LocalState["state"] {
+function rankedState({ task, record, predictions }: TaskFiles): LocalState["state"] {
   if (task === undefined) {
     if (predictions === "own") return "succeeded";
     return record === undefined ? "unknown" : RECORDED_STATES[record.standing];
@@ -111,6 +111,8 @@ function stateOf({ task, record, predictions }: TaskFiles): LocalState["state"] 
   const state = taskState(task);
   if (isFinished(state) || record === undefined || !isCurrent(record, task)) return state;
   const { standing } = record;
+  // The journal knows of that success too, and that its result has since been lost or outdated.
+  if (newestRun(task.record)?.end?.state === "succeeded") return state;
   // A lost run is repeated, so it does not end its task.
   return standing === "running" || standing === "lost" ? state : RECORDED_STATES[standing];
 }
@@ -141,7 +143,7 @@ function isOwedByWatch(
 }
 
 /** Returns whether a run record is about the run that counts, and not one that was replaced. */
-function isCurrent({ job_id: runId }: RunRecordState, { record }: Task): boolean {
-  const run = resultRuns(record)[0] ?? newestRun(record);
+function isCurrent({ job_id: runId }: RunRecordState, task: Task): boolean {
+  const run = validResults(task)[0] ?? newestRun(task.record);
   return run === undefined || run.number <= runNumberOf(runId);
 }
