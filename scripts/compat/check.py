@@ -44,7 +44,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "c3b8740e"
+LAST_RELEASE = "a2652985"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 
