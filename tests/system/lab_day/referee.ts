@@ -275,6 +275,7 @@ function commandFault(command: CommandRecord, day: DayRecord): string | undefine
     case "cancel":
       // A batch keeps the videos that had finished, and those may be all.
       if (code === 0 && state === "succeeded" && plan && !isBatchJob(plan)) return mismatch;
+      if (code === 1 && state === "cancelled" && wasCancelledBefore(command, day)) return undefined;
       return code === 0 || code === 6 || hadOutage ? undefined : exit;
     case "stop":
       return code === 0 || code === 1 || code === 6 || hadOutage ? undefined : exit;
@@ -321,6 +322,14 @@ function isMissingRightly(command: CommandRecord, plan: PlannedJob, day: DayReco
     isWithdrawn(command.message, plan, day) ||
     (plan.after !== undefined &&
       (training?.states.jobs !== "succeeded" || happened(day, `job ${plan.after}: stop`)));
+}
+
+/** Cancelling a job a second time exits with 1. Ctrl-C and `stop` also cancel tasks that still wait. */
+function wasCancelledBefore(command: CommandRecord, { commands }: DayRecord): boolean {
+  return commands.slice(0, commands.indexOf(command)).some(({ plan, role, wasInterrupted }) =>
+    plan === command.plan &&
+    (role === "cancel" || role === "stop" || (role === "submit" && wasInterrupted))
+  );
 }
 
 function followsOutage({ isAfterRepair, endedAt }: CommandRecord, { diary }: DayRecord): boolean {
