@@ -399,7 +399,10 @@ export class RunningOperation {
     const end = runEndOf(found.verdict, run.end?.at_ms ?? systemClock.wallMs());
     const isOwn = run.worker === self || scheduler.presence.poolOf(run.worker) === self;
     if (!isOwn && (end.state !== run.end?.state || end.digest !== run.end.digest)) return false;
-    if (hasFiles(end) && results?.copyState(this.#runId(run), end) === "lost") return false;
+    // The recorded result may differ from this folder's, if a wiped worker has repeated the run.
+    const wanted = run.end?.digest === undefined ? end : run.end;
+    const isLost = hasFiles(run.end) && results?.copyState(this.#runId(run), wanted) === "lost";
+    if (isLost) return false;
     if (hasFiles(end)) await Promise.all(found.folder.servedPaths.map(syncTree));
     this.#ended(run, end, hasFiles(end) ? [self] : []);
     return true;
@@ -410,7 +413,10 @@ export class RunningOperation {
     const runId = this.#runId(run);
     const order = (await store.copy(this.#taskId))?.info;
     // Another run with this number has the folder's name.
-    if (self === undefined || order === undefined || results?.canAdd(runId, run.end) !== true) {
+    if (
+      self === undefined || order === undefined || !results ||
+      !await results.canAdd(runId, this.#task)
+    ) {
       return void await this.#readEnd(link, run, source);
     }
     const isStored = await results.add(runId, order, async (folder, partsFolder) => {

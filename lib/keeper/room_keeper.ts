@@ -560,7 +560,7 @@ export class RoomKeeper implements KeptTasks {
     const task = { info: this.#task(header.info.id)?.info ?? header.info, record };
     // The scheduler has not seen the room while it was idle.
     this.#look();
-    this.#keeper.push({ type: "task", task, hasInputs });
+    this.#keeper.push({ type: "task", task, hasInputs, isReceived: true });
   }
 
   /** Takes one step for all tasks, and so one write to the disk. */

@@ -1,7 +1,7 @@
 /** Keeps the logs and results of finished runs among a worker's own jobs, from where it serves them. */
 
 import { randomUUID } from "node:crypto";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId, RoomId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
@@ -10,9 +10,11 @@ import { JobFolder } from "../files/jobs/job_folder.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
+import { runNumberOf } from "../protocol/job/run.ts";
 import type { CopyState, Run, TaskInfo } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
+import type { Task } from "./core/task_record.ts";
 import { syncTree } from "./file_linking.ts";
 import type { CopyInfo } from "./job_copy.ts";
 import { runEndOf } from "./task_order.ts";
@@ -72,13 +74,25 @@ export class RunResults {
     return this.#storages.some((storage) => storage.hasRemoved(runId)) ? "removed" : "lost";
   }
 
-  /** Returns whether the run's folder is free, or holds only a part of that same run. */
-  canAdd(runId: JobId, end: Run["end"]): boolean {
-    return ["absent", "partial"].includes(inspect(new JobFolder(this.#jobs, runId), end));
+  /**
+   * Returns whether a copy of a task's run may take the run's folder. That replaces only what no
+   * download could use: an incomplete result, or one that the record does not list. A wiped worker makes
+   * such a result if it repeats a run that it has forgotten.
+   */
+  async canAdd(runId: JobId, { info, record }: Task): Promise<boolean> {
+    const folder = new JobFolder(this.#jobs, runId);
+    if (!existsSync(folder.path)) return true;
+    const verdict = (await this.find(runId, info))?.verdict;
+    const namesakes = record.runs.filter(({ number }) => number === runNumberOf(runId));
+    return verdict?.type === "job_done" &&
+      namesakes.every(({ end }) =>
+        end?.digest !== undefined && inspect(folder, end) === "unusable"
+      );
   }
 
   /**
    * Stores a run that `fill` downloads. The run appears only when it is complete and on the disk.
+   * Call it only after {@linkcode canAdd}.
    *
    * @param fill Returns whether the run is worth keeping.
    */
@@ -89,6 +103,8 @@ export class RunResults {
   ): Promise<boolean> {
     const staging = join(this.#staging, randomUUID());
     const folder = new JobFolder(staging, runId);
+    const target = join(this.#jobs, runId);
+    const isReplacing = existsSync(target);
     const { client_id, pass } = spec.run.mandate;
     const owner = { client_id, ...(pass && { pass: shownPass(pass) }), room_id: this.#roomId };
     try {
@@ -96,12 +112,8 @@ export class RunResults {
       if (!await fill(folder, join(staging, "parts"))) return false;
       await Promise.all(folder.servedPaths.map(syncTree));
       await Deno.mkdir(this.#jobs, { recursive: true, mode: 0o700 });
-      const stored = new JobFolder(this.#jobs, runId);
-      const verdict = await folder.events.verdict();
-      if (verdict !== undefined && inspect(stored, runEndOf(verdict, 0)) === "partial") {
-        await renamePath(stored.path, join(staging, "replaced"));
-      }
-      await renamePath(folder.path, stored.path);
+      if (isReplacing) await renamePath(target, join(staging, "replaced"));
+      await renamePath(folder.path, target);
       return true;
     } finally {
       await removeTree(staging);
@@ -109,20 +121,20 @@ export class RunResults {
   }
 }
 
-/** Compares a folder with a run's end. `other` means that it holds another run with the same number. */
+/** Compares a folder with a run's end. An `unusable` one lacks a result, or holds another run. */
 function inspect(
   folder: JobFolder,
   end: Run["end"],
-): "absent" | "unreadable" | "other" | "partial" | "whole" {
+): "absent" | "unreadable" | "unusable" | "whole" {
   const isMissing = (path: string) => statSync(path, { throwIfNoEntry: false }) === undefined;
   try {
     const verdict = folder.events.verdictSync();
     // A run has no verdict on disk while it runs, or while the disk is full.
     if (verdict === undefined) return isMissing(folder.path) ? "absent" : "unreadable";
     const { state, digest } = runEndOf(verdict, 0);
-    if (state !== end?.state || digest !== (end.digest ?? digest)) return "other";
+    if (state !== end?.state || digest !== (end.digest ?? digest)) return "unusable";
     const files = verdict.type === "job_done" ? verdict.results.files : [];
-    return files.some(({ path }) => isMissing(join(folder.output, path))) ? "partial" : "whole";
+    return files.some(({ path }) => isMissing(join(folder.output, path))) ? "unusable" : "whole";
   } catch {
     // An error of the disk may pass, so it proves no loss. A download reports it.
     return "unreadable";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { noise } from "../files/transfer/transfer_scene.ts";
-import { eventually, HANG_MS } from "./harness/condition.ts";
+import { HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
   caughtUp,
@@ -15,10 +15,8 @@ import {
   onLaptop,
   pathExists,
   released,
-  said,
   secondRunFolder,
 } from "./harness/failover_scene.ts";
-import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { assertWhole } from "./harness/training_outcome.ts";
 
@@ -57,29 +55,4 @@ Deno.test("e2e: a package that another worker has is copied from there, not from
     };
     assert.deepEqual(await trainOn("a"), [size, undefined, undefined]);
     assert.deepEqual(await trainOn("b"), [0, size, first?.peerId]);
-  }));
-
-Deno.test("e2e: a finished job runs again if its only worker returns with an empty folder", () =>
-  onStage("auto", async (stage) => {
-    const trainer = [...await slowTrainer(stage), "--untried"];
-    const letEnd = await holdTrainings(stage);
-    const worker = await stage.worker("a", trainer);
-    const job = [await stage.package(), ...await slowTraining(stage, 12)];
-    const train = onLaptop(stage, "train", ...job, "--output", stage.results);
-    const jobId = String((await said(train, "started"))["job_id"]);
-    train.signal("SIGKILL");
-    await letEnd();
-    await eventually("the laptop to hear of the success", async () => {
-      const why = onLaptop(stage, "why", jobId);
-      await endsWith(why, 0);
-      return why.lines.at(-1)?.["state"] === "succeeded" || undefined;
-    }, HANG_MS);
-    killMachine(stage, worker);
-    await worker.program.exited(HANG_MS);
-    await Deno.remove(join(stage.folder, "home", "workers", worker.peerId), { recursive: true });
-    assert.equal((await stage.worker("a", trainer)).peerId, worker.peerId);
-
-    const result = await cameHome(onLaptop(stage, "follow", jobId));
-    assert.equal(result.resumed.run, 2);
-    await assertWhole(stage, result);
   }));

@@ -61,12 +61,16 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
 
   /** Each link costs time, so it asks all workers only if no holder is online. */
   #peers(): PeerId[] {
-    const { presence } = this.context;
+    const { presence, dependencies } = this.context;
     const holders = this.holders.filter((worker) => presence.keepsTasks(worker));
     if (holders.length > 0) return holders;
     if (!this.task.isNew || this.task.record.holders.length > 0) return this.otherKeepers;
     const worker = this.newest?.worker;
-    return worker !== undefined && presence.keepsTasks(worker) ? [worker] : [];
+    // A worker that has lost a dependency would fail the task, so it must answer before it gets it.
+    const asked = worker !== undefined ? [worker] : dependencies
+      .flatMap((one) => one === undefined || one.info.model ? [] : one.record.holders)
+      .map((holder) => holder.worker);
+    return [...new Set(asked)].filter((one) => presence.keepsTasks(one));
   }
 
   /** The keeper of a job's other tasks must hear that this one has failed, or it never sees the job end. */

@@ -1,6 +1,6 @@
 /**
- * Answers, for any task, who acts next and until when. Commands, views and keepers all ask here, so
- * that they cannot disagree about whether a task is still worth waiting for.
+ * Answers, for any task, who acts next and until when. Commands and views ask here, as keepers do at a
+ * deadline, so that they cannot disagree about whether a task is still worth waiting for.
  *
  * The answer is derived from the task's record, in which each worker writes what it has on its disk.
  * It is total: a task that has not ended always has somebody responsible for it. Only a run has no

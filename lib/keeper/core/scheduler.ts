@@ -109,6 +109,8 @@ export type SchedulerInput =
     readonly task: Task;
     readonly hasInputs: boolean;
     readonly isNew?: boolean;
+    /** Set if it comes from another machine. Its record may list this worker from before a wipe. */
+    readonly isReceived?: boolean;
   }
   /** New facts about a task: the record of the holder `from`, or this keeper's own findings. */
   | {
@@ -517,7 +519,7 @@ export class TaskScheduler {
     entry.isReleased &&= !hasInputs;
     this.#tasks.set(info.id, entry);
     this.#dirty.add(entry);
-    if (isNew) this.#changed.set(entry, new Set());
+    if (isNew || (input.isReceived && known === undefined)) this.#changed.set(entry, new Set());
     if (known === undefined) this.#askAbout(info.id);
     if (known === undefined && this.isLeaving && record.runs.at(-1)?.worker === this.#self) {
       // The handover of its own run's result must wait until the task's keepers have answered.

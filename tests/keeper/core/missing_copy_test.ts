@@ -123,7 +123,7 @@ Deno.test("a task fails if its dependency was cancelled and has only an outdated
   deepEqual([stateWith(read), stateWith(downloaded)], ["failed", "queued"]);
 });
 
-Deno.test("a laptop repeats a task whose only result was on a wiped worker", () => {
+Deno.test("a laptop itself repeats a task whose result a worker of an earlier release has lost", () => {
   const after = (has: "record" | "nothing", { day = 1, copies = [A], runsMax = 3 } = {}) => {
     const runs = [run(1, "succeeded", { copies: copies.map(({ peer_id }) => peer_id) })];
     const done = task({ holders: held(has, ...copies), runs }, { runs_max: runsMax });

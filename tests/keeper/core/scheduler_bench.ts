@@ -9,6 +9,7 @@ import {
   TaskScheduler,
 } from "../../../lib/keeper/core/scheduler.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
+import type { CopyState } from "../../../lib/protocol/job/task.ts";
 import { INFO, keeper } from "./tasks.ts";
 
 const A = keeper("a");
@@ -22,6 +23,8 @@ export class SchedulerBench {
   silent: PeerId | undefined;
   /** Workers that answer that they know none of the tasks. */
   wiped: readonly PeerId[];
+  /** What this worker's disk says about the files of every run. */
+  disk: CopyState | undefined;
   readonly #startDateMs: number;
   #now = 0;
 
@@ -30,11 +33,13 @@ export class SchedulerBench {
     self: PeerId | undefined,
     tasks: readonly Task[],
     workers = [A],
-    { day = 1, wiped = [] }: { day?: number; wiped?: readonly PeerId[] } = {},
+    { day = 1, wiped = [], disk }: { day?: number; wiped?: readonly PeerId[]; disk?: CopyState } =
+      {},
   ) {
     this.#startDateMs = INFO.submitted_at_ms + day * DAY_MS;
     this.wiped = wiped;
-    this.scheduler = new TaskScheduler(self);
+    this.disk = disk;
+    this.scheduler = new TaskScheduler(self, { copyState: () => this.disk });
     this.workers = workers;
     for (const task of tasks) this.step({ type: "task", task, hasInputs: true });
     this.wait(0);

@@ -36,6 +36,10 @@ const anyRun = fc.record({
   worker,
   at_ms: small,
   copies: fc.array(worker, { maxLength: 2 }),
+  corrections: fc.array(
+    fc.record({ worker, version: small, state: fc.constantFrom("stored", "lost", "removed") }),
+    { maxLength: 2 },
+  ),
   origins: fc.array(digest, { maxLength: 2 }),
   end: anyEnd,
   is_fetched: fc.constant(true),

@@ -151,9 +151,11 @@ export class PlanReferee {
   }
 
   /** Returns the real run that a record's run stands for, if it was ever started. */
-  runOf(task: JobId, { number, worker }: Run): SimRun | undefined {
+  runOf(task: JobId, { number, worker, end }: Run): SimRun | undefined {
     return this.#histories.get(task)?.runs.findLast((run) =>
-      run.number === number && run.host.id === worker
+      run.number === number && run.host.id === worker &&
+      // A wiped worker may repeat a run that it has forgotten.
+      (end?.digest === undefined || end.digest === run.end?.digest)
     );
   }
 

@@ -373,7 +373,7 @@ export class SimKeeper implements Member {
       }
       if (!this.scheduler.get(task.info.id)?.hasInputs) this.#host.spoiled.delete(task.info.id);
     }
-    this.step({ type: "task", task, ...info });
+    this.step({ type: "task", task, ...info, isReceived: !this.#host.isClient });
   }
 
   #tell(to: SimHost | undefined, { info: { id }, record }: Task): void {

@@ -15,6 +15,12 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
   1: [["a lost start is never noticed", WORKER, "? [] : this.collect(run);", "? [] : [];"]],
   2: [
     [
+      "a worker believes the record about its own copies",
+      "keeper/core/scheduler.ts",
+      "this.#stored?.copyState(info.id, run);",
+      '"stored";',
+    ],
+    [
       "a keeper with a lost partner finds no other",
       WORKER,
       "keepersOf(this.task).filter((worker) => !this.isGone(worker))",
@@ -70,6 +76,12 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     ],
   ],
   9: [
+    [
+      "a deadline is renewed for ever",
+      "keeper/core/scheduler.ts",
+      "this.dependenciesOf(task), activeAtMs);",
+      "this.dependenciesOf(task), this.#wallMs);",
+    ],
     [
       "lost runs are not repeated",
       DECISION,

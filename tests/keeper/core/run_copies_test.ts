@@ -1,0 +1,191 @@
+/** Tests how keepers correct a record that lists a lost copy, and what follows for the task. */
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import type { JobId } from "../../../lib/base/id.ts";
+import { workersWith } from "../../../lib/keeper/core/run_copies.ts";
+import { keepersOf, taskState } from "../../../lib/keeper/core/task_record.ts";
+import { type CopyState, type Run, taskIdIn } from "../../../lib/protocol/job/task.ts";
+import { sha256Schema } from "../../../lib/protocol/name/name.ts";
+import { SchedulerBench } from "./scheduler_bench.ts";
+import { held, INFO, keeper, run, task } from "./tasks.ts";
+
+const CURRENT = { capabilities: ["tasks", "copy_checks"] };
+const [A, B, C] = [keeper("a", CURRENT), keeper("b", CURRENT), keeper("c", CURRENT)];
+const [a, b, c] = [A.peer_id, B.peer_id, C.peer_id];
+const PART = taskIdIn(INFO.id, 1);
+const [READ, DOWNLOADED] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
+const ON_A = { holders: held("record", A), runs: [run(1, "succeeded", { copies: [a] })] };
+const ON_BOTH = { holders: held("record", A, B), runs: [run(1, "succeeded", { copies: [a, b] })] };
+
+function withState(worker: typeof a, state: CopyState, rest: Partial<Run> = {}): Run {
+  return run(1, "succeeded", {
+    copies: [a],
+    corrections: [{ worker, version: 1, state }],
+    ...rest,
+  });
+}
+
+function operations({ scheduler }: SchedulerBench, id: JobId = INFO.id): string[] {
+  return scheduler.operationsOf(id)
+    .map((one) => one.type === "replicate" ? `${one.task} to ${one.to}` : one.type);
+}
+
+Deno.test("copies: a task is queued again only if its result is lost, and may be made again", () => {
+  const lost = withState(a, "lost");
+  const rows = [
+    [task({ runs: [lost] }), "queued"],
+    [task({ runs: [lost], request: "cancel" }), "cancelled"],
+    [task({ runs: [lost], failure: "No inputs" }), "failed"],
+    [task({ runs: [lost, run(2, "failed")] }), "failed"],
+    [task({ runs: [lost, run(2, "succeeded")] }), "succeeded"],
+    [task({ runs: [lost] }, { runs_max: 1 }), "succeeded"],
+    [task({ runs: [{ ...lost, copies: [a, b] }] }), "succeeded"],
+    [task({ runs: [{ ...lost, is_fetched: true }] }), "succeeded"],
+    [task({ runs: [withState(a, "removed")] }), "succeeded"],
+  ] as const;
+  deepEqual(rows.map(([one]) => taskState(one)), rows.map(([, state]) => state));
+});
+
+Deno.test("copies: a wiped worker withdraws its listed copy until it has fetched another", () => {
+  const bench = new SchedulerBench(b, [], [A, B], { disk: "lost" });
+  bench.step({ type: "task", task: task(ON_BOTH), hasInputs: false, isReceived: true });
+  deepEqual([keepersOf(bench.task), operations(bench)], [[a], ["collect"]]);
+  bench.disk = "stored";
+  bench.step({ type: "finished", id: bench.begun("collect")[0]?.id ?? 0, outcome: "done" });
+  deepEqual([keepersOf(bench.task), operations(bench)], [[a, b], []]);
+});
+
+Deno.test("copies: a wiped worker saves a task whose record describes it correctly", () => {
+  const bench = new SchedulerBench(b, [], [A, B]);
+  const offered = task({ holders: held("inputs", A, B) });
+  bench.step({ type: "task", task: offered, hasInputs: true, isReceived: true });
+  ok(bench.effects.some(({ type }) => type === "save"));
+});
+
+Deno.test("copies: a worker looks at its disk when it is asked, or is said to have lost a copy", () => {
+  const bench = new SchedulerBench(a, [task(ON_A)], [A], { disk: "stored" });
+  bench.step({ type: "record_update", id: INFO.id, record: { runs: [withState(a, "lost")] } });
+  equal(taskState(bench.task), "succeeded");
+  bench.disk = "lost";
+  bench.step({ type: "check_copies", ids: [INFO.id] });
+  equal(taskState(bench.task), "queued");
+});
+
+Deno.test("copies: a leaving worker does not rely on a wiped one that has only the record", () => {
+  const bench = new SchedulerBench(a, [task(ON_BOTH)], [A, B], { wiped: [b] });
+  bench.wiped = [];
+  const holders = [{ worker: b, version: 3, rank: 1, has: "record" } as const];
+  bench.step({ type: "record_update", id: INFO.id, record: { holders }, from: b });
+  bench.step({ type: "leaving", departure: "retirement" });
+  const states = () => bench.scheduler.handovers.map((one) => [one.isLastCopy, one.isPending]);
+  deepEqual(states(), [[true, true]]);
+  const runs = [run(1, "succeeded", { corrections: [{ worker: b, version: 2, state: "stored" }] })];
+  bench.step({ type: "record_update", id: INFO.id, record: { runs }, from: b });
+  deepEqual(states(), []);
+});
+
+Deno.test("copies: a worker that would not fetch a result again is passed over", () => {
+  for (const [backup, state] of [[keeper("b"), "lost"], [B, "removed"]] as const) {
+    const done = task({ ...ON_BOTH, runs: [withState(b, state, { copies: [a, b] })] });
+    const bench = new SchedulerBench(a, [done], [A, backup]);
+    bench.step({ type: "leaving", departure: "retirement" });
+    const [handover] = bench.scheduler.handovers;
+    deepEqual([handover?.isLastCopy, handover?.isPending], [true, false], state);
+    bench.workers = [A, backup, C];
+    bench.wait(0);
+    deepEqual(operations(bench), [`${INFO.id} to ${c}`], state);
+  }
+});
+
+Deno.test("copies: discarded results are neither fetched nor made again", () => {
+  for (const [record, left] of [[ON_A, []], [ON_BOTH, [b]]] as const) {
+    const bench = new SchedulerBench(a, [task(record)], [A, B], { disk: "removed" });
+    bench.wait(2 * INFO.grace_ms);
+    deepEqual(bench.task.record.runs.flatMap((one) => workersWith(one)), left);
+    deepEqual([bench.begun("start"), bench.begun("collect")], [[], []]);
+  }
+});
+
+Deno.test("copies: a laptop sends a lost task again, unless it is cancelled", () => {
+  const bench = new SchedulerBench(undefined, [task(ON_A)], [A], { wiped: [a] });
+  deepEqual([taskState(bench.task), operations(bench)], ["queued", [`${INFO.id} to ${a}`]]);
+  bench.step({ type: "record_update", id: INFO.id, record: { request: "cancel" } });
+  deepEqual([taskState(bench.task), operations(bench)], ["cancelled", []]);
+});
+
+Deno.test("copies: a wiped worker gets a merge only after its shard", () => {
+  const tasks = [task(ON_A, { id: PART }), task(ON_A, { after: [PART] })];
+  const bench = new SchedulerBench(undefined, tasks, [A], { wiped: [a] });
+  deepEqual([operations(bench, PART), operations(bench)], [[`${PART} to ${a}`], []]);
+  const holders = [{ worker: a, version: 3, rank: 0, has: "inputs" } as const];
+  bench.step({ type: "record_update", id: PART, record: { holders }, from: a });
+  deepEqual(operations(bench), [`${INFO.id} to ${a}`]);
+});
+
+Deno.test("copies: a task waits for the restarting keeper of its dependency, not for a wiped one", () => {
+  const runs = [run(1, "succeeded", { copies: [a, b], is_fetched: true })];
+  const tasks = [
+    task({ holders: held("nothing", A, B), runs }, { id: PART }),
+    task({}, { after: [PART] }),
+  ];
+  const bench = new SchedulerBench(undefined, tasks, [A], { wiped: [a] });
+  bench.wait(2 * INFO.grace_ms);
+  deepEqual(bench.begun("replicate").filter(({ operation }) => operation.task === INFO.id), []);
+  bench.workers = [A, B];
+  bench.wait(0);
+  deepEqual([taskState(bench.task), operations(bench)], ["queued", [`${INFO.id} to ${b}`]]);
+});
+
+Deno.test("copies: a new task is offered only once the keeper of its dependency has answered", () => {
+  const bench = new SchedulerBench(undefined, [task(ON_A, { id: PART })], [A]);
+  bench.silent = a;
+  bench.step({ type: "relinked", worker: a });
+  bench.step({ type: "task", task: task({}, { after: [PART] }), hasInputs: true, isNew: true });
+  deepEqual(operations(bench), []);
+  bench.silent = undefined;
+  bench.step({ type: "relinked", worker: a });
+  deepEqual(operations(bench), [`${INFO.id} to ${a}`]);
+});
+
+Deno.test("copies: an outdated task is queued, and fails if it cannot run again", () => {
+  const after = (model: Partial<Run>, { day = 1, runsMax = 3 } = {}) => {
+    const bench = new SchedulerBench(
+      undefined,
+      [
+        task({}, { id: PART }),
+        task({ runs: [run(1, "succeeded", { origins: [READ] })] }, {
+          after: [PART],
+          runs_max: runsMax,
+        }),
+      ],
+      [A],
+      { day },
+    );
+    equal(taskState(bench.task), "succeeded");
+    const end = { state: "succeeded", at_ms: 0, digest: DOWNLOADED } as const;
+    const runs = [run(2, undefined, { worker: c, end, is_fetched: true, ...model })];
+    bench.step({ type: "record_update", id: PART, record: { runs } });
+    return `${taskState(bench.task)}: ${bench.task.record.failure}`;
+  };
+  equal(after({}), "queued: undefined");
+  match(after({}, { day: 70 }), /^failed: It could not start for 60 days/);
+  match(after({}, { runsMax: 1 }), /^failed: It was made from other results/);
+  const corrections = [{ worker: c, version: 1, state: "lost" } as const];
+  match(after({ corrections }), /^failed: It needs the results .* were lost/);
+});
+
+Deno.test("copies: the exchange with a worker that drops corrections comes to an end", () => {
+  const current = new SchedulerBench(a, [task(ON_BOTH)], [A, B], { disk: "lost" });
+  const old = new SchedulerBench(b, [task(ON_BOTH)], [A, B]);
+  const deliver = (sender: SchedulerBench, receiver: SchedulerBench, from: typeof a) => {
+    const told = sender.effects.splice(0).filter((one) => one.type === "tell");
+    for (const { task: { record } } of told) {
+      const runs = record.runs.map(({ corrections: _dropped, ...rest }) => rest);
+      receiver.step({ type: "record_update", id: INFO.id, record: { ...record, runs }, from });
+    }
+    return told.length;
+  };
+  const counts = [1, 2, 3, 4].map(() => deliver(current, old, a) + deliver(old, current, b));
+  deepEqual([counts[0] !== 0, counts[3]], [true, 0]);
+  deepEqual(current.task.record.runs.flatMap((one) => workersWith(one)), [b]);
+});

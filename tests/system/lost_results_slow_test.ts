@@ -1,0 +1,107 @@
+/** Tests finished jobs whose results a worker has lost before their download. */
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { LabWorker } from "../../lib/demo/lab/lab.ts";
+import { HANDED_OVER } from "../../lib/worker/handover_report.ts";
+import { eventually, HANG_MS } from "./harness/condition.ts";
+import {
+  cameHome,
+  copyFolder,
+  inHeldTraining,
+  killMachine,
+  onLaptop,
+  pathExists,
+  released,
+  runFolder,
+  said,
+} from "./harness/failover_scene.ts";
+import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
+import { endsWith, onStage, type Stage } from "./harness/stage.ts";
+import { assertWhole, trained } from "./harness/training_outcome.ts";
+
+function folderOf(stage: Stage, { peerId }: LabWorker): string {
+  return join(stage.folder, "home", "workers", peerId);
+}
+
+async function wipe(stage: Stage, worker: LabWorker, name: string): Promise<void> {
+  killMachine(stage, worker);
+  await worker.program.exited(HANG_MS);
+  await Deno.remove(folderOf(stage, worker), { recursive: true });
+  const trainer = [...await slowTrainer(stage), "--untried"];
+  const [successor] = await stage.lab.addWorkers([{ name, trainer, gpuMemoryMb: 23_000 }]);
+  assert.equal(successor?.peerId, worker.peerId);
+}
+
+async function shownState(stage: Stage, jobId: string): Promise<unknown> {
+  const why = onLaptop(stage, "why", jobId);
+  await endsWith(why, 0);
+  return why.lines.at(-1)?.["state"];
+}
+
+/** Trains on the room's only worker. The laptop knows of the success, but has not downloaded it. */
+async function finishedOnOne(stage: Stage) {
+  const letEnd = await holdTrainings(stage);
+  const worker = await stage.worker("a", [...await slowTrainer(stage), "--untried"]);
+  const job = [await stage.package(), ...await slowTraining(stage, 12)];
+  const train = onLaptop(stage, "train", ...job, "--output", stage.results);
+  const jobId = String((await said(train, "started"))["job_id"]);
+  train.signal("SIGKILL");
+  await letEnd();
+  const hasHeard = async () => await shownState(stage, jobId) === "succeeded" || undefined;
+  await eventually("the laptop to hear of the success", hasHeard, HANG_MS);
+  await released(copyFolder(stage, jobId, worker));
+  return { worker, jobId };
+}
+
+for (const loss of ["its folder", "the result's files"]) {
+  const lose = (stage: Stage, worker: LabWorker, name: string, jobId: string) =>
+    loss === "its folder"
+      ? wipe(stage, worker, name)
+      : Deno.remove(join(runFolder(stage, worker, jobId), "output"), { recursive: true });
+
+  Deno.test(`e2e: a finished job runs again if its only worker loses ${loss}`, () =>
+    onStage("auto", async (stage) => {
+      const { worker, jobId } = await finishedOnOne(stage);
+      await lose(stage, worker, "a", jobId);
+      assert.equal(await shownState(stage, jobId), "queued");
+      const result = await cameHome(onLaptop(stage, "follow", jobId));
+      assert.equal(result.resumed.run, 2);
+      await assertWhole(stage, result);
+    }));
+
+  Deno.test(`e2e: drain copies a result again to a backup that has lost ${loss}`, () =>
+    onStage("auto", async (stage) => {
+      const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+      const copy = join(runFolder(stage, second, jobId), "output");
+      await pathExists(join(copyFolder(stage, jobId, second), "inputs"), true);
+      train.signal("SIGKILL");
+      await letEnd();
+      await pathExists(copy, true);
+      for (const worker of [first, second]) await released(copyFolder(stage, jobId, worker));
+      await lose(stage, second, "b", jobId);
+
+      await eventually("the all-clear", async () => {
+        const drain = stage.lab.start(["drain", "--folder", folderOf(stage, first)]);
+        return (await endsWith(drain, 0)).stdout.includes(HANDED_OVER) || undefined;
+      }, HANG_MS);
+      assert.ok(existsSync(copy));
+      killMachine(stage, first);
+      await first.program.exited(HANG_MS);
+      const follow = onLaptop(stage, "follow", jobId);
+      await assertWhole(stage, trained(await endsWith(follow, 0)));
+      assert.ok(follow.lines.every(({ resumed }) => resumed === undefined), "it has run once");
+    }));
+}
+
+Deno.test("e2e: a job whose results were lost can be cancelled, and does not run again", () =>
+  onStage("auto", async (stage) => {
+    const { worker, jobId } = await finishedOnOne(stage);
+    await wipe(stage, worker, "a");
+    await endsWith(onLaptop(stage, "cancel", jobId), 0);
+    const follow = onLaptop(stage, "follow", jobId);
+    await endsWith(follow, 1);
+    assert.ok(!follow.lines.some(({ event }) => event === "started"));
+    assert.equal(await shownState(stage, jobId), "cancelled");
+  }));
