@@ -5,7 +5,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
 import { HANDED_OVER } from "../../lib/worker/handover_report.ts";
-import { eventually, HANG_MS } from "./harness/condition.ts";
+import { lacks } from "../requirements.ts";
+import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
   copyFolder,
@@ -17,18 +18,32 @@ import {
   runFolder,
   said,
 } from "./harness/failover_scene.ts";
+import { configFor } from "./harness/models.ts";
+import {
+  holdPaced,
+  installPacedSleapNn,
+  pacedModel,
+  pythonOutput,
+} from "./harness/paced_sleap_nn.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { assertWhole, trained } from "./harness/training_outcome.ts";
+
+const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
+const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
 
 function folderOf(stage: Stage, { peerId }: LabWorker): string {
   return join(stage.folder, "home", "workers", peerId);
 }
 
-async function wipe(stage: Stage, worker: LabWorker, name: string): Promise<void> {
+async function erase(stage: Stage, worker: LabWorker): Promise<void> {
   killMachine(stage, worker);
   await worker.program.exited(HANG_MS);
   await Deno.remove(folderOf(stage, worker), { recursive: true });
+}
+
+async function wipe(stage: Stage, worker: LabWorker, name: string): Promise<void> {
+  await erase(stage, worker);
   const trainer = [...await slowTrainer(stage), "--untried"];
   const [successor] = await stage.lab.addWorkers([{ name, trainer, gpuMemoryMb: 23_000 }]);
   assert.equal(successor?.peerId, worker.peerId);
@@ -40,6 +55,11 @@ async function shownState(stage: Stage, jobId: string): Promise<unknown> {
   return why.lines.at(-1)?.["state"];
 }
 
+async function heardOfSuccess(stage: Stage, jobId: string): Promise<void> {
+  const hasHeard = async () => await shownState(stage, jobId) === "succeeded" || undefined;
+  await eventually("the laptop to hear of the success", hasHeard, LONG_HANG_MS);
+}
+
 /** Trains on the room's only worker. The laptop knows of the success, but has not downloaded it. */
 async function finishedOnOne(stage: Stage) {
   const letEnd = await holdTrainings(stage);
@@ -49,8 +69,7 @@ async function finishedOnOne(stage: Stage) {
   const jobId = String((await said(train, "started"))["job_id"]);
   train.signal("SIGKILL");
   await letEnd();
-  const hasHeard = async () => await shownState(stage, jobId) === "succeeded" || undefined;
-  await eventually("the laptop to hear of the success", hasHeard, HANG_MS);
+  await heardOfSuccess(stage, jobId);
   await released(copyFolder(stage, jobId, worker));
   return { worker, jobId };
 }
@@ -105,3 +124,46 @@ Deno.test("e2e: a job whose results were lost can be cancelled, and does not run
     assert.ok(!follow.lines.some(({ event }) => event === "started"));
     assert.equal(await shownState(stage, jobId), "cancelled");
   }));
+
+Deno.test(
+  "e2e: finished shards and a pair with its prediction run again after all workers are wiped",
+  {
+    ignore: lacks("sleap-io"),
+  },
+  () =>
+    onStage("auto", async (stage) => {
+      const program = await installPacedSleapNn(stage.folder, PYTHON);
+      const trainer = ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"];
+      let workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+      await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "1", "100");
+      const configs = ["centroid", "centered_instance"].flatMap((head) => {
+        const path = join(stage.folder, `${head}.yaml`);
+        Deno.writeTextFileSync(path, configFor(head, { epochs: 1, steps: 1 }));
+        return ["--config", path];
+      });
+      const jobs = {
+        shards: [
+          "track",
+          "clip1.mp4",
+          "--model",
+          await pacedModel(stage.folder, 1e9),
+          "--shards",
+          "2",
+        ],
+        pair: ["train", await stage.package(), ...configs, "--predict"],
+      };
+      for (const [name, args] of Object.entries(jobs)) {
+        const held = holdPaced(program);
+        const submit = onLaptop(stage, ...args, "--output", name);
+        const jobId = String((await said(submit, "started"))["job_id"]);
+        submit.signal("SIGKILL");
+        held[Symbol.dispose]();
+        await heardOfSuccess(stage, `${jobId}t3`);
+        for (const worker of workers) await erase(stage, worker);
+        workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
+        assert.equal(await shownState(stage, `${jobId}t3`), "queued");
+        await endsWith(onLaptop(stage, "follow", jobId), 0, LONG_HANG_MS);
+        assert.ok(existsSync(join(stage.folder, name, "predictions.slp")), name);
+      }
+    }),
+);

@@ -19,6 +19,7 @@ import {
   isClosedTask,
   keepersOf,
   mayRunAgain,
+  needsDependencies,
   newestRun,
   runChange,
   type Task,
@@ -344,10 +345,12 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     if (info.model !== undefined) {
       return presence.keepsModels(worker) && !lacksModel(dependency, worker);
     }
-    // A worker sends a closed task ahead if in doubt. A laptop has deleted its order, and cannot.
+    // If in doubt, a worker sends a closed task ahead of one that may still need its results. A laptop
+    // cannot, because it has deleted the order.
+    const isTrusted = self === undefined || !needsDependencies(this.task);
     const intact = holders.filter((one) =>
       one.has !== "nothing" ||
-      (isClosedTask(dependency) && (knownBy?.get(one.worker) ?? self === undefined))
+      (isClosedTask(dependency) && (knownBy?.get(one.worker) ?? isTrusted))
     );
     // If nobody can supply the dependency any more, a former holder gets the task, and fails it.
     const candidates = intact.length === 0 && !dependency.hasInputs ? holders : intact;

@@ -147,6 +147,22 @@ Deno.test("copies: a new task is offered only once the keeper of its dependency 
   deepEqual(operations(bench), [`${INFO.id} to ${a}`]);
 });
 
+Deno.test("copies: a closed dependency is sent ahead once, and only if the task may still run", () => {
+  const runs = [run(1, "succeeded", { copies: [a], is_fetched: true })];
+  const offers = (failure: { failure?: string }) => {
+    const bench = new SchedulerBench(a, [
+      task({ holders: held("nothing", A, B), runs }, { id: PART }),
+      task(failure, { after: [PART] }),
+    ], [A, B]);
+    bench.step({ type: "leaving", departure: "retirement" });
+    const [first] = operations(bench);
+    bench.step({ type: "record_update", id: PART, record: {}, from: b });
+    return [first, operations(bench)[0]];
+  };
+  deepEqual(offers({}), [`${PART} to ${b}`, `${INFO.id} to ${b}`]);
+  deepEqual(offers({ failure: "No inputs" }), [`${INFO.id} to ${b}`, `${INFO.id} to ${b}`]);
+});
+
 Deno.test("copies: an outdated task is queued, and fails if it cannot run again", () => {
   const after = (model: Partial<Run>, { day = 1, runsMax = 3 } = {}) => {
     const bench = new SchedulerBench(

@@ -34,6 +34,9 @@
  * repeated. A laptop that has given up a forgotten task waits for a lost keeper in the same way.
  * And a task that must not restart, which is never replicated, loses its result if the run's
  * machine is lost before the keeper has copied it.
+ *
+ * A wipe counts as the loss of a machine, but leaves nothing to wait for. It may fail a task whose
+ * downloaded dependency is then on no disk. A laptop that hears of it a week later repeats nothing.
  */
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
@@ -290,14 +293,23 @@ export class PlanReferee {
   }
 
   /** Returns the deadline that the manual gives a task: 60 days after the last event of its job. */
-  deadlineMs({ id }: TaskInfo): number {
-    const eventsMs = this.histories.filter(({ info }) => parentJobId(info.id) === parentJobId(id))
+  deadlineMs(info: TaskInfo): number {
+    return Math.max(...this.#eventsMs(info)) + DEADLINE_DAYS * DAY_MS;
+  }
+
+  /** Returns whether a job has ever passed its deadline. A later run of one task revives no other. */
+  #wasOverdue(info: TaskInfo): boolean {
+    const datesMs = [...this.#eventsMs(info), this.#room.wallMs].sort((one, other) => one - other);
+    return datesMs.some((ms, at) => ms - (datesMs[at - 1] ?? ms) >= DEADLINE_DAYS * DAY_MS);
+  }
+
+  #eventsMs({ id }: TaskInfo): number[] {
+    return this.histories.filter(({ info }) => parentJobId(info.id) === parentJobId(id))
       .flatMap(({ info, runs, eventsMs }) => [
         info.submitted_at_ms,
         ...eventsMs.values(),
         ...runs.flatMap(({ end }) => end?.at_ms ?? []),
       ]);
-    return Math.max(...eventsMs) + DEADLINE_DAYS * DAY_MS;
   }
 
   /** A worker exits for good, after its handover. */
@@ -469,7 +481,7 @@ export class PlanReferee {
   /** Returns whether a task has a real reason to fail. */
   mayFail({ info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency }: History): boolean {
     if (maySeemForgotten || hasExpiredDependency) return true;
-    if (this.#room.wallMs >= this.deadlineMs(info)) return true;
+    if (this.#wasOverdue(info)) return true;
     if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
       return runs.length === 0 || runs.some((run) => !this.#isServed(run) || !run.end?.digest);
