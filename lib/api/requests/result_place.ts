@@ -5,7 +5,7 @@
 import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import type { SplitInfo } from "../../client/job/provenance.ts";
-import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { type ResultLayout, withSeparateModels } from "../../client/job/result_layout.ts";
 import { diskAmount, freeBytes } from "../../os/disk_space.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
@@ -85,13 +85,13 @@ export function projectLayout({ spec, models, runName, nowMs }: ResultNaming): R
     const [, from] = /^output\/(.+\/)/.exec(places.at(-1) ?? "") ?? [];
     return from === undefined ? [] : [{ from, to: folders[index] ?? first }];
   });
-  return [
+  return withSeparateModels([
     { from: "predictions.", to: `${predictions}predictions.` },
     // These are the prediction's. Each model has its own in its folder.
     { from: WARNINGS_NAME, to: `${predictions}${WARNINGS_NAME}` },
     ...trained,
     { from: "", to: first },
-  ];
+  ]);
 }
 
 /** Returns a warning if the disk is nearly full. Otherwise that would only show hours later. */

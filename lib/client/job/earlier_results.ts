@@ -12,7 +12,7 @@ import { listChunks } from "../../files/transfer/chunk_list.ts";
 import type { ChunkSource } from "../../files/transfer/chunk_reuse.ts";
 import { readIfPresent } from "../../os/file_bytes.ts";
 import { downloadPlace, type JobRecord, type JobRecords } from "./job_records.ts";
-import { placeOfResult } from "./result_layout.ts";
+import { arrangeResults } from "./result_layout.ts";
 
 /** Earlier results as a source of chunks. They may have been edited or removed since: every block is checked. */
 export class EarlierResults implements ChunkSource {
@@ -35,8 +35,10 @@ export class EarlierResults implements ChunkSource {
     );
     if (earlier?.home === undefined) return false;
     const { folder, layout = [] } = downloadPlace(earlier);
-    for (const { path, sha256 } of earlier.home.files.filter(mayBeRevision)) {
-      const place = join(folder, placeOfResult(path, layout));
+    for (
+      const { path, sha256 } of arrangeResults(earlier.home.files, layout).filter(mayBeRevision)
+    ) {
+      const place = join(folder, path);
       const isReadable = await access(place, constants.R_OK).then(() => true, () => false);
       if (isReadable) this.#paths.set(sha256, place);
     }

@@ -19,7 +19,7 @@ import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
-import { placeOfResult, type ResultLayout } from "./result_layout.ts";
+import { arrangeResults, type ResultLayout } from "./result_layout.ts";
 import { hasFilesAt, moveIfAbsent, requireEmpty } from "./safe_move.ts";
 
 /** Downloaded results. */
@@ -155,8 +155,7 @@ export class ResultFolder {
 
   /** Returns the manifest with the paths that the results have in {@linkcode files}. */
   arranged({ files }: Manifest): Manifest {
-    const layout = this.#layout ?? [];
-    return { files: files.map((file) => ({ ...file, path: placeOfResult(file.path, layout) })) };
+    return { files: arrangeResults(files, this.#layout ?? []) };
   }
 
   /** Returns the results if all of them are already in place, such as from another client. */

@@ -54,6 +54,15 @@ const named: [
     "models/260807_175658.centered_instance.n=181/viz/1.png",
   ],
   [
+    "a second one of the same type",
+    {
+      spec: jobSpecSchema.parse({ ...two, model_types: ["centroid", "centroid"] }),
+      models: trained("centroid", "centroid"),
+    },
+    "mice.2.centroid/best.ckpt",
+    "models/260807_175658.2.centroid.n=181/best.ckpt",
+  ],
+  [
     "a demo model",
     { spec: demo, models: trained("demo") },
     "model.json",

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { Failure } from "../../../lib/base/failure.ts";
 import { isJobId, type JobId } from "../../../lib/base/id.ts";
 import { ResultFolder } from "../../../lib/client/job/result_folder.ts";
+import type { ResultLayout } from "../../../lib/client/job/result_layout.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -202,3 +203,44 @@ Deno.test("result folder: a download discards the interrupted ones of its task's
     await results(second).discardRuns([JOB, second]);
     deepEqual(await names(folder), [second, foreign].map((id) => `.out.${id}.incomplete`));
   }));
+
+const MERGING = [{ from: "run/", to: "models/a/" }, { from: "", to: "models/a/" }];
+const clashes: [string, ResultLayout, places: Record<string, string>][] = [
+  [
+    "two models that an earlier release gave one folder",
+    ["a.1.centroid/", "a.2.centroid/", ""].map((from) => ({ from, to: "models/a.centroid.n=4/" })),
+    {
+      "a.1.centroid/best.ckpt": "a.1.centroid.n=4/best.ckpt",
+      "a.2.centroid/best.ckpt": "a.2.centroid.n=4/best.ckpt",
+      "arguments.json": "a.1.centroid.n=4/arguments.json",
+    },
+  ],
+  ["files of one name", MERGING, { "log.csv": "a/log.2.csv", "run/log.csv": "a/log.csv" }],
+  ["names that differ in case", MERGING, { "LOG": "a/LOG.2", "run/log": "a/log" }],
+  ["a file and a folder", MERGING, { "viz": "a/viz.2", "run/viz/1.png": "a/viz/1.png" }],
+  ["folders that differ in case", MERGING, { "Viz/1": "a/Viz.2/1", "run/viz/1": "a/viz/1" }],
+  ["names that have numbers", MERGING, {
+    "b.c": "a/b.3.c",
+    "b.2.c": "a/b.2.c",
+    "run/b.c": "a/b.c",
+  }],
+];
+for (const [what, layout, places] of clashes) {
+  Deno.test(`result folder: ${what} are all saved, and found again`, () =>
+    withFolder(async (folder) => {
+      const paths = Object.keys(places);
+      const files = paths.flatMap((path) =>
+        manifestOf(path).files.map((one) => ({ ...one, path }))
+      );
+      const results = await ResultFolder.prepare(folder, JOB, layout);
+      for (const [index, { path }] of results.arranged({ files }).files.entries()) {
+        await Deno.mkdir(dirname(join(results.files, path)), { recursive: true });
+        await Deno.writeTextFile(join(results.files, path), paths[index] ?? "");
+      }
+      const saved = await results.complete({ files });
+      for (const [path, place] of Object.entries(places)) {
+        equal(await Deno.readTextFile(join(folder, "models", place)), path);
+      }
+      deepEqual(await results.find({ files }), saved);
+    }));
+}
