@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
+import { infoIfPresent, namesIn } from "./folder_content.ts";
 import { removePath } from "./platform/removing.ts";
 
 /** @throws {Error} If the file exists and cannot be removed. */
@@ -11,6 +12,12 @@ export async function removeIfPresent(path: string, options?: Deno.RemoveOptions
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
+}
+
+/** Removes `path` if it is an empty folder. A link to one stays. */
+export async function removeIfEmpty(path: string): Promise<void> {
+  const isFolder = (await infoIfPresent(path))?.isDirectory;
+  if (isFolder && (await namesIn(path, 1)).length === 0) await removeIfPresent(path);
 }
 
 /** Removes a temporary file or folder after its work has succeeded. A failure is only a warning. */

@@ -9,14 +9,18 @@ import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
 import { KEEP_DAYS_DEFAULT } from "../files/core/retention.ts";
 import { readClock } from "../files/jobs/clock_file.ts";
+import { ownEntries, removeOwnEntries, type Subfolder } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import type { CleaningTime, UsageEntry } from "../keeper/disk_usage.ts";
 import { reviewWorkerFolder } from "../keeper/retention_pass.ts";
-import { bytesIn, modifiedMs, removeTree } from "../os/folder_content.ts";
+import { removeIfEmpty } from "../os/file_removal.ts";
+import { bytesIn, modifiedMs } from "../os/folder_content.ts";
 import { isWorkerRunning } from "./worker_folder.ts";
 
 /** The folders that a worker can make again. */
-const SCRATCH = ["cache", "bytecode", "trial", "warm", "gathered"];
+const SCRATCH = ["cache", "bytecode", "self-test", "warm", "gathered"] as const;
+/** The rest. `jobs` and the files beside it go last, because `clean` finds the folder by them. */
+const STORED = ["collected", "copies", "parts", "removed", "tasks", "jobs", "."] as const;
 /** A running worker records the time every hour. Lower: a slow disk looks like an ended worker. */
 const SILENT_MS = DAY_MS;
 
@@ -34,7 +38,7 @@ export function isAllocationFolder(folder: string): boolean {
 /** Removes what only a running worker needs. Jobs and their results stay. A failure is logged. */
 export async function dropScratch(folder: string, log: Log): Promise<void> {
   try {
-    for (const name of SCRATCH) await removeTree(join(folder, name));
+    for (const name of SCRATCH) await removeOwnEntries(folder, name);
   } catch (error) {
     log.write(
       "warning",
@@ -45,7 +49,7 @@ export async function dropScratch(folder: string, log: Log): Promise<void> {
 
 /**
  * Adds what an ended allocation has left to `usage`, the ordinary entries of its folder. Once
- * everything in it has expired, the whole folder is one entry: only a worker would close its jobs.
+ * everything in it has expired, the worker's files are one entry: only a worker would close its jobs.
  */
 export async function withEndedAllocation(
   folder: string,
@@ -56,20 +60,30 @@ export async function withEndedAllocation(
   if (!isAllocationFolder(folder) || await silentMs() < SILENT_MS || !await time.isConfirmed()) {
     return usage;
   }
-  const entryOf = async (path: string): Promise<UsageEntry> => ({
+  const entryOf = async (subfolders: readonly Subfolder[]): Promise<UsageEntry> => ({
     kind: "allocations",
-    bytes: await bytesIn(path),
+    bytes: await ownBytes(folder, subfolders),
     async remove() {
       // Slurm may have requeued the job since it was measured.
-      if (await silentMs() >= SILENT_MS) await removeTree(path);
+      if (await silentMs() < SILENT_MS) return;
+      // Earlier releases ran their self-test here.
+      await removeIfEmpty(join(folder, "trial"));
+      for (const name of subfolders) await removeOwnEntries(folder, name);
     },
   });
-  if (await hasExpired(folder, time.nowMs)) return [await entryOf(folder)];
-  const paths = SCRATCH.filter((name) => name !== "cache").map((name) => join(folder, name));
+  if (await hasExpired(folder, time.nowMs)) return [await entryOf([...SCRATCH, ...STORED])];
   // The earliest releases did not record the time, so their silence means nothing.
   const hasClock = await modifiedMs(join(folder, "clock.json")) !== undefined;
-  const scratch = hasClock ? await Promise.all(paths.map(entryOf)) : [];
-  return [...usage, ...scratch.filter(({ bytes }) => bytes > 0)];
+  const scratch = await entryOf(hasClock ? SCRATCH.filter((name) => name !== "cache") : []);
+  return scratch.bytes > 0 ? [...usage, scratch] : usage;
+}
+
+async function ownBytes(folder: string, subfolders: readonly Subfolder[]): Promise<number> {
+  let bytes = 0;
+  for (const name of subfolders) {
+    for (const path of await ownEntries(folder, name)) bytes += await bytesIn(path);
+  }
+  return bytes;
 }
 
 /**

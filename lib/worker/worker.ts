@@ -152,7 +152,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       const { device, memoryMb = 0 } = options.slots[slot] ?? {};
       const trial = {
         ...selfTest,
-        folder: join(options.folder, "trial", String(slot)),
+        folder: join(options.folder, "self-test", String(slot)),
         executables: {
           ...withTrainer(executables, version),
           gpuUuids: device ? [device.gpu.uuid] : [],

@@ -1,8 +1,8 @@
 /** Tests what is removed from the folder of a Slurm allocation, and when. */
 
 import { deepEqual } from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { recordClock } from "../../lib/files/jobs/clock_file.ts";
@@ -65,3 +65,35 @@ Deno.test("a worker that ends keeps its jobs", () =>
     await dropScratch(folder, SILENT_LOG);
     deepEqual(content(), ["jobs"]);
   }));
+
+const USER_FILES = [
+  "bytecode/notes/list.txt",
+  "cache/features.npy",
+  "jobs/job-20260807/table.csv",
+  "jobs/submit.sh",
+  "parts/head.csv",
+  "tracks/predictions.slp",
+  "trial/0/cage.mp4",
+  "warm",
+  "weights.csv",
+];
+for (const files of [USER_FILES, []]) {
+  Deno.test(`an expired allocation's folder keeps just its ${files.length} other files`, () =>
+    withFolder(async (home) => {
+      const folder = join(home, "slurm", "4101");
+      await killedWorker(folder);
+      await Deno.mkdir(join(folder, "trial"));
+      const digest = "a".repeat(64);
+      for (const file of [...files, `cache/${digest}`, `parts/${digest}.part`]) {
+        await Deno.mkdir(dirname(join(folder, file)), { recursive: true });
+        await Deno.writeTextFile(join(folder, file), "data");
+      }
+      await dropScratch(folder, SILENT_LOG);
+      const time = { nowMs: Date.now() + 91 * DAY_MS, isConfirmed: () => Promise.resolve(true) };
+      for (const { remove } of await withEndedAllocation(folder, [], time)) await remove?.();
+      const left = readdirSync(home, { recursive: true, withFileTypes: true })
+        .flatMap((entry) => entry.isFile() ? join(entry.parentPath, entry.name) : []);
+      deepEqual(left.sort(), files.map((file) => join(folder, file)));
+      deepEqual(existsSync(folder), files.length > 0);
+    }));
+}

@@ -1,0 +1,80 @@
+/**
+ * Tells a worker's own files from others in its folder. `--folder` may name a folder that people use
+ * too, and they may well have a `cache` or `jobs` in it, so each entry of a subfolder is judged alone.
+ */
+
+import { join } from "node:path";
+import { removeIfEmpty } from "../../os/file_removal.ts";
+import { bytesIn, infoIfPresent, namesIn, pathKind, removeTree } from "../../os/folder_content.ts";
+
+const JOB = "job-[a-z0-9]{8,32}";
+const DIGEST = "[0-9a-f]{64}";
+const UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+
+/** The names that a worker gives to the entries of each subfolder. `.` is its folder itself. */
+const NAMES = {
+  ".": named("lock|incarnation|(clock|retention|maintenance|handover|maps)\\.json"),
+  "bytecode": named(".+"),
+  "cache": named(`${DIGEST}(\\.chunks|\\.\\d+\\.new)?`),
+  "collected": named(UUID),
+  "copies": named(JOB),
+  "gathered": named(JOB),
+  "jobs": named(`${JOB}(\\.trash)?`),
+  "parts": named(`${DIGEST}(\\.\\d+)?\\.(part|blocks|whole)|${UUID}\\.new`),
+  "removed": named(`${JOB}\\.json`),
+  "self-test": named("\\d+"),
+  "tasks": named(`${JOB}\\.(jsonl|lock)`),
+  "warm": named("(cpu|(GPU|MIG)-[^+]+)(\\+\\d+)?"),
+};
+/** A subfolder of a worker's folder. */
+export type Subfolder = keyof typeof NAMES;
+
+/** A job's folder gets these before any input or result. */
+const JOB_RECORDS = ["inputs.json", "job.json", "events.jsonl"];
+
+/** Also matches the temporary files of interrupted atomic writes and disk probes. */
+function named(pattern: string): RegExp {
+  return new RegExp(`^((\\.${UUID}\\.)?(${pattern})|\\.${UUID}\\.probe)$`);
+}
+
+/** Returns whether a worker has made the entry `name` of `path`, which is its subfolder `kind`. */
+export async function isOwnEntry(kind: Subfolder, path: string, name: string): Promise<boolean> {
+  if (!NAMES[kind].test(name)) return false;
+  if (kind === "bytecode") return await isBytecode(join(path, name));
+  return kind !== "jobs" || name.includes(".") || await isJobFolder(join(path, name));
+}
+
+/** Returns the paths of a worker's own entries in a subfolder. */
+export async function ownEntries(folder: string, kind: Subfolder): Promise<string[]> {
+  const path = join(folder, kind);
+  const own = [];
+  for (const name of await pathKind(path) === "folder" ? await namesIn(path) : []) {
+    if (await isOwnEntry(kind, path, name)) own.push(join(path, name));
+  }
+  return own;
+}
+
+/** Removes a worker's own entries from a subfolder, and the subfolder if nothing else is in it. */
+export async function removeOwnEntries(folder: string, kind: Subfolder): Promise<void> {
+  for (const path of await ownEntries(folder, kind)) await removeTree(path);
+  await removeIfEmpty(join(folder, kind));
+}
+
+/** People choose names such as `job-20260807` too. A crash or a full disk can leave ours empty. */
+async function isJobFolder(path: string): Promise<boolean> {
+  if (await pathKind(path) !== "folder") return false;
+  try {
+    const names = await namesIn(path);
+    return JOB_RECORDS.some((name) => names.includes(name)) || await bytesIn(path) === 0;
+  } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) return false;
+    throw error;
+  }
+}
+
+/** Python mirrors the folders of its sources, and numbers a file while it writes it. */
+async function isBytecode(path: string): Promise<boolean> {
+  if (!(await infoIfPresent(path))?.isDirectory) return /\.pyc(\.\d+)?$/.test(path);
+  for (const name of await namesIn(path)) if (!await isBytecode(join(path, name))) return false;
+  return true;
+}
