@@ -1,7 +1,8 @@
 /** Opens and migrates the SQLite file, and tells a full disk from a damaged file. */
 
-import { statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { randomUUID } from "node:crypto";
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { errorMessage } from "../../lib/base/error_message.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
@@ -71,7 +72,7 @@ export function openDatabase(path: string, isDiskFull: FullDiskCheck): DatabaseS
 /** SQLite reports most writes to a full disk as I/O errors, so this tries one itself. */
 export function isDiskFull(error: unknown, folder: string): boolean {
   if (resultCode(error) === SQLITE.full) return true;
-  const probe = join(folder, "space_probe");
+  const probe = join(folder, `.${randomUUID()}.probe`);
   try {
     using file = Deno.createSync(probe);
     try {
@@ -92,11 +93,17 @@ export function resultCode(error: unknown): number | undefined {
     : undefined;
 }
 
+/** From Deno 2.9.7 on, SQLite refuses a path that has a symbolic link anywhere in it. */
+export function withoutLinks(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realpathSync(dirname(path)), basename(path));
+}
+
 function openIn(mode: string, path: string): DatabaseSync {
+  const real = withoutLinks(path);
   const writtenMs = Math.max(
-    ...[path, `${path}-wal`].map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0),
+    ...[real, `${real}-wal`].map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0),
   );
-  const database = new DatabaseSync(path);
+  const database = new DatabaseSync(real);
   try {
     database.exec(`PRAGMA locking_mode = ${mode}; PRAGMA busy_timeout = ${OPEN_MS_MAX}`);
     // Prepared statements, unlike `exec`, fail with SQLite's result code.

@@ -6,6 +6,7 @@ import { DatabaseSync } from "node:sqlite";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SqliteStore } from "../../../signaling/store/sqlite.ts";
+import { withoutLinks } from "../../../signaling/store/sqlite_file.ts";
 import { DiskFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../contract/store_contract.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -159,3 +160,20 @@ Deno.test("store sqlite: a store that cannot answer rejects", async () => {
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("store sqlite: a linked folder or file is opened by its real path", {
+  ignore: Deno.build.os === "windows",
+}, () =>
+  withFolder(async (folder) => {
+    const [real, link] = [join(await Deno.realPath(folder), "real"), join(folder, "link")];
+    await Deno.mkdir(real);
+    await Deno.symlink(real, link);
+    assert.equal(withoutLinks(join(link, "rooms")), join(real, "rooms"));
+    await Deno.writeTextFile(join(real, "rooms"), "");
+    await Deno.symlink(join(link, "rooms"), join(folder, "file"));
+    assert.equal(withoutLinks(join(folder, "file")), join(real, "rooms"));
+    const store = new SqliteStore(link);
+    await store.createRoom(ROOM, 100);
+    assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+    await store.close();
+  }));
