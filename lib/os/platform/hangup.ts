@@ -6,8 +6,8 @@
 import { constants } from "node:os";
 import { PLATFORM } from "./platform.ts";
 
-/** The C library of Linux or macOS. */
-export const LIBC = Deno.build.os === "darwin" ? "libSystem.B.dylib" : "libc.so.6";
+/** The C library of Linux or macOS. macOS would look for a bare name in the current folder first. */
+export const LIBC = Deno.build.os === "darwin" ? "/usr/lib/libSystem.B.dylib" : "libc.so.6";
 
 /** Set by the npm launcher, because Node resets ignored signals before it runs any script. */
 const LAUNCHER_VARIABLE = "SLEAP_RTC_NOHUP";

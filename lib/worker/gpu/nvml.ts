@@ -29,10 +29,15 @@ const MEBIBYTE = 1024n * 1024n;
 /** Maximum GPUs per machine. Higher: a bogus count is trusted; lower: large machines lose GPUs. */
 const GPUS_MAX = 64;
 
-const LIBRARIES: Partial<Record<typeof Deno.build.os, readonly string[]>> = {
-  linux: ["libnvidia-ml.so.1", "/usr/lib/wsl/lib/libnvidia-ml.so.1"],
-  windows: ["nvml.dll", "C:\\Program Files\\NVIDIA Corporation\\NVSMI\\nvml.dll"],
-};
+/** Without a driver, Windows would look for a bare name in the current folder. */
+function usualLibraries(): readonly string[] {
+  if (Deno.build.os === "linux") return ["libnvidia-ml.so.1", "/usr/lib/wsl/lib/libnvidia-ml.so.1"];
+  if (Deno.build.os !== "windows") return [];
+  return [
+    `${Deno.env.get("SystemRoot") ?? "C:\\Windows"}\\System32\\nvml.dll`,
+    "C:\\Program Files\\NVIDIA Corporation\\NVSMI\\nvml.dll",
+  ];
+}
 
 /** Processes on one GPU. Higher: more memory per query; lower: a crowded GPU's are unknown. */
 const PROCESSES_MAX = 1_024;
@@ -58,7 +63,7 @@ export type NvmlOpening =
 export async function openNvml(
   options: DriverDeadlines & { readonly libraries?: readonly string[] } = {},
 ): Promise<NvmlOpening> {
-  const { libraries = LIBRARIES[Deno.build.os] ?? [], answerMsMax = ANSWER_MS_MAX } = options;
+  const { libraries = usualLibraries(), answerMsMax = ANSWER_MS_MAX } = options;
   const { coldAnswerMsMax = COLD_ANSWER_MS_MAX } = options;
   let why: string | undefined;
   for (const name of libraries) {
