@@ -113,7 +113,14 @@ export async function appendQualityTable(
   // A watch that was killed may have added some of them already.
   const lines = rows.map((row) => qualityCsv([row], columns).slice(head.length))
     .filter((line) => !old.includes(`\n${line}`));
-  await Deno.writeTextFile(path, lines.join(""), { append: true });
+  const { size } = await Deno.stat(path);
+  try {
+    await Deno.writeTextFile(path, lines.join(""), { append: true });
+  } catch (error) {
+    // Half a row would spoil the table, and send all later rows to other files.
+    await Deno.truncate(path, size);
+    throw error;
+  }
   await removeStagingFiles(path);
   return path;
 }

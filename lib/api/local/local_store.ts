@@ -9,6 +9,7 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -106,7 +107,7 @@ export class LocalStore {
   async addPublication(id: JobId, folders: readonly string[]): Promise<void> {
     const path = this.#publicationPathOf(id);
     await Deno.mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await Deno.writeTextFile(path, JSON.stringify(folders.map((folder) => resolve(folder))));
+    await writeWhole(path, JSON.stringify(folders.map((folder) => resolve(folder))));
   }
 
   /** Returns the folders of a model that was published from here, or else none. */

@@ -222,14 +222,18 @@ export async function moveProvenance(
   if (record === undefined) return;
   const results = record.results.map((file) => ({ ...file, path: rename(file.path) }));
   // The results that the older record at `to` describes have just been replaced.
-  if (from !== to && await readProvenance(to) !== undefined) await Deno.remove(to);
-  await write(to, { ...record, results });
+  if (await readProvenance(to) === undefined) await write(to, { ...record, results });
+  else await replaceText(to, recordText({ ...record, results }));
   if (from !== to) await Deno.remove(from);
+}
+
+function recordText(record: Provenance): string {
+  return `${JSON.stringify(record, null, 2)}\n`;
 }
 
 /** Replaces only an earlier record of the same task, whichever run it describes. */
 async function write(path: string, record: Provenance): Promise<void> {
-  const text = `${JSON.stringify(record, null, 2)}\n`;
+  const text = recordText(record);
   const earlier = await readProvenance(path);
   if (earlier === undefined) return void await saveWithoutOverwriting(path, record.job_id, text);
   const taskOf = ({ job_id: id }: Provenance) => isJobId(id) ? jobOfRunId(id) : id;

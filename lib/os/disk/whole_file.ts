@@ -30,8 +30,7 @@ export async function makeWhole(
   const temporary = temporaryPath(path);
   try {
     await make(temporary);
-    using file = await Deno.open(temporary, { write: true });
-    await flushFile(file);
+    await flushPath(temporary);
     await renamePath(temporary, path);
   } catch (error) {
     await removePath(temporary).catch(ignoreMissing);
@@ -80,6 +79,7 @@ export async function createWhole(path: string, text: string, links?: LinkCalls)
   const temporary = temporaryPath(path);
   try {
     await Deno.writeTextFile(temporary, text, { mode: OWNER_ONLY });
+    await flushPath(temporary);
     if (await tryHardLink(temporary, path, links)) return;
     using _lock = await lockFile(`${path}.lock`);
     if (!existsSync(path)) await renamePath(temporary, path);
@@ -88,6 +88,12 @@ export async function createWhole(path: string, text: string, links?: LinkCalls)
   } finally {
     await removePath(temporary).catch(ignoreMissing);
   }
+}
+
+/** NFS may report a full disk or a quota only now. */
+async function flushPath(path: string): Promise<void> {
+  using file = await Deno.open(path, { write: true });
+  await flushFile(file);
 }
 
 /** Unique per writer, so that concurrent writes never mix. It keeps the file's extension. */

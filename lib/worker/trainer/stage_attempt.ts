@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import {
@@ -69,6 +70,6 @@ export function retryPreparer(
     earlier ??= existsSync(warnings) ? (await Deno.readTextFile(warnings)).match(/.+/g) ?? [] : [];
     const lines = new Set([...earlier, reductionWarning({ step, from, to })]);
     await Deno.mkdir(dirname(warnings), { recursive: true });
-    await Deno.writeTextFile(warnings, `${[...lines].join("\n")}\n`);
+    await writeWhole(warnings, `${[...lines].join("\n")}\n`);
   };
 }

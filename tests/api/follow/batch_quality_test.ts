@@ -1,6 +1,6 @@
 /** Tests that a batch's quality table grows with the batch, and never replaces a user's work. */
 
-import { deepEqual, equal, fail, match } from "node:assert/strict";
+import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
 import {
   appendQualityTable,
@@ -15,6 +15,7 @@ import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { framesFrom, measured, PICTURE } from "../../sleap/quality/sample_measures.ts";
 import { withFolder } from "../../support/condition.ts";
+import { failWrites, QUOTA_ERROR } from "../../support/quota.ts";
 
 const [A, B] = [measured("a.mp4"), measured('b "2",.mp4')];
 /** Flagged only once the batch has three videos. */
@@ -146,3 +147,12 @@ for (const [name, edit] of Object.entries(KEPT)) {
       equal(await Deno.readTextFile(path), edited);
     }));
 }
+
+Deno.test("a row that cannot be written leaves a watch's table as it was", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, await save(folder, A));
+    const before = await Deno.readTextFile(path);
+    using _quota = failWrites();
+    await rejects(appendQualityTable(path, "job-2", [{ ...B, predictions: "b.slp" }]), QUOTA_ERROR);
+    equal(await Deno.readTextFile(path), before);
+  }));

@@ -16,6 +16,7 @@ import { type LinkCalls, trySymlink } from "../../../lib/os/platform/links.ts";
 import { PLATFORMS } from "../../../lib/os/platform/platform.ts";
 import { removePath } from "../../../lib/os/platform/removing.ts";
 import { renamePath } from "../../../lib/os/platform/renaming.ts";
+import { failFlushes, QUOTA_ERROR } from "../../support/quota.ts";
 
 function test(name: string, body: (folder: string) => Promise<void>): void {
   Deno.test(name, async () => {
@@ -204,4 +205,10 @@ Deno.test("modes: an invite file is called private only if it is", () => {
   equal(inviteReaders(0o100600, PLATFORMS.linux), "only you can read");
   ok(inviteReaders(0o100755, PLATFORMS.linux).startsWith("anyone"));
   ok(inviteReaders(0o100600, PLATFORMS.windows).startsWith("anyone"));
+});
+
+test("a new file does not appear if only its flush reports the quota", async (folder) => {
+  using _quota = failFlushes();
+  await rejects(createWhole(join(folder, "identity.json"), "key"), QUOTA_ERROR);
+  deepEqual(await namesIn(folder), []);
 });
