@@ -11,6 +11,7 @@ import { JobFolder } from "../../files/jobs/job_folder.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { readAtSync } from "../../os/file_bytes.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { datedEntries, modifiedMs } from "../../os/folder_content.ts";
 import { SEATS } from "../../protocol/worker/pool.ts";
 
 /** How long a log is kept after its last line. */
@@ -23,6 +24,7 @@ export class PoolFolder {
   readonly inviteFile: string;
   /** The folder with one file `ID.log` per allocation. */
   readonly logs: string;
+  readonly #claims: string;
   readonly #path: string;
 
   /** Both paths are absolute, and the same on every node. */
@@ -30,6 +32,7 @@ export class PoolFolder {
     this.#path = path;
     this.inviteFile = inviteFile;
     this.logs = join(path, "logs");
+    this.#claims = join(path, ".own-logs");
   }
 
   /** The folder of a seat's worker. */
@@ -48,14 +51,21 @@ export class PoolFolder {
     await writeWhole(this.inviteFile, `${invite}\n`);
   }
 
-  /** Removes old logs. @throws {Error} If they cannot be listed or removed. */
+  /** Marks an allocation's log as the pool's. People give their own Slurm logs the same names. */
+  async claimLog(id: string): Promise<void> {
+    await Deno.mkdir(this.#claims, { recursive: true, mode: 0o700 });
+    await Deno.writeTextFile(join(this.#claims, `${id}.log`), "");
+  }
+
+  /** Removes the pool's old logs. @throws {Error} If they cannot be listed or removed. */
   async sweepLogs(nowMs: number): Promise<void> {
     const time = advanced(await readClock(this.#path), nowMs);
-    for await (const { name } of Deno.readDir(this.logs)) {
-      if (!/^\d+\.log$/.test(name)) continue;
-      const path = join(this.logs, name);
-      const writtenMs = (await Deno.stat(path)).mtime?.getTime() ?? nowMs;
-      if (hasExpired(time, writtenMs, writtenMs + LOG_KEPT_MS)) await removeIfPresent(path);
+    for (const claim of await datedEntries(this.#claims)) {
+      const path = join(this.logs, claim.name);
+      const writtenMs = await modifiedMs(path) ?? claim.sinceMs;
+      if (!hasExpired(time, writtenMs, writtenMs + LOG_KEPT_MS)) continue;
+      await removeIfPresent(path);
+      await removeIfPresent(claim.path);
     }
   }
 

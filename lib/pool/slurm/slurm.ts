@@ -104,8 +104,12 @@ export class Slurm implements Scheduler {
     if (this.#resources === undefined) await this.trySubmission();
     const { output } = await this.#sbatch(seat, ["--parsable", ...this.#resources ?? []]);
     const id = /^(\d+)(;\S+)?$/m.exec(output)?.[1];
-    if (id !== undefined) return id;
-    throw new SchedulerError(`sbatch printed \`${output.trim()}\` instead of a job ID`);
+    if (id === undefined) {
+      throw new SchedulerError(`sbatch printed \`${output.trim()}\` instead of a job ID`);
+    }
+    // The allocation exists, so a full disk must not fail the call. Its log then never expires.
+    await Promise.allSettled([this.#options.folder.claimLog(id)]);
+    return id;
   }
 
   async list(): Promise<readonly Allocation[]> {
