@@ -19,6 +19,7 @@ import {
   readProvenance,
 } from "../../client/job/provenance.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
+import { FileSet } from "../../os/disk/file_set.ts";
 import { systemClock } from "../../os/clock.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
@@ -187,22 +188,29 @@ function ignoreBrokenPipe(write: Writers["out"]): Writers["out"] {
 
 /**
  * Overwrites older files as sleap-nn would. The download has put the job's ID in the name of any
- * result that collided with one.
+ * result that collided with one. A result keeps its name if another has taken sleap-nn's.
  */
-async function overwrite({ jobId, folder, files }: FinishedRun, call: TrainerCall): Promise<void> {
+export async function overwrite(
+  { jobId, folder, files }: Pick<FinishedRun, "jobId" | "folder" | "files">,
+  call: Pick<TrainerCall, "overwrites" | "renames">,
+): Promise<void> {
   // Another training has finished in this folder meanwhile, and the files there describe its model.
   if (files.some(({ path }) => path === `best.${jobId}.ckpt`)) return;
   const originalName = (path: string) => path.replace(`.${jobId}`, "");
   const renamed = call.renames?.(files.map(({ path }) => originalName(path)));
-  const finalName = (path: string) => {
-    const name = renamed?.get(originalName(path)) ?? originalName(path);
-    return call.overwrites(name) ? name : path;
-  };
+  const names = new Map(files.map(({ path }) => [path, path]));
   for (const { path } of files) {
-    const [from, to] = [join(folder, path), join(folder, finalName(path))];
-    if (from !== to) await renamePath(from, to);
-    await moveProvenance(provenancePathOf(from), provenancePathOf(to), finalName);
+    const name = renamed?.get(originalName(path)) ?? originalName(path);
+    if (name === path || !call.overwrites(name)) continue;
+    // Only the disk knows whether `Left` and `left` are one name.
+    const results = new FileSet([...names.values()].map((each) => join(folder, each)));
+    if (results.find(join(folder, name)) !== undefined) continue;
+    await renamePath(join(folder, path), join(folder, name));
+    names.set(path, name);
   }
+  const finalName = (path: string) => names.get(path) ?? path;
+  const recordOf = (name: string) => provenancePathOf(join(folder, name));
+  for (const [from, to] of names) await moveProvenance(recordOf(from), recordOf(to), finalName);
   const record = join(folder, PROVENANCE_NAME);
   if ((await readProvenance(record))?.job_id === jobId) {
     await moveProvenance(record, record, finalName);
