@@ -91,6 +91,13 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
     REPAIR_ADVICE,
   ],
   [
+    // Libraries of two CUDA versions have been loaded together.
+    /CUBLAS_STATUS_INVALID_VALUE|undefined symbol: _*(cu(blas|da|dnn|fft|pti|solver|sparse)|nccl|nv)\w*|lib(cu(blas|dnn|fft|solver|sparse)|nv)[\w.]*: undefined symbol/,
+    "worker",
+    "CUDA libraries may be mixed; start the worker without another CUDA on LD_LIBRARY_PATH " +
+    "(`module unload cuda`)",
+  ],
+  [
     /[^\s:]+: cannot open shared object file|GLIBC(XX)?_[\d.]+' not found|undefined symbol.*/,
     "worker",
     "a system library is missing or too old; load the cluster's modules before starting the " +
@@ -131,7 +138,7 @@ const FAULTS: readonly [error: RegExp, part: MachineFault["part"], advice: strin
 
 /** CUDA errors that the data or the configuration causes, on any GPU. */
 const OWN_CUDA_ERROR =
-  /device-side assert|invalid configuration argument|(CUBLAS|CUDNN)_STATUS_(NOT_SUPPORTED|BAD_PARAM|INVALID_VALUE)/;
+  /device-side assert|invalid configuration argument|(CUBLAS|CUDNN)_STATUS_(NOT_SUPPORTED|BAD_PARAM)|CUDNN_STATUS_INVALID_VALUE/;
 /** A shell's exit codes for a program that cannot be executed or is not found. */
 const NOT_STARTED = [126, 127];
 /**

@@ -76,6 +76,8 @@ export interface EnvironmentPlan {
   /** The variables to inherit, as patterns for `isInherited`. All others are dropped. */
   readonly inherit: readonly string[];
   readonly set: Readonly<Record<string, string>>;
+  /** The trainer's Python. Its own CUDA libraries go before any that are inherited. */
+  readonly python?: string;
 }
 
 /** The `CUDA_VISIBLE_DEVICES` that hides all GPUs. */

@@ -39,9 +39,15 @@ export function withWorkerVariables(
     ...visible !== "" && { CUDA_VISIBLE_DEVICES: visible },
     ...count > 0 && { [GPUS_VARIABLE]: String(count) },
   };
+  const { python } = Object.values(executables.programs)
+    .find(({ path, python }) => [path, python].includes(command.executable)) ?? {};
   return {
     ...command,
-    environment: { inherit: [...inherit, ...passedVariables], set: { ...set, ...gpus } },
+    environment: {
+      inherit: [...inherit, ...passedVariables],
+      set: { ...set, ...gpus },
+      ...python && { python },
+    },
   };
 }
 
@@ -85,12 +91,14 @@ function planCommand(
   { self, stageRunner = self }: Executables,
 ): RunnerCommand {
   const environments = stages.map(({ command }) => command.environment);
+  const python = environments.find(({ python }) => python)?.python;
   return {
     executable: stageRunner.executable,
     args: [...stageRunner.leading, "job-stages", ...options],
     environment: {
       inherit: [...new Set([...environments.flatMap(({ inherit }) => inherit), "DENO_DIR"])],
       set: Object.assign({}, ...environments.map(({ set }) => set)),
+      ...python && { python },
     },
   };
 }

@@ -20,6 +20,7 @@ import { INHERITED, isInherited } from "../../sleap/runner/inherited_variable.ts
 import type { EnvironmentPlan, RunnerCommand } from "../../sleap/runner/runner_command.ts";
 import { titledModel } from "../../sleap/runner/stage_title.ts";
 import type { EpochRow } from "../../sleap/runner/training_log.ts";
+import { withOwnCuda } from "./cuda_libraries.ts";
 import { JournalFollower } from "./journal_follower.ts";
 import { LogFollower } from "./log_follower.ts";
 import { superviseOnce, type SupervisorPool } from "./supervisor_process.ts";
@@ -66,7 +67,7 @@ export function runPlanOf(command: RunnerCommand, folder: string, nowMs: number)
   return {
     executable,
     args: [...args],
-    environment: jobVariables(environment, Deno.env.toObject()),
+    environment: withOwnCuda(jobVariables(environment, Deno.env.toObject()), environment.python),
     folder,
     started_at_ms: nowMs,
   };

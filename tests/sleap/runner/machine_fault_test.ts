@@ -14,6 +14,13 @@ const errors: [error: string, fault: RegExp | undefined, exitCode?: number][] = 
   ["AttributeError: no attribute 'float' (while importing kornia)", /^worker .*trainer install/],
   ["ImportError: libGL.so.1: cannot open shared object file: No such file", /apt install libgl1/],
   ["ImportError: libhdf5.so: cannot open shared object file: No such file", /cluster's modules/],
+  [
+    "CUDA error: CUBLAS_STATUS_INVALID_VALUE when calling `cublasSgemm`",
+    /^worker .*LD_LIBRARY_PATH/,
+  ],
+  ["ImportError: libcublas.so.12: undefined symbol: cublasLtGetVersion", /LD_LIBRARY_PATH/],
+  ["ImportError: libtorch_cuda.so: undefined symbol: cudaGraphAddNode", /LD_LIBRARY_PATH/],
+  ["ImportError: libcurl.so.4: undefined symbol: curl_url", /cluster's modules/],
   ['OSError: [WinError 126] Error loading "c10.dll" (while importing torch)', /^worker .*Visual C/],
   ["OSError: [WinError 1114] Eine DLL-Initialisierungsroutine ist fehlgeschlagen", /Visual C/],
   ["ImportError: DLL load failed while importing _C: The specified module", /Visual C/],
