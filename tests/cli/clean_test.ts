@@ -86,8 +86,9 @@ Deno.test("clean measures what keepers hold, and keeps open tasks however old th
       }
     }
     write(join(client, "tasks", "job-future000000.jsonl"), `{"version":9}\n`);
-    write(join(worker.path, "parts", "old"), "x".repeat(10));
-    write(join(worker.path, "parts", "new"), "x".repeat(20), 0);
+    const [recent, old] = [`${"a".repeat(64)}.part`, `${"b".repeat(64)}.part`];
+    write(join(worker.path, "parts", old), "x".repeat(10));
+    write(join(worker.path, "parts", recent), "x".repeat(20), 0);
 
     const io = fakeIo({ env: { SLEAP_RTC_HOME: home } });
     equal(await enter(["clean", "--json"], io), 0, io.errLines.join());
@@ -101,7 +102,7 @@ Deno.test("clean measures what keepers hold, and keeps open tasks however old th
     const left = (...parts: string[]) => readdirSync(join(...parts)).toSorted();
     const open = ["job-queued000000", "job-unfetched000"];
     deepEqual(left(worker.path, "copies"), Object.keys(records).toSorted());
-    deepEqual(left(worker.path, "parts"), ["new"]);
+    deepEqual(left(worker.path, "parts"), [recent]);
     deepEqual(left(client, "copies"), open);
     deepEqual(left(client, "tasks"), ["job-future000000", ...open].map((id) => `${id}.jsonl`));
   }));

@@ -7,6 +7,7 @@ import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobOwnership, RecordedJob, VerdictEvent } from "../core/job_record.ts";
 import { setAside } from "../transfer/file_destination.ts";
 import { JobFolder, type Submitter } from "./job_folder.ts";
+import { isOwnEntry } from "./own_entries.ts";
 import { WorkerStorage } from "./worker_storage.ts";
 
 /** Finds another worker's folder of jobs from which a finished job can be served. */
@@ -83,7 +84,8 @@ export class JobArchive {
   async all(): Promise<readonly JobFolder[]> {
     const folders: JobFolder[] = [];
     for await (const { name, isDirectory } of entriesOf(this.#jobsFolder)) {
-      if (isDirectory && isJobId(name)) folders.push(this.folderOf(name));
+      if (!isDirectory || !isJobId(name)) continue;
+      if (await isOwnEntry("jobs", this.#jobsFolder, name)) folders.push(this.folderOf(name));
     }
     return folders;
   }

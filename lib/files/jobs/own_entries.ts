@@ -62,14 +62,10 @@ export async function removeOwnEntries(folder: string, kind: Subfolder): Promise
 
 /** People choose names such as `job-20260807` too. A crash or a full disk can leave ours empty. */
 async function isJobFolder(path: string): Promise<boolean> {
-  if (await pathKind(path) !== "folder") return false;
-  try {
-    const names = await namesIn(path);
-    return JOB_RECORDS.some((name) => names.includes(name)) || await bytesIn(path) === 0;
-  } catch (error) {
-    if (error instanceof Deno.errors.PermissionDenied) return false;
-    throw error;
-  }
+  // An unreadable folder may have a running trainer, so it counts as a damaged job.
+  const mayHave = (name: string) => pathKind(join(path, name)).then(Boolean, () => true);
+  for (const name of JOB_RECORDS) if (await mayHave(name)) return true;
+  return await bytesIn(path).then((bytes) => bytes === 0, () => false);
 }
 
 /** Python mirrors the folders of its sources, and numbers a file while it writes it. */

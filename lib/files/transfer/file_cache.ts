@@ -229,7 +229,7 @@ export class FileCache {
         if (isSha256(name)) {
           const { size, mtime } = await Deno.stat(path);
           found.push({ name, bytes: size, usedMs: mtime?.getTime() ?? 0 });
-        } else if (name.endsWith(".new")) {
+        } else if (isSha256(name.replace(/\.\d+\.new$/, ""))) {
           // A copy that a crash interrupted.
           await Deno.remove(path);
         } else if (name.endsWith(LIST_SUFFIX)) {

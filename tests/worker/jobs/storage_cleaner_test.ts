@@ -71,10 +71,11 @@ Deno.test("storage cleaner: jobs and partial uploads expire by their state", () 
     storeJob(folder, "job-cancel00", { end: "job_cancelled", days: 8 });
     await Deno.mkdir(join(folder, "jobs", "job-crashed0.trash"));
     await Deno.mkdir(join(folder, "parts"));
-    for (const name of ["new", "old"]) await Deno.writeTextFile(join(folder, "parts", name), "");
-    backdate(join(folder, "parts", "old"), 2);
+    const [recent, old] = [`${"a".repeat(64)}.part`, `${"b".repeat(64)}.part`];
+    for (const name of [recent, old]) await Deno.writeTextFile(join(folder, "parts", name), "");
+    backdate(join(folder, "parts", old), 2);
     await cleanerIn(folder).sweep();
-    deepEqual([storedJobs(folder), await namesIn(join(folder, "parts"))], [kept, ["new"]]);
+    deepEqual([storedJobs(folder), await namesIn(join(folder, "parts"))], [kept, [recent]]);
   }));
 
 Deno.test("storage cleaner: a full disk costs the cache, then fetched jobs, and nothing else", () =>
