@@ -1,6 +1,5 @@
 /** Connects a worker's runs and links to its keeper, and serves the copies that other keepers fetch. */
 
-import { join } from "node:path";
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import type { Departure } from "../keeper/core/handover.ts";
@@ -15,7 +14,7 @@ import { sendToPeer } from "../net/room/link_sending.ts";
 import type { TaskListener } from "../net/room/mesh_peer_handlers.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
-import { removeTree } from "../os/folder_content.ts";
+import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import { pause } from "../os/pause.ts";
 import { isMandated } from "../protocol/job/mandate.ts";
 import { CLAIMS } from "../protocol/job/run_claim.ts";
@@ -87,7 +86,7 @@ export class FailoverService implements TaskListener {
    * @throws {Error} If the worker's folder cannot be read.
    */
   static async open(options: FailoverOptions): Promise<FailoverService> {
-    await removeTree(join(options.folder, GATHERED_FOLDER));
+    await removeOwnEntries(options.folder, GATHERED_FOLDER);
     const webhook = new LabWebhook({
       ...options,
       url: options.webhook === undefined ? undefined : new URL(options.webhook),

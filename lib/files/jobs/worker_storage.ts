@@ -10,6 +10,7 @@ import { readJsonFile } from "../../os/json_file.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { KEEP_DAYS_DEFAULT, type Retained } from "../core/retention.ts";
 import { JobFolder, submitterSchema } from "./job_folder.ts";
+import { isOwnEntry } from "./own_entries.ts";
 
 const SETTINGS_NAME = "retention.json";
 const settingsSchema = z.object({ keep_days: z.int().min(1) });
@@ -51,6 +52,7 @@ export class WorkerStorage {
     const items: StoredItem[] = [];
     const jobs = join(this.folder, "jobs");
     for (const { name, path, sinceMs: folderMs } of await datedEntries(jobs)) {
+      if (!await isOwnEntry("jobs", jobs, name)) continue;
       if (name.endsWith(TRASH_SUFFIX)) items.push({ path, retention: "temporary", sinceMs: 0 });
       else if (isJobId(name)) {
         const job = new JobFolder(jobs, name);
@@ -61,8 +63,9 @@ export class WorkerStorage {
       }
     }
     for (const [name, retention] of [["parts", "temporary"], ["removed", "history"]] as const) {
-      for (const entry of await datedEntries(join(this.folder, name))) {
-        items.push({ ...entry, retention });
+      const folder = join(this.folder, name);
+      for (const entry of await datedEntries(folder)) {
+        if (await isOwnEntry(name, folder, entry.name)) items.push({ ...entry, retention });
       }
     }
     return items;
