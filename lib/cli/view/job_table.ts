@@ -52,48 +52,55 @@ export function taskJson(job: JobView): Readonly<Record<string, unknown>> {
 /** The widths that cells are truncated to. */
 const NAME_COLUMNS = 20;
 const INPUT_COLUMNS = 32;
+const WORKER_COLUMNS = 12;
 const EPOCHS_COLUMNS = 10;
 
-/** Returns the jobs table and its footer. */
+/** Returns the jobs table and its footer. In a pipe or a file, it has all its columns. */
 export function jobLines(
   jobs: readonly JobView[],
   now: number,
-  screen: { readonly columns: number; readonly isColored: boolean },
+  screen: { readonly columns: number; readonly isColored: boolean; readonly isTerminal?: boolean },
   noun: "job" | "task" = "job",
 ): string[] {
   if (jobs.length === 0) return [`No ${noun}s`];
   const nameOf = namesAmong(jobs.flatMap(({ worker }) => worker ?? []));
   const ifUsed = (head: string, droppedAt: number, cell: (job: JobView) => string | undefined) =>
     jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobView) => cell(job) || "-" }] : [];
-  const width = noun === "job" ? NAME_COLUMNS : INPUT_COLUMNS;
   const columns: readonly Column<JobView>[] = [
     { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobId },
     { head: "STATE", droppedAt: 0, cell: stateText },
-    ...ifUsed("TASKS", 1, tasksText),
-    { head: "WORKER", droppedAt: 1, cell: ({ worker }) => worker ? nameOf(worker) : "-" },
+    ...ifUsed("TASKS", 2, tasksText),
+    {
+      head: "WORKER",
+      droppedAt: 3,
+      widthMin: WORKER_COLUMNS,
+      cell: ({ worker }) => worker ? nameOf(worker) : "-",
+    },
     {
       head: noun === "job" ? "RUN" : "INPUT",
-      droppedAt: 2,
+      droppedAt: 1,
+      widthMin: noun === "job" ? NAME_COLUMNS : INPUT_COLUMNS,
       cell: ({ title, input, runName }) =>
-        fitName(title ?? (noun === "task" ? input : undefined) ?? runName ?? "-", width),
+        title ?? (noun === "task" ? input : undefined) ?? runName ?? "-",
     },
-    ...ifUsed("MODEL", 3, ({ model }) => model && fitName(model, NAME_COLUMNS)),
-    ...ifUsed("KIND", 4, ({ kind }) => noun === "job" ? kind : undefined),
-    { head: "SINCE", droppedAt: 6, cell: (job) => formatAge(ageOf(job, now)) },
-    { head: "EPOCHS", droppedAt: 7, align: "right", cell: epochsText },
+    ...ifUsed("MODEL", 5, ({ model }) => model && fitName(model, NAME_COLUMNS)),
+    ...ifUsed("KIND", 6, ({ kind }) => noun === "job" ? kind : undefined),
+    { head: "SINCE", droppedAt: 8, cell: (job) => formatAge(ageOf(job, now)) },
+    { head: "EPOCHS", droppedAt: 9, align: "right", cell: epochsText },
     {
       head: "OWNER",
-      droppedAt: jobs.every(({ isOurs }) => isOurs) ? 8 : 2,
+      droppedAt: jobs.every(({ isOurs }) => isOurs) ? 10 : 4,
       cell: ({ isOurs, isFromElsewhere, owner }) =>
         isOurs && !isFromElsewhere ? "you" : shownOwner(owner ?? "-"),
     },
-    ...ifUsed("EXPIRES", 5, ({ expiresAtMs: at }) => at === undefined ? at : localTime(at, "day")),
+    ...ifUsed("EXPIRES", 7, ({ expiresAtMs: at }) => at === undefined ? at : localTime(at, "day")),
   ];
   // Reasons are sentences, so they go below the table where they are not truncated.
   const reasons = jobs.flatMap((job) => reasonLines(job, now, noun));
+  const width = screen.isTerminal === false ? Infinity : screen.columns;
   const footer = ["", count(jobs.length, noun)];
   return [
-    ...tableLines(jobs, columns, screen),
+    ...tableLines(jobs, columns, { columns: width, isColored: screen.isColored }),
     ...(reasons.length > 0 ? [""] : []),
     ...reasons,
     ...footer,

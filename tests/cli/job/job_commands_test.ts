@@ -239,7 +239,10 @@ Deno.test("the jobs table names the study, the model, each video, and the epochs
   match(lines[1] ?? "", / study +flies-v2 .* ago +- +you$/);
   match(lines[2] ?? "", / fly +- .* ago +7, 3 +you$/);
   const video = { ...LISTED, title: `study/${"x".repeat(40)}/day1/top.mp4` };
-  match(jobLines([video], 90_000, screen, "task")[1] ?? "", / …x{18}\/day1\/top\.mp4 /);
+  match(
+    jobLines([video], 90_000, { ...screen, columns: 62 }, "task")[1] ?? "",
+    / …x{25}\/day1\/top\.mp4$/,
+  );
 });
 
 Deno.test("the jobs table shows the known fields and fits the screen", () => {
@@ -265,7 +268,7 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
   const long = { ...LISTED, jobId: LONG_JOB, runName: "a".repeat(64) };
   const usual = jobLines([long, LISTED], 90_000, { columns: 80, isColored: false });
   match(usual[0] ?? "", /^JOB +STATE +WORKER +RUN +SINCE/);
-  match(usual[1] ?? "", / a{19}… /);
+  match(usual[1] ?? "", / a{10,}…a{9,} /);
   const shared = {
     ...stranger,
     jobId: LONG_JOB,
@@ -277,4 +280,20 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
   match(mixed[0] ?? "", /^JOB +STATE +WORKER +RUN +KIND +OWNER$/);
   match(mixed[1] ?? "", / train +@desk$/);
   deepEqual(jobLines([], 0, { columns: 80, isColored: false }), ["No jobs"]);
+});
+
+Deno.test("a crowded jobs table keeps the runs apart, and a pipe gets every column", () => {
+  const counts = { total: 240, succeeded: 230, running: 0, queued: 0, failed: 10, cancelled: 0 };
+  const batch = { ...LISTED, jobId: LONG_JOB, counts, flaggedTasks: 12, kind: "track" };
+  const jobs = ["saline", "ketamine"].map((dose) => ({
+    ...batch,
+    runName: `openfield_cohort3_second_week_of_the_long_study_of_2026_${dose}`,
+  }));
+  const screen = { columns: 80, isColored: false };
+  const lines = jobLines(jobs, 90_000, screen);
+  ok(lines.every((line) => widthOf(line) <= 80));
+  match(lines.join("\n"), / openfield\w*…\w*saline.*\n.* openfield\w*…\w*ketamine/);
+  const piped = jobLines(jobs, 90_000, { ...screen, isTerminal: false });
+  match(piped[0] ?? "", /^JOB +STATE +TASKS +WORKER +RUN +KIND +SINCE +EPOCHS +OWNER$/);
+  ok(!piped.join("").includes("…"));
 });
