@@ -4,6 +4,7 @@ import { basename, join, resolve } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { SplitInfo } from "../../client/job/provenance.ts";
+import { HELD_OUT_FOLDER } from "../../sleap/config/saved_training.ts";
 import {
   chooseLabels,
   type DataFrame,
@@ -64,7 +65,7 @@ interface DataSetOptions extends ValidatedModels {
 export async function buildDataSet(given: GivenLabels, options: DataSetOptions): Promise<DataSet> {
   const [only, ...others] = new Set(given.validation.map(({ local }) => resolve(local)));
   if (others.length === 0 && given.training.some(({ local }) => resolve(local) === only)) {
-    // A model's saved configuration names the whole file from which some frames were held out.
+    // Earlier releases saved the whole file from which some frames were held out as validation labels.
     const again = await divideLabels({ ...given, validation: [] }, options);
     if (again.validation.some(({ local }) => resolve(local) === only)) return again;
   }
@@ -105,7 +106,10 @@ async function divideLabels(
   });
   const sources = parts.filter(({ all }) => all.some((frame) => held.has(frame)));
   for (const [index, { input: { local }, all }] of sources.entries()) {
-    const input = { path: `validation/${index + 1}/${transferName(basename(local))}`, local };
+    const input = {
+      path: `${HELD_OUT_FOLDER}/${index + 1}/${transferName(basename(local))}`,
+      local,
+    };
     parts.push({ input, all, kept: all.filter((frame) => held.has(frame)) });
   }
   const isLeft = (part: typeof parts[number]) => part.kept.length > 0;

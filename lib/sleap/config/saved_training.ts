@@ -1,6 +1,7 @@
 /** Reads what a configuration says about a training's labels, its split and its starting weights. */
 
 import { z } from "zod";
+import { decodeJson } from "../../protocol/name/decode.ts";
 import { writerVersion } from "./writer_version.ts";
 import { editYaml, readYaml } from "./yaml_text.ts";
 
@@ -8,6 +9,10 @@ import { editYaml, readYaml } from "./yaml_text.ts";
 export const VALIDATION_FRACTION = 0.1;
 /** The default of recent versions of sleap-nn. */
 export const DEFAULT_SEED = 42;
+/** The folder of a job's inputs for the frames that were held out from its training files. */
+export const HELD_OUT_FOLDER = "held_out";
+/** Lists the file of each held-out set. It is a comment, because sleap-nn refuses unknown keys. */
+const HELD_OUT_COMMENT = /^# validation_frames_held_out_from: (.*)\r?\n?/m;
 
 const pathsSchema = z.union([z.string().min(1).transform((path) => [path]), z.array(z.string())])
   .catch([]);
@@ -38,7 +43,7 @@ const sectionsSchema = z.record(z.string(), z.unknown()).catch({});
 /** The settings of a training. Those that its configuration omits have sleap-nn's defaults. */
 export interface SavedTraining {
   readonly trainingFiles: readonly string[];
-  /** Empty if sleap-nn draws the validation frames from the training files. */
+  /** The files that its validation frames are from. Empty if sleap-nn draws them itself. */
   readonly validationFiles: readonly string[];
   readonly validationFraction: number;
   readonly validatesOnTraining: boolean;
@@ -65,7 +70,7 @@ export function readSavedTraining(text: string): SavedTraining {
   const head = Object.values(model.head_configs).find(Boolean);
   return {
     trainingFiles: data.train_labels_path,
-    validationFiles: data.val_labels_path,
+    validationFiles: data.val_labels_path.length > 0 ? data.val_labels_path : heldOutFiles(text),
     validationFraction: data.validation_fraction,
     validatesOnTraining: data.use_same_data_for_val,
     isGrouped: Boolean(data.split),
@@ -79,16 +84,37 @@ export function readSavedTraining(text: string): SavedTraining {
   };
 }
 
+function heldOutFiles(text: string): readonly string[] {
+  const decoded = decodeJson(HELD_OUT_COMMENT.exec(text)?.[1] ?? "[]", pathsSchema);
+  return decoded.ok ? decoded.value : [];
+}
+
 /**
- * Removes the validation files of a trained model's configuration if they are its training files.
- * Only some of their frames were held out, and another training would validate on all of them.
+ * Moves the validation files of a training on held-out frames into a comment. Another training would
+ * otherwise validate on all frames of these files. The model's `labels_gt.val.*.slp` cannot take
+ * their place, because sleap-nn would also train on those frames.
+ */
+export function withHeldOutComment(text: string): string {
+  const { trainingFiles, validationFiles } = readSavedTraining(text);
+  const isSplit = validationFiles.some((file) => trainingFiles.includes(file));
+  if (!isSplit || HELD_OUT_COMMENT.test(text)) return text;
+  const comment = `# validation_frames_held_out_from: ${JSON.stringify(validationFiles)}`;
+  return `${comment}\n${withoutValidationFiles(text)}`;
+}
+
+/**
+ * Removes the files of held-out frames from a trained model's configuration, for another training.
+ * Earlier releases saved them as its validation files.
  */
 export function withoutHeldOutFiles(text: string): string {
+  if (HELD_OUT_COMMENT.test(text)) return text.replace(HELD_OUT_COMMENT, "");
   if (writerVersion(text) === undefined || /\bval_labels_path: null$/m.test(text)) return text;
   const { trainingFiles, validationFiles } = readSavedTraining(text);
   const isHeldOut = validationFiles.length > 0 &&
     validationFiles.every((file) => trainingFiles.includes(file));
-  return isHeldOut
-    ? editYaml(text, [{ path: ["data_config", "val_labels_path"], yaml: "null" }])
-    : text;
+  return isHeldOut ? withoutValidationFiles(text) : text;
+}
+
+function withoutValidationFiles(text: string): string {
+  return editYaml(text, [{ path: ["data_config", "val_labels_path"], yaml: "null" }]);
 }

@@ -13,6 +13,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { withOwnersRunFolder } from "../../sleap/config/run_folder.ts";
+import { HELD_OUT_FOLDER, withHeldOutComment } from "../../sleap/config/saved_training.ts";
 import { changeTexts } from "../../sleap/config/yaml_text.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { isLabels } from "../../sleap/labels/training_package/signature.ts";
@@ -81,7 +82,10 @@ export async function rewriteResultPaths(
   const spec = await folder.spec();
   const edit = (text: string) => {
     const translated = changeTexts(text, translate) ?? text;
-    return spec === undefined ? translated : withOwnersRunFolder(translated, spec);
+    if (spec === undefined) return translated;
+    const placed = withOwnersRunFolder(translated, spec);
+    const isHeldOut = labelsOf(spec).some((path) => path.startsWith(`${HELD_OUT_FOLDER}/`));
+    return isHeldOut ? withHeldOutComment(placed) : placed;
   };
   const labels: string[] = [];
   const entries = await readdir(folder.output, { recursive: true, withFileTypes: true });

@@ -77,7 +77,7 @@ test("validation frames are not trained on", async (scene) => {
 
 test("a file's only frame is trained on, and another file provides the validation", async (scene) => {
   const files = [await scene.labels("a.slp"), await scene.labels("b.slp", { frames: [9] })];
-  const sent = { "a.slp": [0, 1, 3], "more/1/b.slp": [9], "validation/1/a.slp": [2] };
+  const sent = { "a.slp": [0, 1, 3], "more/1/b.slp": [9], "held_out/1/a.slp": [2] };
   deepEqual((await scene.train(files)).sent, sent);
   const asSaved = { valLabels: [...files.slice(0, 1), ...files.slice(0, 1)] };
   deepEqual((await scene.train(files, asSaved)).sent, sent);
@@ -90,7 +90,7 @@ test("if each file has one frame, the last file provides the validation", async 
     await scene.labels("b.slp", { frames: [9] }),
   ];
   const { sent, told } = await scene.train(files);
-  deepEqual(sent, { "a.slp": [3], "validation/1/b.slp": [9] });
+  deepEqual(sent, { "a.slp": [3], "held_out/1/b.slp": [9] });
   doesNotMatch(told, /validated on its training frames/);
 });
 
