@@ -70,14 +70,17 @@ class Room:
 
     def track(
         self,
-        data: PathLike,
+        data: Paths,
         *,
         model: Optional[Models] = None,
         on_event: Optional[Callable[[Event], None]] = None,
         **options: Any,
     ) -> Job:
-        """Predicts on a video or on labels with trained models, such as what ``train`` gave."""
-        arguments = ["track", text_of(data), *options_of({"model": model, **options})]
+        """Predicts on a video or on labels with trained models, such as what ``train`` gave.
+
+        A folder or a list of files is a batch.
+        """
+        arguments = ["track", *_texts(data), *options_of({"model": model, **options})]
         return Job(self._program, arguments, on_event)
 
     def map(
