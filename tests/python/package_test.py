@@ -2,6 +2,7 @@
 
 import os
 import sys
+import threading
 import unittest
 from concurrent.futures import CancelledError
 from pathlib import Path
@@ -33,6 +34,22 @@ class PackageTest(unittest.TestCase):
         expected = ["--sweep", "learning_rate=0.001,0.0001", "--sweep", "epochs=2,3"]
         self.assertEqual(options_of({"sweep": {"learning_rate": [1e-3, 1e-4], "epochs": (2, 3)}}), expected)
         self.assertEqual(options_of({"sweep": expected[1::2]}), expected)
+
+    def test_frames_are_text_or_indices(self) -> None:
+        for frames, text in [([1, 5, 6, 7], "1,5-7"), (range(10), "0-9"), (["0-3", 9], "0-3,9"), ("2-4", "2-4")]:
+            self.assertEqual(options_of({"frames": frames}), ["--frames", text])
+        with self.assertRaisesRegex(ValueError, "frames is empty"):
+            options_of({"frames": range(0)})
+
+    def test_detaching_a_batch_reports_an_upload_that_fails(self) -> None:
+        script = """print('{"event":"submitted","job_id":"job-1"}', flush=True); import time; time.sleep(600)"""
+        submitted = threading.Event()
+        job = Room(program=[sys.executable, "-c", script]).track("day1", on_event=lambda _: submitted.set())
+        self.assertTrue(submitted.wait(HANG_SECONDS))
+        wait = job._may_leave.wait
+        with mock.patch.object(job._may_leave, "wait", lambda: (job._run.end(), wait())):
+            with self.assertRaisesRegex(SleapRtcError, "exited with code"):
+                job.detach()
 
     def test_workers_are_a_table(self):
         table = WorkerTable([Worker("<gpu>", "busy", "A100", 80_000, "job-1", {})])

@@ -1,5 +1,6 @@
 """The Python package in a room, whose invite and program are in the environment. Trains with the demo trainer."""
 
+import queue
 import shutil
 import threading
 import unittest
@@ -51,6 +52,20 @@ class RoomTest(unittest.TestCase):
         self.assertEqual(self.room.withdraw_model("animal-v1").published.state, "withdrawn")
         [config] = self.room.write_config(LABELS, "configs", type="single")
         self.assertIn("single_instance", config.read_text())
+
+    def test_detaching_a_batch_keeps_all_its_videos(self) -> None:
+        model = self.room.train(LABELS, runner="demo", epochs=1).result(timeout=HANG_SECONDS)
+        videos = [shutil.copy(LABELS, f"day{day}.pkg.slp") for day in range(4)]
+        jobs = queue.Queue()
+        job = self.room.track(
+            videos,
+            model=model,
+            runner="demo",
+            on_event=lambda event: event["event"] == "submitted" and jobs.get().detach(),
+        )
+        jobs.put(job)
+        self.assertEqual(job.exception(timeout=HANG_SECONDS).kind, "detached")
+        self.assertEqual(len(self.room.follow(job.id).result(timeout=HANG_SECONDS).predictions), 4)
 
     def test_a_job_is_let_go_of_and_cancelled(self):
         job = self.begun(lambda hear: self.room.train(LABELS, runner="demo", epochs=9_000, on_event=hear))

@@ -14,7 +14,7 @@ import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
-import { awaitHandOver, type JobHandOver } from "../tasks/hand_over.ts";
+import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
 
@@ -67,10 +67,16 @@ export async function submitAndFollow(
     given,
     () => hasStarted,
     async (following, parts) => {
+      const [{ jobId, taskIds, plan }, { keeper }] = [submitter, parts.context];
+      using listeners = new DisposableStack();
       let isSubmitted = false;
       const submitting = submitter.run({ ...parts, follows: true }).then(() => {
         isSubmitted = true;
-        parts.context.keeper.wake();
+        if (plan.videos !== undefined && keeper.tasksOf(jobId).length > 0) {
+          const report = () => watch({ event: { type: "stored", jobId } });
+          listeners.use(onceStored(taskIds, keeper, report));
+        }
+        keeper.wake();
       });
       const ending = following.end(() => isSubmitted);
       await Promise.all(

@@ -46,6 +46,20 @@ export function isStored(task: Task): boolean {
   return keepersOf(task).length > 0 || isFinished(taskState(task));
 }
 
+/** Calls `report` once, as soon as none of the tasks needs this computer. */
+export function onceStored(
+  ids: readonly JobId[],
+  keeper: Pick<LocalKeeper, "scheduler" | "onChange">,
+  report: () => void,
+): Disposable {
+  const tasks = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);
+  const pending = new Set(tasks.filter((task) => !isStored(task)).map(({ info }) => info.id));
+  if (pending.size === 0) report();
+  return keeper.onChange((task) => {
+    if (isStored(task) && pending.delete(task.info.id) && pending.size === 0) report();
+  });
+}
+
 /** Waits until a worker holds the task, or none will take it for now. */
 export async function awaitKeeper(
   id: JobId,

@@ -44,6 +44,8 @@ export type BatchEvent =
   | { readonly type: "videos"; readonly from: number; readonly videos: readonly BatchVideoView[] }
   /** A new batch has its first task, and with it an ID. `videos` are those that have not failed. */
   | { readonly type: "submitted"; readonly jobId: JobId; readonly videos: readonly string[] }
+  /** A new batch no longer needs this computer: each video is kept by a worker, or has ended. */
+  | { readonly type: "stored"; readonly jobId: JobId }
   | Note;
 
 /** One step of a video. */
@@ -65,7 +67,7 @@ export type VideoEvent =
   | { readonly type: "failed"; readonly error: unknown };
 
 const OTHER_TYPES: Record<Exclude<ObservedEvent["event"], SubmissionEvent>["type"], true> = {
-  ...{ videos: true, submitted: true, note: true },
+  ...{ videos: true, submitted: true, stored: true, note: true },
   ...{ predicted: true, again: true, paused: true, failed: true },
 };
 

@@ -47,6 +47,10 @@ export class BatchScreen {
   watch({ task, event }: ObservedEvent): void {
     const { clock, json, verbose } = this.#options;
     if (event.type === "submitted") return this.#printSubmitted(event.jobId);
+    if (event.type === "stored") {
+      if (json) this.#io.out(jsonText({ event: "stored", job_id: event.jobId }));
+      return;
+    }
     if (event.type === "videos") {
       this.#view = withVideos(this.#view, event.from, event.videos);
       for (const video of json ? event.videos : []) {

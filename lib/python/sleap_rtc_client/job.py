@@ -63,11 +63,15 @@ class Job(_ResultFuture):
         self._is_withdrawn = False
         self._is_in_room = job_id is not None
         self._has_started = False
+        # Clear while a batch has videos that no worker keeps yet. Leaving would cancel them.
+        self._may_leave = threading.Event()
+        self._may_leave.set()
         self._predictions: List[Path] = []
         self._quality = QualityTable()
         self.set_running_or_notify_cancel()
         self._run = Run(program, arguments)
-        threading.Thread(target=self._follow, daemon=True).start()
+        self._follower = threading.Thread(target=self._follow, daemon=True)
+        self._follower.start()
 
     def stop(self, model: str | ModelProgress | None = None) -> None:
         """Ends a training early, and keeps what it has learnt: ``result()`` has it.
@@ -93,11 +97,31 @@ class Job(_ResultFuture):
         return self.done() and isinstance(self.exception(), CancelledError)
 
     def detach(self) -> str:
-        """Lets go of the job, which goes on. Gives its id, for ``room.follow``."""
+        """Leaves the job running, and returns its ID for ``room.follow``.
+
+        For a batch, it first waits until workers have all the videos. In ``on_event`` it returns at
+        once, and Python waits for the upload before it exits.
+
+        Raises:
+            SleapRtcError: If the job is not in the room yet, or the upload ends with an error.
+        """
         job_id = self._known_id()
+        if self._may_leave.is_set():
+            self._leave()
+        elif threading.current_thread() is self._follower:
+            # This thread reads the event that ends the wait.
+            threading.Thread(target=self._leave, daemon=False).start()
+        else:
+            self._may_leave.wait()
+            if self.done():
+                self.result()
+            self._leave()
+        return job_id
+
+    def _leave(self) -> None:
+        self._may_leave.wait()
         self._is_detached = True
         self._run.leave()
-        return job_id
 
     def logs(self, *, follow: bool = False) -> Iterator[LogLine]:
         """Yields its output so far, or with ``follow`` until it has finished."""
@@ -138,6 +162,7 @@ class Job(_ResultFuture):
         except BaseException as error:  # Whoever waits for the result hears of it.
             self.set_exception(error)
         finally:
+            self._may_leave.set()
             self._draw(is_last=True)
 
     def _fail(self, error: SleapRtcError) -> None:
@@ -150,6 +175,10 @@ class Job(_ResultFuture):
 
     def _hear(self, event: Event) -> None:
         kind = event["event"]
+        if kind == "submitted":
+            self._may_leave.clear()
+        if kind == "stored":
+            self._may_leave.set()
         if "video" not in event:
             self.id = event.get("job_id") or self.id
             self._is_in_room |= kind in ("started", "handed_over", "submitted")
