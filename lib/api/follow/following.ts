@@ -47,7 +47,7 @@ export class Following implements AsyncDisposable {
       // A batch reports each video's run even when it only downloads.
       isFetchOnly: isFetchOnly && !isBatch,
       isFromStart: isFromStart || isBatch,
-      reattachMs: isFetchOnly && !isBatch ? 0 : reattachMs,
+      reattachMs,
       waitsForWorkers: isBatch,
       persistsUntilMs,
       onOutage: (reason) =>
