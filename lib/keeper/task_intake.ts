@@ -236,6 +236,7 @@ export class TaskIntake {
             sendToPeer(link, { type: "task_refused", job_id, reason: refusal.message });
             throw refusal;
           }),
+        admitSnapshot: (bytes) => space.admit(bytes).then(() => true, () => false),
         ...(offer.is_fresh ? {} : {
           cache,
           locate: async ({ shared }: FileEntry) => shared && await mounts.locate(shared),

@@ -5,8 +5,9 @@
 
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { JobRequest } from "../../client/job/job_request.ts";
+import { inputFiles, type JobRequest } from "../../client/job/job_request.ts";
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import { chooseSnapshots, isEditable } from "../../files/core/snapshot.ts";
 import type { FileDigest } from "../../files/transfer/threaded_digest.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { totalBytes } from "../../sleap/labels/fingerprint.ts";
@@ -79,7 +80,29 @@ export async function preparePlan(
     context.tell(note);
   }
   const given = { ...context, earlyDigest, ...place };
+  await warnOfLinkedInputs(buildRequest(options, job, given), context.tell);
   return { ...await requestWithVideos(options, job, given, connection.options), description };
+}
+
+/** Names the editable inputs that are too large for workers to copy from their mount. */
+export async function warnOfLinkedInputs(
+  request: Pick<JobRequest, "spec" | "packagePath" | "others" | "mounts" | "isFresh">,
+  tell: (note: string) => void,
+): Promise<void> {
+  const { mounts, isFresh } = request;
+  if (isFresh || !mounts?.labels.length) return;
+  const mounted = [];
+  for (const file of inputFiles(request).filter(({ path }) => isEditable(path))) {
+    if (await mounts.placeOf(file.local) === undefined) continue;
+    mounted.push({ ...file, bytes: await totalBytes([file.local]) });
+  }
+  const [largest, ...others] = chooseSnapshots(mounted).tooLarge.toReversed();
+  if (largest === undefined) return;
+  const more = others.length === 0 ? "" : ` or ${count(others.length, "other large input")}`;
+  tell(
+    `Do not change ${largest.local}${more} until the job has finished. Workers read large files ` +
+      "directly from the mount. To upload a copy instead, add --no-cache.",
+  );
 }
 
 /**
@@ -151,6 +174,7 @@ export async function requestOfInput(
   // Suppress the notes on how each input is uploaded, which would flood a large batch's output.
   const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));
+  await warnOfLinkedInputs(request, tell);
   const kept = made.move();
   return { request: { ...request, digests }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }

@@ -6,9 +6,11 @@
 import { randomUUID } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
 import type { QuotaRelief } from "../../base/disk_shortage.ts";
+import { Failure } from "../../base/failure.ts";
 import {
   type DiskErrorContext,
   freeBytes,
+  isFullDisk,
   requireFreeSpace,
   shortageOf,
 } from "../../os/disk_space.ts";
@@ -16,6 +18,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { type LinkCalls, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
+import { chooseSnapshots, isEditable } from "../core/snapshot.ts";
 import type { FileCache } from "./file_cache.ts";
 import { copyChecked, copyFile, copyVerified } from "./file_copy.ts";
 import { digestFile } from "./file_digest.ts";
@@ -23,6 +26,8 @@ import type { PartFile } from "./part_file.ts";
 
 /** The unit of `Deno.FileInfo.blocks`. */
 const DISK_BLOCK_BYTES = 512;
+/** The part of the free space that snapshots may take. Higher: less is left for results. */
+const SNAPSHOT_SHARE = 0.25;
 
 export interface FileDestinationOptions {
   /** The destination of complete files, each at its path in the manifest. */
@@ -42,6 +47,8 @@ export interface FileDestinationOptions {
   readonly reserveBytes?: number;
   /** Called with the bytes that still have to be written. It refuses them by throwing. */
   readonly admit?: (bytes: number) => Promise<void>;
+  /** Returns whether a copy of a mounted file may take these bytes. Default: if the disk has room. */
+  readonly admitSnapshot?: (bytes: number) => Promise<boolean>;
   readonly relieveQuota?: QuotaRelief | undefined;
   /** How disk errors are reported. Default: as a worker's. */
   readonly diskErrorContext?: DiskErrorContext;
@@ -56,6 +63,8 @@ export class FileDestination {
    * The local paths of located files that could not be linked to, by their paths in the manifest.
    */
   readonly #unlinked = new Map<string, string>();
+  /** The files that were linked to a mount. */
+  readonly #mounted: FileEntry[] = [];
   #isEmpty = false;
 
   constructor(options: FileDestinationOptions) {
@@ -80,6 +89,7 @@ export class FileDestination {
       await renamePath(temporary, await this.#preparePath(entry));
       return true;
     }
+    if (await this.#hasStoredSnapshot(entry)) return false;
     const located = await this.#options.locate?.(entry);
     if (located === undefined) return false;
     if (!await matchesEntry(located, entry, { followsLinks: true, beat })) return false;
@@ -90,9 +100,45 @@ export class FileDestination {
     }
     try {
       await renamePath(link, await this.#preparePath(entry));
+      if (entry.shared !== undefined) this.#mounted.push(entry);
       return true;
     } finally {
       await removeIfPresent(link);
+    }
+  }
+
+  async #hasStoredSnapshot(entry: FileEntry): Promise<boolean> {
+    if (entry.shared === undefined || !isEditable(entry.path)) return false;
+    const stored = await this.#options.stored?.(entry);
+    return stored !== undefined && await infoIfFile(stored) !== undefined;
+  }
+
+  /**
+   * Replaces the links to editable files on a mount with copies. A link stays if there is no space,
+   * because mounts are how a worker with a small disk runs large jobs.
+   *
+   * @param pendingBytes The bytes that the transfer has yet to write.
+   * @throws {Failure} If a file has changed since it was linked.
+   */
+  async takeSnapshots(pendingBytes: number, beat: () => void): Promise<void> {
+    const { folder, reserveBytes = 0, admitSnapshot } = this.#options;
+    const { copied } = chooseSnapshots(this.#mounted);
+    if (copied.length === 0) return;
+    let leftBytes = SNAPSHOT_SHARE * (await freeBytes(folder) - reserveBytes - pendingBytes);
+    for (const entry of copied) {
+      leftBytes -= entry.bytes;
+      if (leftBytes < 0 || await admitSnapshot?.(entry.bytes) === false) return;
+      try {
+        await this.#writeAtomically(entry, async (to) => {
+          const copying = copyVerified(entry, { from: this.#pathOf(entry), to, each: beat });
+          if (await removeUnlessCopied(copying, to)) return;
+          const problem = `${entry.path} changed while it was copied from its mount; try again`;
+          throw new Failure("corrupt", problem);
+        });
+      } catch (error) {
+        if (isFullDisk(error)) return;
+        throw error;
+      }
     }
   }
 

@@ -60,6 +60,8 @@ export class ReceivedFiles {
       isOver,
       (_index, entry) => this.#destination.copyLocal(entry, this.#beat),
     );
+    if (isOver()) return;
+    await this.#destination.takeSnapshots(this.#state.bytesMax - this.#state.bytes, this.#beat);
   }
 
   /**

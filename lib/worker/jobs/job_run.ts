@@ -34,6 +34,7 @@ import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import type { WarmSlot } from "../trainer/warm_slot.ts";
+import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
 import { addWarning, rewriteResultPaths } from "./result_paths.ts";
 
@@ -180,6 +181,7 @@ export class JobRun {
     let paths: RunnerPaths;
     try {
       paths = await prepare(aborted);
+      await recordLinkedInputs(this.#folder);
     } catch (error) {
       if (aborted.aborted) return undefined;
       throw error;
@@ -323,6 +325,7 @@ export class JobRun {
       const isPinnedPrediction = spec.kind === "track" && pinnedVersion(spec) !== undefined;
       if (judged.type === "failed" || isPinnedPrediction) return this.#lostToChange(change);
     }
+    if (judged.type !== "cancelled") await this.#warnOfChangedInputs();
     if (judged.type !== "finished") return judged;
     if (change !== undefined) {
       await this.#warnInResults(`${change}, so parts of this job may have run on either version`);
@@ -369,6 +372,17 @@ export class JobRun {
   #lostToChange(change: string): Verdict {
     this.#options.handlers.remarked(`${change}, so this run does not count`);
     return { type: "lost", reason: change };
+  }
+
+  async #warnOfChangedInputs(): Promise<void> {
+    try {
+      const warning = await changedInputsWarning(this.#folder);
+      if (warning !== undefined) await this.#warnInResults(warning);
+    } catch (error) {
+      this.#options.handlers.warned(
+        `Cannot check the job's inputs for changes: ${messageOf(error)}`,
+      );
+    }
   }
 
   async #warnInResults(warning: string): Promise<void> {

@@ -148,10 +148,10 @@ Deno.test("transfer: cached files are not sent, unless the cache is bypassed", (
     }
   }));
 
-Deno.test("transfer: files on a shared mount are verified and then linked", () =>
+Deno.test("transfer: videos on a shared mount are verified and then linked", () =>
   withFolder(async (folder) => {
     const [from, to, share] = [join(folder, "from"), join(folder, "to"), join(folder, "share")];
-    const files = { "same.bin": noise(900), "other.bin": noise(900, 2), "none.bin": noise(900, 3) };
+    const files = { "same.mp4": noise(900), "other.bin": noise(900, 2), "none.bin": noise(900, 3) };
     await write(from, files);
     await write(share, { ...files, "other.bin": noise(900, 4) });
     const { files: entries } = await describeFolder(from);
@@ -171,9 +171,9 @@ Deno.test("transfer: files on a shared mount are verified and then linked", () =
       },
     });
     deepEqual(await outcome(transfer), ["done", "done"]);
-    deepEqual(asked.toSorted(), ["lab:none.bin", "lab:other.bin", "lab:same.bin"]);
+    deepEqual(asked.toSorted(), ["lab:none.bin", "lab:other.bin", "lab:same.mp4"]);
     equal(transfer.arrived(), 2 * 900);
-    equal(await Deno.readLink(join(to, "files", "same.bin")), join(share, "same.bin"));
+    equal(await Deno.readLink(join(to, "files", "same.mp4")), join(share, "same.mp4"));
     for (const [path, bytes] of Object.entries(files)) {
       deepEqual(await Deno.readFile(join(to, "files", path)), bytes);
     }
