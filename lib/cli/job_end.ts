@@ -120,15 +120,21 @@ export function endingReport(
     }`;
 }
 
-function batchEndingReport(jobId: JobId, tasks: EndedBatch, isJson: boolean): string {
+/** Describes how the tasks of a stopped or cancelled batch ended, and the next step. */
+export function batchEndingReport(
+  jobId: JobId,
+  { cancelledBefore, ...tasks }: EndedBatch,
+  isJson: boolean,
+): string {
   const { cancelled, stopped, finished } = tasks;
   const standing = cancelled > 0 ? "cancelled" : "done";
   if (isJson) return jsonText({ ok: true, job: { id: jobId, worker: null, standing, tasks } });
-  const next = stopped + finished > 0
-    ? `. To download the results: sleap-rtc results ${jobId}`
-    : "";
+  const ran = finished - cancelledBefore;
+  if (cancelled + stopped + ran === 0) return `${jobId} was already cancelled`;
+  const before = cancelledBefore === 0 ? "" : `, ${cancelledBefore} already cancelled`;
+  const next = stopped + ran > 0 ? `. To download the results: sleap-rtc results ${jobId}` : "";
   return `Ended ${jobId}: ${count(cancelled, "task")} cancelled, ${stopped} stopped early, ` +
-    `${finished} already finished${next}`;
+    `${ran} already finished${before}${next}`;
 }
 
 function endingJson(ending: Ending): Readonly<Record<string, unknown>> {

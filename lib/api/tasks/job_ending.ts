@@ -64,6 +64,8 @@ export interface EndedBatch {
   readonly stopped: number;
   /** Tasks that had finished before. */
   readonly finished: number;
+  /** Those of the finished tasks that had been cancelled. */
+  readonly cancelledBefore: number;
 }
 
 /** The outcome of stopping or cancelling a job. */
@@ -132,7 +134,7 @@ async function endParts(
 ): Promise<EndedTask> {
   const open = unfinished(tasks);
   const running = open.filter((task) => taskState(task) === "running");
-  const end = (task: Task) => endTask(task, how, context, options);
+  const end = (task: Task) => endTask(task, how, context, { ...options, name: id });
   const [subject] = [...running, ...open, ...tasks.toReversed()];
   if (subject === undefined) throw new Error(`${id} has no tasks`);
   if (open.length === 0 || (how === "stop" && running.length === 0)) return await end(subject);
@@ -190,12 +192,12 @@ async function stopModel(
   return { type: "model", name, worker, isLast: model === models.at(-1) };
 }
 
-/** Ends one task, and waits until its worker or keeper has confirmed that. */
+/** Ends one task, and waits until its worker or keeper has confirmed that. `name` is the ID that the user gave. */
 async function endTask(
   task: Task,
   how: EndRequest,
   context: JobContext,
-  { waits, ...observer }: EndOptions,
+  { waits, name = task.info.id, ...observer }: EndOptions & { readonly name?: JobId },
 ): Promise<EndedTask> {
   const { keeper } = context;
   const { id } = task.info;
@@ -214,7 +216,7 @@ async function endTask(
   }
   if (isFinished(state)) {
     const what = state === "cancelled" ? "was already cancelled" : `has already ${state}`;
-    throw new Failure(state === "cancelled" ? "job_cancelled" : "job_refused", `${id} ${what}`);
+    throw new Failure(state === "cancelled" ? "job_cancelled" : "job_refused", `${name} ${what}`);
   }
   const cancel = `To cancel it, run \`sleap-rtc cancel ${id}\`.`;
   if (how === "cancel") {
@@ -306,6 +308,7 @@ async function endBatch(
   const open = unfinished(tasks);
   const stopped = open.filter((task) => how === "stop" && taskState(task) === "running");
   const cancelled = open.filter((task) => !stopped.includes(task));
+  const cancelledBefore = tasks.filter((task) => taskState(task) === "cancelled").length;
   const last = tasks.at(-1);
   // This also signals a command that is still submitting the batch.
   if (last !== undefined) keeper.record(last.info.id, { job_size: tasks.length });
@@ -318,6 +321,7 @@ async function endBatch(
     cancelled: cancelled.length,
     stopped: stopped.length,
     finished: tasks.length - open.length,
+    cancelledBefore,
   };
 }
 

@@ -1,0 +1,13 @@
+/** Tests what `cancel` says about a batch that was cancelled before. */
+
+import { equal, match } from "node:assert/strict";
+import { batchEndingReport } from "../../lib/cli/job_end.ts";
+import { newJobId } from "../../lib/os/random_ids.ts";
+
+Deno.test("a second cancellation offers a batch's results only if some tasks ran", () => {
+  const id = newJobId();
+  const report = (cancelledBefore: number) =>
+    batchEndingReport(id, { cancelled: 0, stopped: 0, finished: 3, cancelledBefore }, false);
+  equal(report(3), `${id} was already cancelled`);
+  match(report(2), /1 already finished, 2 already cancelled\. To download/);
+});
