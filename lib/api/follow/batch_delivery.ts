@@ -5,6 +5,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
+import { provenancePathOf } from "../../client/job/provenance.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isFinished, taskState } from "../../keeper/core/task_record.ts";
@@ -239,7 +240,7 @@ export class BatchDelivery implements Delivery {
       watch: (event) => this.watch(video, event),
       lost: (reason) => this.watch(video, { type: "again", reason }),
       ended: async ({ result, error }) => {
-        if (result === undefined) return this.reject(video, error);
+        if (result === undefined) return this.#rejectFollowed(video, id, place, error);
         try {
           place.requirePredictions(result);
           const found = await this.#reader.labels.countPredictions(place.predictions);
@@ -254,6 +255,16 @@ export class BatchDelivery implements Delivery {
         }
       },
     });
+  }
+
+  #rejectFollowed(video: number, id: JobId, { predictions }: VideoPlace, error: unknown): void {
+    const task = this.#context.keeper.scheduler.get(id);
+    const isTracked = task !== undefined && taskState(task) === "succeeded";
+    if (isTracked && existsSync(predictions) && !existsSync(provenancePathOf(predictions))) {
+      const note = `Keeping ${predictions}. It has no provenance record to show which job made it.`;
+      this.watch(video, { type: "note", note });
+    }
+    this.watch(video, { type: "failed", error, isTracked });
   }
 
   async #chosen(taskIds: readonly JobId[]): Promise<VideoEntry[]> {

@@ -25,6 +25,8 @@ export interface BatchVideoView {
   readonly warnings?: readonly string[];
   /** Why it has no predictions. */
   readonly error?: unknown;
+  /** Set if it has failed only because its results cannot be downloaded. */
+  readonly isTracked?: true;
 }
 
 /** An event of a job. In a batch, `task` is the video that it is about, with the event applied. */
@@ -64,7 +66,7 @@ export type VideoEvent =
   /** No worker can run it. This is reported again after `forMs`. */
   | { readonly type: "paused"; readonly reason: string; readonly forMs: number }
   /** It has no predictions, and is no longer followed. */
-  | { readonly type: "failed"; readonly error: unknown };
+  | { readonly type: "failed"; readonly error: unknown; readonly isTracked?: boolean };
 
 const OTHER_TYPES: Record<Exclude<ObservedEvent["event"], SubmissionEvent>["type"], true> = {
   ...{ videos: true, submitted: true, stored: true, note: true },
@@ -97,7 +99,12 @@ export function advanceVideo(video: BatchVideoView, event: VideoEvent): BatchVid
     case "paused":
       return { ...video, state: "queued" };
     case "failed":
-      return { ...video, state: "failed", error: event.error };
+      return {
+        ...video,
+        state: "failed",
+        error: event.error,
+        ...event.isTracked && { isTracked: true },
+      };
     default: {
       if (video.state === "failed") return video;
       const isKept = event.type === "handed_over" && video.jobId === undefined;

@@ -168,10 +168,12 @@ export function batchFailure(videos: readonly BatchVideoView[], jobId: JobId | u
     );
   }
   const rest = left === 0 ? "" : `, and ${count(left, "video")} did not start`;
-  const message = `Tracking failed for ${
+  const isTracked = failed.every(({ isTracked }) => isTracked);
+  const problem = isTracked ? "Tracking succeeded, but the download failed" : "Tracking failed";
+  const message = `${problem} for ${
     namesOf(failed)
   }${rest}. To retry, run the same \`track\` command with --resume${
-    jobId === undefined ? "" : `, or \`sleap-rtc rerun ${jobId} --failed\``
+    jobId === undefined || isTracked ? "" : `, or \`sleap-rtc rerun ${jobId} --failed\``
   }.`;
   if (failed.every(({ error }) => error instanceof UsageError)) {
     return new UsageError(message, { kind: "bad_input" });

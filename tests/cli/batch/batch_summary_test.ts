@@ -74,6 +74,10 @@ Deno.test("a successful batch ends with one line, and a failed one with an exit 
     batchFailure([lost, NOTHING, video("d.mp4")], JOB).message,
     /failed for b\.mp4, and 1 video did not start/,
   );
+  match(
+    batchFailure([{ ...refused, isTracked: true }], JOB).message,
+    /^Tracking succeeded, but the download failed for c\.mp4\. .* with --resume\.$/,
+  );
 });
 
 Deno.test("if one error kept every video from starting, only that error is reported", () => {
