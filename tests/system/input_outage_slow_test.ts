@@ -58,3 +58,20 @@ Deno.test("a video that no worker takes fails with the reason, and its batch end
     assert.match(stdout, /huge\.mp4.*too large for this worker/);
     assert.deepEqual((await scene.predictedOn()).toSorted(), ["a.mp4", "z.mp4"]);
   }));
+
+Deno.test("a queued job runs on the submitted labels, although they are saved again on the mount", () =>
+  onStage("auto", async (stage) => {
+    const share = join(stage.folder, "share");
+    const [labels, mount] = [join(share, "mice.pkg.slp"), ["--mount", `lab=${share}`]];
+    await Deno.mkdir(share);
+    await Deno.copyFile(await stage.package(), labels);
+    await stage.worker("box", ["--runner", "demo", ...mount]);
+    const train = (epochs: string) =>
+      onLaptop(stage, "train", labels, "--runner", "demo", "--epochs", epochs, ...mount);
+    const running = String((await said(train("9000"), "started"))["job_id"]);
+    const queued = train("1");
+    await said(queued, "handed_over");
+    await Deno.writeTextFile(labels, "half saved");
+    await endsWith(onLaptop(stage, "cancel", running), 0);
+    await endsWith(queued, 0);
+  }));

@@ -95,3 +95,24 @@ Deno.test("e2e: a worker stopped with --leave-jobs adopts its job after a restar
       HANG_MS,
     );
   }));
+
+Deno.test("e2e: `results` continues its download after a restart of the worker", () =>
+  onStage("auto", async (stage) => {
+    const bytes = 200_000_000;
+    const program = join(stage.folder, "fill");
+    const script = `#!/bin/sh\nhead -c ${bytes} /dev/zero >"$2/large"\n`;
+    await Deno.writeTextFile(program, script, { mode: 0o755 });
+    const command = `name = "fill"\nprogram = "${program}"\nargs = ["{files}", "{output}"]\n`;
+    const config = join(stage.folder, "sleap-rtc.toml");
+    await Deno.writeTextFile(config, `[[worker.commands]]\n${command}`, { mode: 0o600 });
+    const options = ["--runner", "command", "--sandbox", "off"];
+    const worker = await stage.worker("gpu", options);
+    await endsWith(stage.lab.start(["run", "fill", program, "--output", "first"]), 0);
+    const results = stage.lab.start(["results", "--output", stage.results, "--json"]);
+    await results.line(({ event }) => event === "downloaded", "the download", HANG_MS);
+    worker.program.signal("SIGKILL");
+    await worker.program.exited(HANG_MS);
+    await stage.worker("gpu", options);
+    assert.match((await endsWith(results, 0)).stdout, /"event":"worker_lost"/);
+    assert.equal((await Deno.stat(join(stage.results, "large"))).size, bytes);
+  }));
