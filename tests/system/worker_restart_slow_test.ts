@@ -110,9 +110,12 @@ Deno.test("e2e: `results` continues its download after a restart of the worker",
     await endsWith(stage.lab.start(["run", "fill", program, "--output", "first"]), 0);
     const results = stage.lab.start(["results", "--output", stage.results, "--json"]);
     await results.line(({ event }) => event === "downloaded", "the download", HANG_MS);
+    // The pause keeps a slow restart from using up the time for reconnecting.
+    results.signal("SIGSTOP");
     worker.program.signal("SIGKILL");
     await worker.program.exited(HANG_MS);
     await stage.worker("gpu", options);
+    results.signal("SIGCONT");
     assert.match((await endsWith(results, 0)).stdout, /"event":"worker_lost"/);
     assert.equal((await Deno.stat(join(stage.results, "large"))).size, bytes);
   }));
