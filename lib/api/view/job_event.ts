@@ -25,6 +25,8 @@ export interface BatchVideoView {
   readonly warnings?: readonly string[];
   /** Why it has no predictions. */
   readonly error?: unknown;
+  /** Set if it has failed only because its results cannot be downloaded. */
+  readonly isTracked?: true;
 }
 
 /** An event of a job. In a batch, `task` is the video that it is about, with the event applied. */
@@ -44,6 +46,8 @@ export type BatchEvent =
   | { readonly type: "videos"; readonly from: number; readonly videos: readonly BatchVideoView[] }
   /** A new batch has its first task, and with it an ID. `videos` are those that have not failed. */
   | { readonly type: "submitted"; readonly jobId: JobId; readonly videos: readonly string[] }
+  /** A new batch no longer needs this computer: each video is kept by a worker, or has ended. */
+  | { readonly type: "stored"; readonly jobId: JobId }
   | Note;
 
 /** One step of a video. */
@@ -62,10 +66,10 @@ export type VideoEvent =
   /** No worker can run it. This is reported again after `forMs`. */
   | { readonly type: "paused"; readonly reason: string; readonly forMs: number }
   /** It has no predictions, and is no longer followed. */
-  | { readonly type: "failed"; readonly error: unknown };
+  | { readonly type: "failed"; readonly error: unknown; readonly isTracked?: boolean };
 
 const OTHER_TYPES: Record<Exclude<ObservedEvent["event"], SubmissionEvent>["type"], true> = {
-  ...{ videos: true, submitted: true, note: true },
+  ...{ videos: true, submitted: true, stored: true, note: true },
   ...{ predicted: true, again: true, paused: true, failed: true },
 };
 
@@ -95,7 +99,12 @@ export function advanceVideo(video: BatchVideoView, event: VideoEvent): BatchVid
     case "paused":
       return { ...video, state: "queued" };
     case "failed":
-      return { ...video, state: "failed", error: event.error };
+      return {
+        ...video,
+        state: "failed",
+        error: event.error,
+        ...event.isTracked && { isTracked: true },
+      };
     default: {
       if (video.state === "failed") return video;
       const isKept = event.type === "handed_over" && video.jobId === undefined;
