@@ -10,8 +10,9 @@ from typing import Any
 
 
 def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[Any]:
-    """sleap-nn's public filter skips user labels. In `track`, they compete with the score 1."""
+    """A user's label displaces predictions with the score 1, as in `track`, but is never removed."""
     import numpy as np
+    from sleap_io import PredictedInstance
     from sleap_nn.inference import postprocessing as filters
 
     scores = np.array([filters._instance_score(pose) for pose in poses])
@@ -20,7 +21,8 @@ def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[An
     else:
         boxes = np.array([filters._instance_bbox(pose) for pose in poses])
         kept = filters._nms_greedy_iou(boxes, scores, threshold)
-    return [poses[index] for index in kept]
+    labelled = [at for at, pose in enumerate(poses) if not isinstance(pose, PredictedInstance)]
+    return [poses[at] for at in dict.fromkeys([*kept, *labelled])]
 
 
 def apply_filters(labels: Any, options: Mapping[str, Any]) -> None:

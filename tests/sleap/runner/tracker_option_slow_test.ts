@@ -139,3 +139,26 @@ test("filtered predictions get the tracks of sleap-nn track", async () => {
   equal(new Set(theirs.filter(Boolean)).size, filters.length);
   deepEqual(ours, theirs);
 });
+
+/** Two labels overlap each other, and two predictions whose scores are those of a bottom-up model. */
+const FILTER_CORRECTIONS = `
+import numpy as np, sleap_io as sio
+points, skeleton = np.array([[0, 0], [9, 9], [np.nan, np.nan]]), sio.Skeleton(["a", "b", "c"])
+limits = ("visible_nodes", "visible_node_fraction", "mean_node_score", "instance_score")
+for method, strict in [("iou", None), ("oks", None), *(("iou", name) for name in limits)]:
+    poses = [sio.PredictedInstance.from_numpy(points, skeleton, np.ones(3), s) for s in (6, 7)]
+    poses += [sio.Instance.from_numpy(points, skeleton) for _ in range(2)]
+    frame = sio.LabeledFrame(sio.Video("a.mp4", open_backend=False), 0, poses)
+    apply_filters(sio.Labels([frame]), {
+        "filter_overlapping": True,
+        "filter_overlapping_method": method,
+        "filter_overlapping_threshold": 0.5,
+        **{f"filter_min_{name}": 9 * (name == strict) for name in limits},
+    })
+    print(len(frame.user_instances), len(frame.predicted_instances))
+`;
+
+test("no filter removes a label", async () => {
+  const counts = await sleapPython(FILTERS + FILTER_CORRECTIONS);
+  deepEqual(counts.split("\n"), ["2 1", "2 1", "2 0", "2 0", "2 0", "2 0"]);
+});
