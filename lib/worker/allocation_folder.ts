@@ -18,7 +18,7 @@ import { bytesIn, modifiedMs } from "../os/folder_content.ts";
 import { isWorkerRunning } from "./worker_folder.ts";
 
 /** The folders that a worker can make again. */
-const SCRATCH = ["cache", "bytecode", "self-test", "warm", "gathered"] as const;
+const SCRATCH = ["cache", "bytecode", "python-package", "self-test", "warm", "gathered"] as const;
 /** The rest. `jobs` and the files beside it go last, because `clean` finds the folder by them. */
 const STORED = ["collected", "copies", "parts", "removed", "tasks", "jobs", "."] as const;
 /** A running worker records the time every hour. Lower: a slow disk looks like an ended worker. */

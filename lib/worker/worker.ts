@@ -153,6 +153,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       const trial = {
         ...selfTest,
         folder: join(options.folder, "self-test", String(slot)),
+        workerFolder: options.folder,
         executables: {
           ...withTrainer(executables, version),
           gpuUuids: device ? [device.gpu.uuid] : [],

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { z } from "zod";
 import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
-import { MERGE_PROGRAM } from "../../lib/sleap/runner/shard_command.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
@@ -26,7 +25,6 @@ export const bench: Bench = {
     stack.defer(() => Deno.remove(output, { recursive: true }));
     const each = Math.floor(frames / SHARDS);
     await pythonOutput(python, "-c", WRITE_SHARDS, output, `${SHARDS}`, `${each}`);
-    await Deno.writeTextFile(join(output, MERGE_PROGRAM.name), MERGE_PROGRAM.text);
     const job = { kind: "track", runner: "sleap-nn", run_name: "run", package: "video.mp4" };
     const spec = { ...job, models: ["model"] };
     const [stage] = runnerJobOf(shardParts(spec, SHARDS).at(-1)?.spec ?? spec).stages(

@@ -7,7 +7,6 @@ import { readQualityRecord } from "../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
 import { flagsText } from "../../lib/sleap/quality/quality_table.ts";
 import { isPictureFault, type QualityFlagKind } from "../../lib/sleap/quality/video_quality.ts";
-import { QUALITY_PROGRAM } from "../../lib/sleap/runner/quality_stage.ts";
 import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
@@ -64,7 +63,6 @@ export const bench: Bench = {
       seed,
       `${rounds}`,
       folder,
-      QUALITY_PROGRAM.text,
       assets,
     );
     const all = videosSchema.parse(

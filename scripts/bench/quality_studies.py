@@ -1,11 +1,11 @@
 """Writes studies with planted faults, predicts on them with sleap-nn, and measures them.
 
-Arguments: SOURCE FIRST_SEED COUNT FOLDER PROGRAM [ASSETS]
+Arguments: SOURCE FIRST_SEED COUNT FOLDER [ASSETS]
 
 SOURCE is `generated`, or `flies` or `robot`, which are clips of the recordings in ASSETS, the
 folder `tests/assets` of sleap-nn. The robot is predicted with sleap-nn's test model. Its fly models
-saw one frame and miscount in every clip, so one is trained here. PROGRAM is the worker's measuring
-program. Each generated study shows one of SCENES, which are no faults. Videos, models and
+saw one frame and miscount in every clip, so one is trained here.
+Each generated study shows one of SCENES, which are no faults. Videos, models and
 predictions in FOLDER are reused. Writes FOLDER/studies.json.
 """
 
@@ -21,9 +21,8 @@ import av
 import cv2
 import numpy as np
 import sleap_io as sio
-
-sys.path.insert(0, str(Path(__file__).parents[2] / "lib/sleap/python"))
-from exact_frames import predict_exactly, run_sleap_nn
+from sleap_rtc_worker import measure_quality
+from sleap_rtc_worker.exact_frames import predict_exactly, run_sleap_nn
 
 CLEAN, SPOILED = 5, 3
 SIZE, FRAMES = 96, 120
@@ -219,7 +218,7 @@ def plant(rng: Any, fault: str, images: Any, part: slice, radius: int) -> Any:
     return images.clip(0, 255).astype(np.uint8)
 
 
-def main(source: str, first: str, count: str, path: str, program: str, assets: str = "") -> None:
+def main(source: str, first: str, count: str, path: str, assets: str = "") -> None:
     folder = Path(path).resolve()
     if source == "generated":
         model, animals, length, radius = train(folder), 2, FRAMES, 16
@@ -265,8 +264,7 @@ def main(source: str, first: str, count: str, path: str, program: str, assets: s
             with contextlib.suppress(Exception, SystemExit):
                 predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
         if predictions.exists():
-            sys.argv = ["-c", order, "", str(predictions), str(folder / "names.json"), str(record)]
-            exec(program, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
+            measure_quality.main(order, "", str(predictions), str(folder / "names.json"), str(record))
         planted = {"fault": fault, "is_harmless": is_harmless}
         videos.append({"seed": seed, "scene": scene, **planted, "record": record.name})
     (folder / "studies.json").write_text(json.dumps(videos))

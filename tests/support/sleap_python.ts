@@ -5,6 +5,7 @@
 
 import { equal } from "node:assert/strict";
 import { lacks } from "../requirements.ts";
+import { PYTHON_SOURCES } from "./python_sources.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON");
 
@@ -15,6 +16,7 @@ export const hasSleapPython = !lacks("sleap-io");
 export async function sleapPython(program: string, ...args: string[]): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(PYTHON ?? "python", {
     args: ["-W", "ignore", "-c", program, ...args],
+    env: PYTHON_SOURCES,
   }).output();
   const said = new TextDecoder();
   equal(success, true, said.decode(stderr));

@@ -178,7 +178,7 @@ async function bringVideo(program: InstalledProgram): Promise<void> {
   for (
     const [name, line] of [["sleap-nn", "echo sleap-nn 0.3.5"], [
       "python",
-      '[ "$5" ] && : >"$0.ran"; exit 3',
+      '[ "$4" ] && : >"$0.ran"; exit 3',
     ]]
   ) {
     await Deno.writeTextFile(`${programs}/${name}`, `#!/bin/sh\n${line}\n`, { mode: 0o755 });

@@ -86,7 +86,6 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
     await Deno.mkdir(output, { recursive: true });
     const inputOf = (path: string) => join(folder, path);
     const [paths, job] = [{ inputOf, output, texts: output, names: "" }, runnerJobOf(spec)];
-    for (const { name, text } of job.texts) await Deno.writeTextFile(join(output, name), text);
     const [stage] = job.stages(paths, {
       programs: { "sleap-nn": { path: program, python, version: "0.3.5" } },
       self: { executable: "", leading: [] },

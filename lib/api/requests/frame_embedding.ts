@@ -3,8 +3,10 @@
  * reads every video that SLEAP does.
  */
 
+import { join } from "node:path";
 import { formatDuration } from "../../base/time.ts";
 import { explainStartError } from "../../os/executable.ts";
+import { removeTree } from "../../os/folder_content.ts";
 import { type GroupLeader, signalGroup, startGroup } from "../../os/platform/process_group.ts";
 import EMBED_FRAMES from "../../sleap/python/embed_frames.py" with { type: "text" };
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
@@ -51,8 +53,13 @@ export async function embedFrames(
   embedding: Embedding,
   { env, signal, limitMs }: EmbeddingOptions,
 ): Promise<boolean> {
+  await using cleanup = new AsyncDisposableStack();
+  const folder = cleanup.adopt(await Deno.makeTempDir({ prefix: "sleap-rtc-python-" }), removeTree);
+  // With `python -c`, a file in the user's current folder could shadow a module.
+  const script = join(folder, "embed_frames.py");
+  await Deno.writeTextFile(script, EMBED_FRAMES);
   for await (const python of findPrograms(PYTHON, env)) {
-    const { code, complaint } = await run(python, embedding, { signal, limitMs });
+    const { code, complaint } = await run({ python, script }, embedding, { signal, limitMs });
     signal.throwIfAborted();
     if (code === 0) return true;
     if (code !== WITHOUT_SLEAP_IO) {
@@ -65,7 +72,7 @@ export async function embedFrames(
 }
 
 async function run(
-  python: string,
+  { python, script }: { readonly python: string; readonly script: string },
   { labels, target, frames, videos }: Embedding,
   { signal, limitMs }: Omit<EmbeddingOptions, "env">,
 ): Promise<{ readonly code: number; readonly complaint: string }> {
@@ -73,7 +80,7 @@ async function run(
   try {
     // Use a new process group, so that its video decoders are killed with it.
     child = startGroup(python, {
-      args: ["-c", EMBED_FRAMES, labels, target, frames],
+      args: [script, labels, target, frames],
       stdin: "piped",
       stdout: "null",
     });

@@ -19,6 +19,7 @@ const NAMES = {
   "collected": named(UUID),
   "copies": named(JOB),
   "gathered": named(JOB),
+  "python-package": named("[0-9a-f]{16}(\\.lock)?"),
   "jobs": named(`${JOB}(\\.trash)?`),
   "parts": named(`${DIGEST}(\\.\\d+)?\\.(part|blocks|whole)|${UUID}\\.new`),
   "removed": named(`${JOB}\\.json`),

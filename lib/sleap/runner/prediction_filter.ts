@@ -19,7 +19,7 @@ const filteringSchema = z.object({
 });
 
 /** Returns whether a job has filters but no model. */
-export function filtersPredictions(spec: unknown): boolean {
+function filtersPredictions(spec: unknown): boolean {
   const { options = {} } = filteringSchema.safeParse(spec).data ?? {};
   return enabledAmong(options, FILTERS).length > 0;
 }

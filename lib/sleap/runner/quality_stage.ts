@@ -1,12 +1,7 @@
 /** The last stage of a prediction, which measures its quality. */
 
 import { frameRanges } from "../../base/frames.ts";
-import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
-import MEASURE_QUALITY from "../python/measure_quality.py" with { type: "text" };
-import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
-import POSSIBLE_SWAPS from "../python/possible_swaps.py" with { type: "text" };
-import TRACKER_INPUT from "../python/tracker_input.py" with { type: "text" };
-import { programArgs, type ProgramFile } from "./python_entry.ts";
+import { programArgs } from "./python_entry.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
@@ -15,14 +10,8 @@ import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
 import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 
-/** The program that measures. */
-export const QUALITY_PROGRAM: ProgramFile = {
-  name: "measure_quality.py",
-  text: EXACT_FRAMES + MEMORY_REQUEST + TRACKER_INPUT + POSSIBLE_SWAPS + MEASURE_QUALITY,
-};
-
 /** Returns whether a job's results are to be measured. */
-export function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
+function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
   // The client of a training would take the record for one of the model's files. Only SLEAP's
   // window asks for several predictions at once, and it shows them itself.
   return models[0] !== `${TRAINED_FOLDER}/1` && shard === undefined && next.length === 0;
@@ -31,7 +20,7 @@ export function isMeasured({ models, shard, next_predictions: next = [] }: Track
 /** Returns the stage, if the job is measured and the trainer's Python is known. */
 export function qualityStages(
   spec: Tracking,
-  { inputOf, output, texts, names }: RunnerPaths,
+  { inputOf, output, names }: RunnerPaths,
   { python, version = "" }: Pick<InstalledProgram, "python" | "version"> = {},
 ): Stage[] {
   if (python === undefined || !isMeasured(spec)) return [];
@@ -50,7 +39,7 @@ export function qualityStages(
   return [{
     title: QUALITY_TITLE,
     command: pythonCommand(python, [
-      ...programArgs(QUALITY_PROGRAM, texts),
+      ...programArgs("measure_quality"),
       JSON.stringify(order),
       ...args,
     ]),

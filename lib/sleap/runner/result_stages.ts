@@ -3,29 +3,13 @@
  * every SLEAP format.
  */
 
-import EXACT_FRAMES from "../python/exact_frames.py" with { type: "text" };
-import EXPORT_PREDICTIONS from "../python/export_predictions.py" with { type: "text" };
-import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
-import MEMORY_REQUEST from "../python/memory_request.py" with { type: "text" };
-import NWB_NAMES from "../python/nwb_names.py" with { type: "text" };
 import { type ExportFormat, exportLoss } from "./prediction_export.ts";
-import { programArgs, type ProgramFile } from "./python_entry.ts";
+import { programArgs } from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
-import RESTORE_VIDEOS from "../python/restore_videos.py" with { type: "text" };
-import STREAMED_EXPORT from "../python/streamed_export.py" with { type: "text" };
 import { exportTitle, RESTORING_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
-
-/** The program for `python -c` that writes `csv` and `h5`. */
-const TABLE_EXPORT = IGNORE_CWD + MEMORY_REQUEST + STREAMED_EXPORT + EXPORT_PREDICTIONS;
-
-/** The program for the formats that read the video. */
-const VIDEO_EXPORT: ProgramFile = {
-  name: "export_predictions.py",
-  text: MEMORY_REQUEST + EXACT_FRAMES + NWB_NAMES + EXPORT_PREDICTIONS,
-};
 
 /** A job's post-processing options. */
 interface ResultOptions {
@@ -36,19 +20,10 @@ interface ResultOptions {
   readonly export?: readonly ExportFormat[] | undefined;
 }
 
-/** Returns the program files that a job's exports need. */
-export function exportPrograms({ export: formats = [] }: ResultOptions): ProgramFile[] {
-  return formats.some(readsVideo) ? [VIDEO_EXPORT] : [];
-}
-
-function readsVideo(format: ExportFormat): boolean {
-  return format === "mp4" || format === "nwb";
-}
-
 /** Returns the stages that follow a prediction or training. If one fails, the results are still delivered. */
 export function resultStages(
   { restore_source_videos: restored = false, export: formats = [], ...spec }: ResultOptions,
-  { output, names, texts }: RunnerPaths,
+  { output, names }: RunnerPaths,
   python: string | undefined,
 ): Stage[] {
   if (python === undefined) return [];
@@ -64,22 +39,21 @@ export function resultStages(
     RESTORING_TITLE,
     "The predictions refer to the extracted frames instead of the videos",
     predictions.replace(/slp$/, "restored.slp"),
-    ["-c", MEMORY_REQUEST + RESTORE_VIDEOS, output],
+    [...programArgs("restore_videos"), output],
   );
   // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.
   const isCounted = !spec.package?.endsWith(".slp") ||
     (spec.video_index !== undefined && spec.frame_filter === undefined);
   const reading = isCounted ? "count" : "seek";
+  const exporter = programArgs("export_predictions");
   // Each format has its own process, so that one that runs out of memory does not cost the others.
-  const exporting = (format: ExportFormat) => {
-    const program = readsVideo(format) ? programArgs(VIDEO_EXPORT, texts) : ["-c", TABLE_EXPORT];
-    return stage(
+  const exporting = (format: ExportFormat) =>
+    stage(
       exportTitle(format),
       exportLoss(format),
       unfinished,
-      [...program, predictions, names, format, unfinished, warnings, reading],
+      [...exporter, predictions, names, format, unfinished, warnings, reading],
     );
-  };
   return [
     // Rendering reads the extracted frames, which the restored predictions no longer name.
     ...formats.includes("mp4") ? [exporting("mp4")] : [],
@@ -90,8 +64,12 @@ export function resultStages(
 
 /** Returns a command that fails if `python` lacks what rendering a video needs. */
 export function renderCheckCommand(python: string): RunnerCommand {
-  const imports = "from sleap_io import render_video\nimport imageio_ffmpeg, skia\n";
-  return pythonCommand(python, ["-c", `${IGNORE_CWD}${imports}imageio_ffmpeg.get_ffmpeg_exe()`]);
+  const check = `import sys
+sys.path = list(filter(None, sys.path))
+from sleap_io import render_video
+import imageio_ffmpeg, skia
+imageio_ffmpeg.get_ffmpeg_exe()`;
+  return pythonCommand(python, ["-c", check]);
 }
 
 /** Returns why these options cannot be met if the trainer's Python is unknown. */

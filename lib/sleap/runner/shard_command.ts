@@ -2,15 +2,7 @@
 
 import { frameRanges } from "../../base/frames.ts";
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
-import MERGE_SHARDS from "../python/merge_shards.py" with { type: "text" };
-import PREDICT_SHARD from "../python/predict_shard.py" with { type: "text" };
-import SHARD_FRAMES from "../python/shard_frames.py" with { type: "text" };
-import {
-  PREDICTION_PRELUDE,
-  programArgs,
-  type ProgramFile,
-  TRACKING_PRELUDE,
-} from "./python_entry.ts";
+import { programArgs, type WorkerModule } from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
@@ -22,18 +14,6 @@ import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** The file in which a shard records the frames that it has read. */
 export const SHARD_RECORD = "shard.json";
-
-/** The program that predicts a shard. */
-export const SHARD_PROGRAM: ProgramFile = {
-  name: "predict_shard.py",
-  text: PREDICTION_PRELUDE + PREDICT_SHARD,
-};
-
-/** The program that merges. */
-export const MERGE_PROGRAM: ProgramFile = {
-  name: "merge_shards.py",
-  text: TRACKING_PRELUDE + SHARD_FRAMES + MERGE_SHARDS,
-};
 
 /** The folder with a numbered folder for each shard, among the inputs of the merge. */
 const SHARDS_FOLDER = "shards";
@@ -51,15 +31,15 @@ export function shardStage(
     /** Whether the trainer can track the frames of a spool. */
     readonly isSpooled: boolean;
   },
-  { inputOf, output, texts }: RunnerPaths,
+  { inputOf, output }: RunnerPaths,
   python: string,
 ): Stage {
   const { shards: count, shard: index, options = {} } = spec;
   const { tracking, no_empty_frames, ...untracked } = options;
   const models = spec.models.flatMap((model) => ["--model_paths", inputOf(model)]);
-  const command = (program: ProgramFile, order: object, rest: readonly string[]) =>
+  const command = (program: WorkerModule, order: object, rest: readonly string[]) =>
     pythonCommand(python, [
-      ...programArgs(program, texts),
+      ...programArgs(program),
       JSON.stringify({ ...order, record: SHARD_RECORD }),
       inputOf(spec.package),
       `${output}/${PREDICTIONS_NAME}`,
@@ -79,7 +59,7 @@ export function shardStage(
     const retry = predictionRetry(spec, output);
     return {
       title: "Merging the shards",
-      command: command(MERGE_PROGRAM, order, rest),
+      command: command("merge_shards", order, rest),
       retry,
     };
   }
@@ -96,5 +76,5 @@ export function shardStage(
   ];
   // A retry keeps the batch size in `order`, which decides where the shards join.
   const retry = predictionRetry(spec, output, "A shard");
-  return { title: "Predicting", command: command(SHARD_PROGRAM, order, rest), retry };
+  return { title: "Predicting", command: command("predict_shard", order, rest), retry };
 }

@@ -7,22 +7,13 @@ import { NEWEST_LISTED, unknownKeyFault } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
 import { withCpuDevice } from "./cpu_device.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
-import CONVERT_LEGACY_CONFIG from "../python/convert_legacy_config.py" with { type: "text" };
-import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
 import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
-import { filtersPredictions, needsOwnFilters } from "./prediction_filter.ts";
-import {
-  FILTERING_PROGRAM,
-  PREDICTION_ENTRY,
-  programArgs,
-  RANK_ENTRY,
-  SLEAP_NN_ENTRY,
-  TRACKING_PROGRAM,
-} from "./python_entry.ts";
-import { isMeasured, QUALITY_PROGRAM, qualityStages } from "./quality_stage.ts";
-import { exportPrograms, resultRefusal, resultStages } from "./result_stages.ts";
+import { needsOwnFilters } from "./prediction_filter.ts";
+import { programArgs, type WorkerModule } from "./python_entry.ts";
+import { qualityStages } from "./quality_stage.ts";
+import { resultRefusal, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
 import {
   type Executables,
@@ -32,7 +23,7 @@ import {
   type RunnerPaths,
 } from "./runner_command.ts";
 import { TRACKER_INPUT_NAME } from "./result_files.ts";
-import { MERGE_PROGRAM, SHARD_PROGRAM, shardFolders, shardStage } from "./shard_command.ts";
+import { shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
   type ModelRun,
@@ -182,7 +173,6 @@ function trainingJob(spec: Training): RunnerJob {
     ],
     texts: [
       ...models.map(({ config }) => config),
-      ...hasRanks ? [RANK_ENTRY] : [],
       ...predictionTexts(spec),
     ],
     logs: models.map(({ name }) => {
@@ -202,7 +192,7 @@ function trainingJob(spec: Training): RunnerJob {
         pipelineRefusal(predictingModels, executables) ??
         (spec.predict === true ? resultRefusal(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
-      const entry = hasRanks ? [`${paths.texts}/${RANK_ENTRY.name}`] : ["-c", SLEAP_NN_ENTRY];
+      const entry = hasRanks ? "sleap_rtc_rank" : "sleap_nn_entry";
       const cacheBytes = pythonOf(executables) === undefined
         ? undefined
         : executables.frameCacheBytes;
@@ -252,7 +242,7 @@ function conversionStages(
   const python = pythonOf(executables);
   if ("message" in config || !config.isLegacy || python === undefined) return [];
   const path = `${texts}/${name}`;
-  const command = pythonCommand(python, ["-c", IGNORE_CWD + CONVERT_LEGACY_CONFIG, path, path]);
+  const command = pythonCommand(python, [...programArgs("convert_legacy_config"), path, path]);
   return [{ title: "Converting the configuration of SLEAP 1.4", command }];
 }
 
@@ -265,12 +255,7 @@ function trackingJob(spec: Tracking): RunnerJob {
       ...spec.models.map((path) => ({ path, what: "model" })),
       ...merged.map((path) => ({ path, what: "shard" })),
     ],
-    texts: [
-      ...predictionTexts(spec),
-      ...shards === undefined ? [] : [shard === undefined ? MERGE_PROGRAM : SHARD_PROGRAM],
-      ...exportPrograms(spec),
-      ...isMeasured(spec) ? [QUALITY_PROGRAM] : [],
-    ],
+    texts: predictionTexts(spec),
     logs: [],
     epochsMax: () => undefined,
     batchSize: () => spec.batch_size ?? DEFAULT_BATCH_SIZE,
@@ -349,15 +334,7 @@ function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
 }
 
 function predictionTexts(spec: Training | Tracking): RunnerJob["texts"] {
-  const predictions = predictionsOf(spec);
-  const isTracked = predictions.at(-1)?.options?.["tracking"] === true;
-  const isFiltered = spec.kind === "track" &&
-    predictions.some(({ options }) => filtersPredictions({ models: spec.models, options }));
-  return [
-    ...predictions.flatMap(frameTexts),
-    ...isTracked ? [TRACKING_PROGRAM] : [],
-    ...isFiltered ? [FILTERING_PROGRAM] : [],
-  ];
+  return predictionsOf(spec).flatMap(frameTexts);
 }
 
 function frameTexts({ frames }: PredictionSettings, index: number): RunnerJob["texts"] {
@@ -429,11 +406,9 @@ function predictionCommand(
   const frames = hasFile ? ["--frames", `@${file}`] : [];
   const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
     canSpool(executables.programs[PROGRAM.name]);
-  const program = isSpooled
-    ? TRACKING_PROGRAM
-    : needsOwnFilters(job, versionOf(executables)) && FILTERING_PROGRAM;
-  const entry = program ? programArgs(program, paths.texts) : ["-c", PREDICTION_ENTRY];
-  return commandOf(executables, [...args, ...frames], entry);
+  const isFiltered = needsOwnFilters(job, versionOf(executables));
+  const unspooled = isFiltered ? "prediction_filters" : "prediction_entry";
+  return commandOf(executables, [...args, ...frames], isSpooled ? "tracking_entry" : unspooled);
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {
@@ -531,7 +506,7 @@ function versionOf({ programs }: Omit<Executables, "self">): string | undefined 
 function commandOf(
   { programs, hidesGpus }: Executables,
   given: readonly string[],
-  entry: readonly string[],
+  entry: WorkerModule,
 ): RunnerCommand {
   const program = programs[PROGRAM.name];
   if (program === undefined) {
@@ -540,5 +515,5 @@ function commandOf(
   const { path, python } = program;
   const args = hidesGpus ? withCpuDevice(given) : given;
   if (python === undefined) return pythonCommand(path, args);
-  return pythonCommand(python, [...entry, ...args]);
+  return pythonCommand(python, [...programArgs(entry), ...args]);
 }

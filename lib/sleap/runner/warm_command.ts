@@ -1,12 +1,6 @@
 /** The commands that shorten the start of sleap-nn: caches, and a process that has imported it. */
 
-import FORK_SAFETY from "../python/fork_safety.py" with { type: "text" };
-import GIVE_UP_GPU from "../python/gpu_unneeded.py" with { type: "text" };
-import IGNORE_CWD from "../python/ignore_cwd.py" with { type: "text" };
-import PREPARE_CACHES from "../python/prepare_caches.py" with { type: "text" };
-import QUICK_EXIT from "../python/quick_exit.py" with { type: "text" };
-import CLIENT from "../python/warm_client.py" with { type: "text" };
-import SERVER from "../python/warm_server.py" with { type: "text" };
+import { programArgs } from "./python_entry.ts";
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
 import { withWorkerVariables } from "./stage_command.ts";
@@ -38,15 +32,13 @@ export const PREDICTION_MODULES = [
   "torch.utils.serialization",
 ] as const;
 
-const CLIENT_PROGRAM = IGNORE_CWD + GIVE_UP_GPU + CLIENT;
-
 /** The additional imports of a training. */
 const TRAINING_MODULES = ["torch", "torch._dynamo", "lightning.pytorch", "hydra", "sleap_nn.train"];
 
 /** Writes bytecode and the font list. Bytecode goes to `folder` if the installation is read-only. */
 export function cachesCommand(python: string, folder: string): RunnerCommand {
   const modules = [...TRAINING_MODULES, ...PREDICTION_MODULES];
-  return pythonCommand(python, ["-c", IGNORE_CWD + PREPARE_CACHES, folder, ...modules]);
+  return pythonCommand(python, [...programArgs("prepare_caches"), folder, ...modules]);
 }
 
 /** The line that the server prints once clients can connect. */
@@ -78,7 +70,7 @@ export function serverCommand(
 }
 
 function serverArgs(folder: string): string[] {
-  return ["-c", IGNORE_CWD + QUICK_EXIT + FORK_SAFETY + SERVER, folder, ...PREDICTION_MODULES];
+  return [...programArgs("warm_server"), folder, ...PREDICTION_MODULES];
 }
 
 /**
@@ -96,7 +88,7 @@ export function clientStages(
   const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
   const client = ({ args, ...command }: RunnerCommand, extras: readonly object[] = []) => ({
     ...command,
-    args: ["-c", CLIENT_PROGRAM, folder, output, JSON.stringify(extras), ...args.slice(1)],
+    args: [...programArgs("warm_client"), folder, output, JSON.stringify(extras), ...args.slice(1)],
   });
   const extras = stages.slice(1).filter(isForked).flatMap(extraOf);
   const hasOnlyExtras = extras.length > 0 && extras.length === stages.length - 1;

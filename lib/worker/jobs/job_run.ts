@@ -30,6 +30,7 @@ import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts"
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import { locksOfPrograms } from "../trainer/managed_trainers.ts";
+import type { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
@@ -62,6 +63,7 @@ export interface JobRunHandlers {
 
 export interface JobRunOptions {
   readonly executables: Executables;
+  readonly pythonPackage: PythonPackage;
   /** If absent, the run has no sandbox. */
   readonly sandbox?: Sandbox | undefined;
   readonly clock: Clock;
@@ -190,7 +192,7 @@ export class JobRun {
     const change = await this.#options.trainerChanges?.check(spec);
     if (aborted.aborted) return undefined;
     if (change !== undefined) throw new TrainerChanged(change);
-    const { executables, sandbox, clock, warm, handlers } = this.#options;
+    const { executables, pythonPackage, sandbox, clock, warm, handlers } = this.#options;
     const folder = this.#folder;
     try {
       const own = stagesOf(runnerJobOf(spec), paths, executables);
@@ -209,7 +211,7 @@ export class JobRun {
         [CHECKPOINTS_VARIABLE]: folder.checkpoints,
         [RESUME_VARIABLE]: folder.resumedCheckpoints,
       };
-      const plan = {
+      const plan = await pythonPackage.addTo({
         ...planned,
         locks: locksOfPrograms(own.map(({ command }) => command.executable)),
         environment: {
@@ -223,7 +225,7 @@ export class JobRun {
           { takeover: { executable: takeover.executable, args: [...takeover.args] } }),
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
         ...(shared?.pid === undefined ? {} : { warm_pid: shared.pid }),
-      };
+      }, executables.programs[spec.runner]?.python);
       const programs = [...stages.map(({ command }) => command), ...takeover ? [takeover] : []]
         .map(({ executable }) => executable);
       const { inputs } = folder.visibleFiles;

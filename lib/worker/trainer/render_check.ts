@@ -6,8 +6,7 @@ import { addMs, FAR_FUTURE, type Instant, MINUTE_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { renderCheckCommand } from "../../sleap/runner/result_stages.ts";
 import { runPlanOf } from "./job_process.ts";
-import { PlannedProcess } from "./planned_process.ts";
-import { TrainerOutput } from "./trainer_output.ts";
+import { pythonFault } from "./python_fault.ts";
 
 /** For the imports. Lower: a Python on a slow network disk counts as unable. */
 const IMPORT_MS = 2 * MINUTE_MS;
@@ -49,14 +48,7 @@ export class RenderCheck {
   async #tryImports(python: string): Promise<string | undefined> {
     const { environment: { inherit, set }, ...command } = renderCheckCommand(python);
     const environment = { inherit: [...inherit, ...this.#passedVariables], set };
-    const process = new PlannedProcess(runPlanOf({ ...command, environment }, dirname(python), 0));
-    const timer = setTimeout(() => process.kill(), IMPORT_MS);
-    let last = "its Python has failed or not answered";
-    const outputs = [process.stdout, process.stderr].map((stream) =>
-      new TrainerOutput(stream, ({ text }) => last = text.trim() || last).read()
-    );
-    const [{ code }] = await Promise.all([process.status, ...outputs])
-      .finally(() => clearTimeout(timer));
-    return code === 0 ? undefined : last;
+    const plan = runPlanOf({ ...command, environment }, dirname(python), 0);
+    return await pythonFault(plan, IMPORT_MS);
   }
 }

@@ -9,6 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
 import { findExecutable } from "../../os/executable.ts";
+import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
   bubblewrapArgs,
@@ -79,6 +80,12 @@ export class Sandbox {
     this.#bytecode.set(python, folder);
   }
 
+  /** Returns the variables with which the Python among `programs` finds its bytecode. */
+  bytecodeVariables(...programs: readonly string[]): { readonly PYTHONPYCACHEPREFIX?: string } {
+    const folder = programs.map((path) => this.#bytecode.get(path)).find(Boolean);
+    return folder === undefined ? {} : { PYTHONPYCACHEPREFIX: folder };
+  }
+
   /**
    * Returns the plan with the sandbox added.
    *
@@ -92,7 +99,8 @@ export class Sandbox {
       .flatMap(({ program, args }) => started.includes(program) ? args : [])
       .map((arg) => arg.replace(/^-[^=]*=/, ""));
     const places = await Promise.all(started.map((path) => programPaths(path, environment)));
-    const bytecode = started.map((path) => this.#bytecode.get(path)).find(Boolean);
+    const caches = this.bytecodeVariables(...started);
+    const code = [caches.PYTHONPYCACHEPREFIX ?? [], environment[PACKAGE_VARIABLE] ?? []].flat();
     const shown = view && { as: "read", path: view.path, source: view.source } as const;
     const sandbox = await this.#commandPrefix(folder, {
       environment,
@@ -103,10 +111,9 @@ export class Sandbox {
         ...places.flat(),
       ],
       data: (await Promise.all([...inputs, ...view?.inputs ?? []].map(symlinkTargets))).flat(),
-      inputs: bytecode === undefined ? inputs : [...inputs, bytecode],
+      inputs: [...inputs, ...code],
       outputs,
     }, shown && [shown]);
-    const caches = bytecode === undefined ? {} : { PYTHONPYCACHEPREFIX: bytecode };
     return { ...plan, environment: { ...environment, ...caches }, sandbox };
   }
 

@@ -39,6 +39,7 @@ import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 import { cachesCommand } from "../../sleap/runner/warm_command.ts";
 import { runPlanOf } from "./job_process.ts";
 import { PlannedProcess } from "./planned_process.ts";
+import { PythonPackage } from "./python_package.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { TrainerOutput } from "./trainer_output.ts";
 import TRIAL_VIDEO from "./trial_video.mp4.txt" with { type: "text" };
@@ -85,6 +86,8 @@ export interface TrialOptions {
   readonly spec: JobSpec;
   /** A scratch folder, recreated for the test and removed afterwards. */
   readonly folder: string;
+  /** The folder of the worker whose Python package is tested. By default, `folder` gets a copy. */
+  readonly workerFolder?: string;
   readonly executables: Executables;
   /** If absent, the test runs without a sandbox. */
   readonly sandbox?: Sandbox | undefined;
@@ -96,6 +99,10 @@ export interface TrialOptions {
   readonly ended: AbortSignal;
   /** Overrides the timeout. */
   readonly limitMs?: number;
+}
+
+interface Trial extends TrialOptions {
+  readonly pythonPackage: PythonPackage;
 }
 
 /** A failed trial, before it is known whether the sandbox is to blame. */
@@ -112,7 +119,11 @@ type Attempt = Extract<TrialResult, { state: "works" }> | Failed;
  *
  * @throws {Error} If the folder cannot be written.
  */
-export async function tryTrainer(options: TrialOptions): Promise<TrialResult> {
+export async function tryTrainer(given: TrialOptions): Promise<TrialResult> {
+  const { workerFolder: folder = given.folder, sandbox } = given;
+  // If the package cannot be compiled, the worker logs that before its first job.
+  const pythonPackage = new PythonPackage({ folder, sandbox, log: SILENT_LOG });
+  const options = { ...given, pythonPackage };
   await prepareCaches(options);
   const inside = await attempt(options);
   const error = inside.state === "fails" ? inside.quote : inside.complaint;
@@ -130,16 +141,21 @@ export async function tryTrainer(options: TrialOptions): Promise<TrialResult> {
  * Writes the caches that a sandbox discards or forbids. This runs outside it, on no job's files. If an
  * import fails, the trial reports that.
  */
-async function prepareCaches(options: TrialOptions): Promise<void> {
-  const { runner, executables, sandbox, bytecodeFolder } = options;
-  const python = runner.program && executables.programs[runner.program.name]?.python;
+async function prepareCaches(options: Trial): Promise<void> {
+  const { pythonPackage, sandbox, bytecodeFolder } = options;
+  const python = testedPython(options);
   if (sandbox === undefined || python === undefined || bytecodeFolder === undefined) return;
   const running = preparations.get(bytecodeFolder) ??
-    runOnce(runPlanOf(cachesCommand(python, bytecodeFolder), "/", 0), options)
+    pythonPackage.addTo(runPlanOf(cachesCommand(python, bytecodeFolder), "/", 0), python)
+      .then((plan) => runOnce(plan, options))
       .finally(() => preparations.delete(bytecodeFolder));
   preparations.set(bytecodeFolder, running);
   await running;
   sandbox.useBytecode(python, existsSync(bytecodeFolder) ? bytecodeFolder : undefined);
+}
+
+function testedPython({ runner, executables }: TrialOptions): string | undefined {
+  return runner.program && executables.programs[runner.program.name]?.python;
 }
 
 function resultOf(attempt: Attempt): TrialResult {
@@ -148,13 +164,14 @@ function resultOf(attempt: Attempt): TrialResult {
   return { state: "fails", reason: advice === undefined ? quote : `${quote}: ${advice}` };
 }
 
-async function attempt(options: TrialOptions): Promise<Attempt> {
-  const { folder, executables, sandbox } = options;
+async function attempt(options: Trial): Promise<Attempt> {
+  const { folder, executables, pythonPackage, sandbox } = options;
   await removeFolder(folder);
   await Deno.mkdir(join(folder, "output"), { recursive: true, mode: 0o700 });
   const jobs = join(folder, "jobs");
   const warm = new WarmSlot(join(folder, "warm"), {
     executables,
+    pythonPackage,
     sandbox,
     jobs,
     clock: systemClock,
@@ -200,7 +217,7 @@ async function hasModel({ runner, spec, folder }: TrialOptions): Promise<boolean
   return runner.jobOf(spec).lacking(files) === undefined;
 }
 
-async function train(options: TrialOptions): Promise<Attempt> {
+async function train(options: Trial): Promise<Attempt> {
   const { runner, spec, folder, executables } = options;
   const job = runner.jobOf(spec);
   const labels = join(folder, spec.package);
@@ -237,7 +254,7 @@ async function predict(
   spec: JobSpec,
   warm: WarmSlot,
   path: string,
-  options: TrialOptions,
+  options: Trial,
 ): Promise<Attempt> {
   const { runner, folder, executables } = options;
   const inputs = join(path, "inputs");
@@ -279,12 +296,13 @@ function pathsIn(folder: string, inputs: string): RunnerPaths {
  * @param isKnownToStart Whether an earlier step has shown that the trainer starts.
  */
 async function tryPlan(
-  plan: RunPlan,
+  step: RunPlan,
   files: Pick<JobFiles, "inputs" | "outputs">,
   isTolerated: () => boolean | Promise<boolean>,
-  options: TrialOptions,
+  options: Trial,
   isKnownToStart = false,
 ): Promise<Attempt> {
+  const plan = await options.pythonPackage.addTo(step, testedPython(options));
   let confined: RunPlan | undefined;
   try {
     confined = await options.sandbox?.confine(plan, { programs: [], ...files });

@@ -28,6 +28,7 @@ import type { Executables, RunnerCommand } from "../../sleap/runner/runner_comma
 import { clientStages, serverCommand, standbyCommand } from "../../sleap/runner/warm_command.ts";
 import type { StandbyState } from "../core/standby_policy.ts";
 import { runPlanOf } from "./job_process.ts";
+import type { PythonPackage } from "./python_package.ts";
 import { mountedFiles, type Sandbox } from "./sandbox.ts";
 import { findWarmProcess, removeWarmProcess, WarmFolder, WarmProcess } from "./warm_process.ts";
 
@@ -43,6 +44,7 @@ const STANDBY_RETRY_MS = 10 * MINUTE_MS;
 
 export interface WarmSlotOptions {
   readonly executables: Pick<Executables, "programs" | "otherTrainers">;
+  readonly pythonPackage: PythonPackage;
   readonly sandbox?: Sandbox | undefined;
   /** The worker's folder of jobs. */
   readonly jobs: string;
@@ -272,9 +274,9 @@ export class WarmSlot {
 
   /** @param inputs A task's files. Their links to mounted folders become part of the sandbox. */
   async #setupOf(server: RunnerCommand, inputs: readonly string[]): Promise<Setup> {
-    const { sandbox, jobs } = this.#options;
+    const { pythonPackage, sandbox, jobs } = this.#options;
     const { shared, view } = this.#folder;
-    const open = runPlanOf(server, shared, 0);
+    const open = await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
     const plan = await sandbox?.confine(open, {
       programs: [],
       inputs: [],

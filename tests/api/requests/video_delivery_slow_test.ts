@@ -13,7 +13,7 @@ import { writeOutsideLabels } from "../../support/outside_labels.ts";
 import { configOf, isUsageError, TRAINING } from "./request_scene.ts";
 
 /** Stand-ins for Python. The first writes what it was asked to pack in place of a package. */
-const PACKS = '{ cat; echo " $5"; } >"$4"';
+const PACKS = '{ cat; echo " $4"; } >"$3"';
 const LACKS_SLEAP_IO = "exit 3";
 
 class Project {
@@ -146,7 +146,7 @@ test("predicted frames are packed if the job reads them", async (project) => {
 
 test("videos are uploaded if a package is larger or cannot be made", async (project) => {
   const cases: [number, string, RegExp][] = [
-    [21e6, 'head -c 22000000 /dev/zero >"$4"', /^Packing.*\nUploading 1 video/],
+    [21e6, 'head -c 22000000 /dev/zero >"$3"', /^Packing.*\nUploading 1 video/],
     [21e6, LACKS_SLEAP_IO, /^Packing.*\nUploading 1 video/],
     [
       21e6,

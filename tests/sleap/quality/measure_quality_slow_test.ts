@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import type { VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
-import { QUALITY_PROGRAM, qualityStages } from "../../../lib/sleap/runner/quality_stage.ts";
+import { qualityStages } from "../../../lib/sleap/runner/quality_stage.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import type { Tracking } from "../../../lib/sleap/runner/sleap_nn_job.ts";
 import { lacks } from "../../requirements.ts";
@@ -51,7 +51,6 @@ async function measure(
   const names = join(output, "names.json");
   const given = videos.map((name) => [join(output, `${name}.mp4`), `/laptop/${name}.mp4`]);
   await Deno.writeTextFile(names, JSON.stringify(given));
-  await Deno.writeTextFile(join(output, QUALITY_PROGRAM.name), QUALITY_PROGRAM.text);
   const paths = { inputOf: (path: string) => join(output, path), output, texts: output, names };
   const [stage] = qualityStages({ ...JOB, ...change }, paths, TRAINER);
   const [, program = "", ...args] = stage?.command.args ?? [];

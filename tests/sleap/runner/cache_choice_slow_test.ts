@@ -1,18 +1,19 @@
 /** Tests whether a training caches its frames, with a stand-in for `ModelTrainer`. */
 
 import { equal, match } from "node:assert/strict";
-import FRAME_CACHE from "../../../lib/sleap/python/frame_cache.py" with { type: "text" };
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
 import { lacks } from "../../requirements.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 
 /**
  * Trains on 100 frames of 1 MB, with the configuration in its argument. Prints the pipeline, which
  * must be saved only if that configuration names it.
  */
 const TRAINING = `
-import io, json
+import io, json, sys
 from types import SimpleNamespace
 from omegaconf import OmegaConf
+from sleap_rtc_worker.frame_cache import cache_frames_by_default
 class ModelTrainer:
     @classmethod
     def get_model_trainer_from_config(cls, config):
@@ -64,8 +65,8 @@ for (const { name, mb, config = "{}", shape = "[9, 1000, 1000, 1]", env, printed
   Deno.test(`frame cache: ${name}`, { ignore: lacks("sleap-nn") }, async () => {
     const python = await pythonOf(Deno.env.get("SLEAP_NN") ?? "") ?? "";
     const { stdout, stderr } = await new Deno.Command(python, {
-      args: ["-c", FRAME_CACHE + TRAINING, config, shape],
-      env: { SLEAP_RTC_FRAME_CACHE: String(mb * 1e6), ...env },
+      args: ["-c", TRAINING, config, shape],
+      env: { ...PYTHON_SOURCES, SLEAP_RTC_FRAME_CACHE: String(mb * 1e6), ...env },
     }).output();
     equal(new TextDecoder().decode(stderr), "");
     match(new TextDecoder().decode(stdout), printed);

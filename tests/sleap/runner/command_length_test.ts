@@ -8,7 +8,8 @@ import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { OPTION_KINDS, TRACKING_OPTIONS } from "../../../lib/sleap/runner/tracking_option.ts";
 import { EXECUTABLES, SLEAP_NN } from "./runner_scene.ts";
 
-const COMMAND_LINE_MAX = 32_767;
+/** Windows allows 32,767 characters. The rest is a margin for longer paths. */
+const COMMAND_LINE_MAX = 16_000;
 const HOME = "C:/Users/a.long.user.name/AppData/Local/sleap-rtc";
 const JOB = `${HOME}/workers/a-long-worker-name-0123456789/jobs/job-0123456789abcdefghijklmn`;
 const PATHS = {
@@ -46,6 +47,7 @@ const jobs: Record<string, JobSpec> = {
   "tracking several ranges": TRACK,
   "filtering existing predictions": { ...TRACK, models: [] },
   "tracking existing predictions": { ...TRACK, models: [], options: { tracking: true } },
+  "a prediction before the last": { ...TRACK, export: undefined, next_predictions: [PREDICTION] },
   "a shard": { ...SHARDED, shard: 0 },
   "a merge": SHARDED,
   "a training": { ...SLEAP_NN, more_packages: labels, predict: true, prediction: PREDICTION },

@@ -1,4 +1,4 @@
-"""Tracks generated poses with and without `frame_scores.py`, whose text precedes this one.
+"""Tracks generated poses with and without `frame_scores.py`.
 
 Prints JSON: for each case, its log and whether all scores and tracks were equal in every bit.
 """
@@ -13,6 +13,7 @@ import numpy as np
 import sleap_io as sio
 import sleap_nn
 from sleap_nn.tracking.tracker import Tracker
+from sleap_rtc_worker.frame_scores import score_frames_at_once
 
 # Animals, body parts and frames.
 SCENES = {"pair": (2, 13, 60), "crowd": (7, 5, 30), "points": (3, 1, 40)}
@@ -77,7 +78,7 @@ def compare(frames, options):
     expected, log = track(frames, options), io.StringIO()
     restored = mock.patch.object(Tracker, "get_scores", Tracker.get_scores)
     with restored, contextlib.redirect_stdout(log):
-        score_frames_at_once()  # noqa: F821 - defined by the preceding text
+        score_frames_at_once()
         return {"is_equal": track(frames, options) == expected, "log": log.getvalue()}
 
 

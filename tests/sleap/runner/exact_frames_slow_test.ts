@@ -3,7 +3,6 @@
  */
 
 import { deepEqual, match } from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { isNotice } from "../../../lib/sleap/runner/stage_title.ts";
 import { lacks } from "../../requirements.ts";
@@ -11,7 +10,6 @@ import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import UNEVEN_VIDEOS from "./uneven_videos.py" with { type: "text" };
 
-const PROGRAMS = fileURLToPath(new URL("../../../lib/sleap/python", import.meta.url));
 const ALL = [...Array(120).keys()];
 const WITHOUT_67 = ALL.filter((frame) => frame !== 67);
 const JUMP = /^[^\n]*Frame 80 is counted from the start[^\n]*\n$/;
@@ -51,7 +49,7 @@ Deno.test(
   (test) =>
     withFolder(async (folder) => {
       const lines = CASES.map(([line]) => line);
-      const output = await sleapPython(UNEVEN_VIDEOS, PROGRAMS, folder, ...lines);
+      const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
       const { misread, predictions } = findingsSchema.parse(JSON.parse(output));
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);

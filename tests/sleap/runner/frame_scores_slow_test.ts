@@ -2,7 +2,6 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { z } from "zod";
-import FRAME_SCORES from "../../../lib/sleap/python/frame_scores.py" with { type: "text" };
 import { lacks } from "../../requirements.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import COMPARED_SCORES from "./compared_scores.py" with { type: "text" };
@@ -13,7 +12,7 @@ const answerSchema = z.object({ cases: resultsSchema, others: resultsSchema });
 Deno.test("sleap-nn: fast scoring changes no bit, and the log says whether it ran", {
   ignore: lacks("sleap-nn"),
 }, async () => {
-  const answer = await sleapPython(FRAME_SCORES + COMPARED_SCORES);
+  const answer = await sleapPython(COMPARED_SCORES);
   const { cases, others } = answerSchema.parse(JSON.parse(answer));
   equal(Object.keys(cases).length, 41);
   const log = "Scoring whole frames: fast scoring has passed its self-test\n";

@@ -6,6 +6,7 @@ import { frameFields } from "../../../lib/sleap/runner/frame_selection.ts";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { EXECUTABLES, PATHS } from "./runner_scene.ts";
 
 function tracking(frames: string) {
@@ -62,7 +63,7 @@ Deno.test({
       const [{ executable, args } = fail("The job has no stage")] = commands;
       const { stdout } = await new Deno.Command(executable, {
         args: [...args],
-        env: { PYTHONPATH: folder },
+        env: { ...PYTHON_SOURCES, PYTHONPATH: folder },
       }).output();
       equal(
         new TextDecoder().decode(stdout).trim(),

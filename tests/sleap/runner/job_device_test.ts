@@ -9,6 +9,7 @@ import type { Executables } from "../../../lib/sleap/runner/runner_command.ts";
 import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { EXECUTABLES, PATHS, SLEAP_NN } from "./runner_scene.ts";
 
 Deno.test("the device is read from sleap-nn's output", () => {
@@ -73,7 +74,12 @@ for (const [what, spec, given, machine, wanted] of runs) {
         const [stage] = stagesOf(job, { ...PATHS, texts: folder }, executables);
         const { success, stdout, stderr } = await new Deno.Command("python3", {
           args: [...stage?.command.args ?? []],
-          env: { ...stage?.command.environment.set, PYTHONPATH: folder, MACHINE: machine },
+          env: {
+            ...stage?.command.environment.set,
+            ...PYTHON_SOURCES,
+            PYTHONPATH: folder,
+            MACHINE: machine,
+          },
         }).output();
         match(new TextDecoder().decode(success ? stdout : stderr), wanted);
         equal(success, wanted === COMPUTED);

@@ -7,6 +7,7 @@ import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { EXECUTABLES } from "./runner_scene.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
@@ -26,7 +27,6 @@ Deno.test("a stage that loads a long recording waits for memory by its size", {
       ...{ kind: "track", runner: "sleap-nn", run_name: "run", package: "a.mp4" },
       ...{ models: ["model"], export: ["nwb"], restore_source_videos: true },
     });
-    for (const { name, text } of job.texts) await Deno.writeTextFile(join(folder, name), text);
     const stages = job.stages(
       { inputOf: (path) => path, output: folder, texts: folder, names: join(folder, "names.json") },
       { ...EXECUTABLES, programs: { "sleap-nn": { path: "", python: PYTHON, version: "0.3.5" } } },
@@ -35,7 +35,7 @@ Deno.test("a stage that loads a long recording waits for memory by its size", {
     for (const { title, command } of stages.slice(1)) {
       await using child = new Deno.Command(PYTHON, {
         args: [...command.args],
-        env: { [GRANTS_VARIABLE]: folder },
+        env: { ...PYTHON_SOURCES, [GRANTS_VARIABLE]: folder },
         stdout: "piped",
       }).spawn();
       let text = "";

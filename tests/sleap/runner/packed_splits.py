@@ -1,15 +1,15 @@
 """Saves splits of a package as sleap-nn does, restores them, and prints each frame's video."""
 
 import os
-import runpy
 import sys
 from contextlib import suppress
 from pathlib import Path
 
 import numpy as np
 import sleap_io as sio
+from sleap_rtc_worker import ordered_videos, restore_videos
 
-folder, programs = map(Path, sys.argv[1:])
+folder = Path(sys.argv[1])
 os.chdir(folder)
 skeleton = sio.Skeleton(["a", "b"])
 frames = []
@@ -19,7 +19,7 @@ for index in range(3):
     frames.append(sio.LabeledFrame(sio.load_video(f"v{index}.mp4"), index, [animal]))
 sio.Labels(frames).save("sent.pkg.slp", embed="user")
 
-runpy.run_path(str(programs / "ordered_videos.py"))["save_videos_in_order"]()
+ordered_videos.save_videos_in_order()
 Path("run").mkdir()
 Path("run/0-damaged.slp").write_text("damaged")
 splits = ["012", "1", "20", "10", "210"]
@@ -28,10 +28,8 @@ for split in splits:
     labels.save(f"run/{split}.slp", restore_original_videos=False)
 sio.load_slp("sent.pkg.slp").extract([0]).save("run/embedded.slp", embed="user")
 
-sys.argv[1:] = [str(folder / "run")]
 with suppress(SystemExit):
-    prelude = runpy.run_path(str(programs / "memory_request.py"))
-    runpy.run_path(str(programs / "restore_videos.py"), prelude)
+    restore_videos.main(str(folder / "run"))
 for name in [*splits, "embedded"]:
     labels = sio.load_slp(f"run/{name}.slp")
     print(*(f"{Path(frame.video.filename).stem}:{frame.frame_idx}" for frame in labels))

@@ -3,13 +3,8 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
-import EXACT_FRAMES from "../../../lib/sleap/python/exact_frames.py" with { type: "text" };
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
-import {
-  exportPrograms,
-  renderCheckCommand,
-  resultStages,
-} from "../../../lib/sleap/runner/result_stages.ts";
+import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -49,13 +44,6 @@ sleap_io.save_csv = save_csv
 const frameNumbers = (video: string) =>
   `The nwb file's times for ${video} are frame numbers, because the video has no frame rate.`;
 
-async function writePrograms(folder: string, formats: ExportFormat[]): Promise<string> {
-  for (const { name, text } of exportPrograms({ export: formats })) {
-    await Deno.writeTextFile(join(folder, name), text);
-  }
-  return folder;
-}
-
 async function exported(
   folder: string,
   videos: string,
@@ -66,7 +54,7 @@ async function exported(
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, JSON.stringify([["/w", "/laptop"]]));
   await sleapPython(writer, join(output, "predictions.slp"), ...videos.split(" "));
-  const paths = { inputOf: String, output, texts: await writePrograms(folder, formats), names };
+  const paths = { inputOf: String, output, texts: folder, names };
   for (const { command } of resultStages({ package: input, export: formats }, paths, "python")) {
     const [, program = "", ...args] = command.args;
     await sleapPython(prelude + program, ...args);
@@ -183,8 +171,9 @@ test("one video's failed export leaves no partial file, and does not affect the 
  * Arguments: the file, then its videos. Each has 10 frames/s and a pause of 2 s after frame 9, and
  * an animal in frames 9 and 12, where it is also corrected. `N.pkg` is a video within a package.
  */
-const WRITE_FORMATS = `${EXACT_FRAMES}
-import av, struct, numpy as np, sleap_io as sio
+const WRITE_FORMATS = `
+import av, os, struct, sys, numpy as np, sleap_io as sio
+from sleap_rtc_worker.exact_frames import describe_every_video
 folder, skeleton = os.path.dirname(sys.argv[1]) + "/../", sio.Skeleton(["head"])
 ticks = [index + 20 * (index > 9) for index in range(20)]
 with av.open(folder + "a.mkv", "w") as file:
@@ -288,7 +277,7 @@ test("an mp4 shows the skeletons on the frames that were predicted", async (fold
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, "[]");
   await sleapPython(WRITE_UNEVEN, join(folder, "a.mp4"), join(output, "predictions.slp"));
-  const paths = { inputOf: String, output, texts: await writePrograms(folder, ["mp4"]), names };
+  const paths = { inputOf: String, output, texts: folder, names };
   const stages = resultStages({ package: "a.mp4", export: ["mp4"] }, paths, "python");
   for (
     const { args: [, program = "", ...args] } of [

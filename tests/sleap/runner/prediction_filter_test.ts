@@ -1,7 +1,6 @@
 /** Tests which workers filter existing predictions, and with which program. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { FILTERING_PROGRAM } from "../../../lib/sleap/runner/python_entry.ts";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { EXECUTABLES, PATHS } from "./runner_scene.ts";
 
@@ -23,8 +22,7 @@ const worker = (program: { version: string; python?: string }) => ({
 Deno.test("a job filters by itself only where sleap-nn would not", () => {
   const filters = (job: ReturnType<typeof jobWith>, version: string) =>
     job.stages(PATHS, worker({ version, python: "python" }))[0]?.command.args
-      .includes(`${PATHS.texts}/${FILTERING_PROGRAM.name}`);
-  ok(jobWith(FILTERED).texts.includes(FILTERING_PROGRAM));
+      .join().includes(".prediction_filters import main");
   deepEqual([
     filters(jobWith(FILTERED), "0.3.1"),
     filters(jobWith(FILTERED), "0.2.0"),

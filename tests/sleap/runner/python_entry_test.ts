@@ -3,16 +3,19 @@
 import { deepEqual } from "node:assert/strict";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
+import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import { GPUS_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
-import {
-  RANK_ENTRY,
-  SLEAP_NN_ENTRY,
-  STOP_REQUEST_VARIABLE,
-} from "../../../lib/sleap/runner/python_entry.ts";
+import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
+
+/** Returns the source of a module and of those that it imports from the package. */
+function withImports(name: string): string {
+  const source = new Map(Object.entries(WORKER_MODULES)).get(name) ?? "";
+  return [source, ...source.match(/(?<=^from \.)\w+/gm)?.map(withImports) ?? []].join("");
+}
 
 Deno.test("the entry programs read exactly the variables that the worker sets", () => {
-  for (const program of [SLEAP_NN_ENTRY, RANK_ENTRY.text]) {
+  for (const program of ["sleap_nn_entry", "sleap_rtc_rank"].map(withImports)) {
     deepEqual(
       new Set(program.match(/SLEAP_RTC_\w+/g)),
       new Set([

@@ -224,7 +224,7 @@ Deno.test("several models and their predictions are stages of one process", () =
   equal(command.environment.set["PYTHONUNBUFFERED"], "1");
 });
 
-Deno.test("a training on two GPUs starts from a file that the second process can import", () => {
+Deno.test("a training on two GPUs starts from a module that the second process can import", () => {
   const spec = { ...SLEAP_NN, gpus: 2 };
   const having = (version: string) => ({
     ...EXECUTABLES,
@@ -232,7 +232,7 @@ Deno.test("a training on two GPUs starts from a file that the second process can
   });
   const { args } = commandOf(spec, PATHS, having("0.3.5"));
   const job = runnerJobOf({ ...spec, config_content: SAMPLE_CONFIG });
-  equal(args[0], `${PATHS.texts}/${job.texts.at(-1)?.name}`);
+  equal(args[1]?.includes(".sleap_rtc_rank import main"), true);
   equal(args.includes("++trainer_config.trainer_devices=2"), true);
   equal(
     job.refusal(having("0.0.5"))?.split(";")[0],

@@ -3,20 +3,17 @@
  */
 
 import { deepEqual } from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import PACKED_SPLITS from "./packed_splits.py" with { type: "text" };
-
-const PROGRAMS = fileURLToPath(new URL("../../../lib/sleap/python", import.meta.url));
 
 Deno.test({
   name: "each frame keeps its video in complete, sparse and shuffled splits",
   ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
-      deepEqual((await sleapPython(PACKED_SPLITS, folder, PROGRAMS)).split("\n"), [
+      deepEqual((await sleapPython(PACKED_SPLITS, folder)).split("\n"), [
         "v0:0 v1:1 v2:2",
         "v1:1",
         "v2:2 v0:0",

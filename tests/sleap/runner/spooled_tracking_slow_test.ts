@@ -23,6 +23,7 @@ import { sized } from "../../support/test_size.ts";
 import EQUAL_PREDICTIONS from "../../system/harness/equal_predictions.py" with { type: "text" };
 import { generatedModel, installGeneratedPoses } from "../../system/harness/generated_poses.ts";
 import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
@@ -172,7 +173,10 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
 
 /** `run` returns a program's output, and throws if it fails. */
 function startForks(python: string) {
-  const child = spawn(python, ["-c", FORKED_COMMANDS], { stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(python, ["-c", FORKED_COMMANDS], {
+    env: { ...Deno.env.toObject(), ...PYTHON_SOURCES },
+    stdio: ["pipe", "pipe", "inherit"],
+  });
   const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const closed = once(child, "close");
   return {

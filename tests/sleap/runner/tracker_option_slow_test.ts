@@ -2,7 +2,6 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { z } from "zod";
-import FILTERS from "../../../lib/sleap/python/prediction_filters.py" with { type: "text" };
 import { ignoredOptionWarnings } from "../../../lib/sleap/runner/ignored_option.ts";
 import { trackFlag } from "../../../lib/sleap/runner/option_group.ts";
 import {
@@ -21,6 +20,8 @@ import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import TRACKED_POSES from "./tracked_poses.py" with { type: "text" };
 
+const FILTERS =
+  "from sleap_rtc_worker.prediction_filters import apply_filters, filter_before_tracking\n";
 const BODY_PARTS = 5;
 
 interface Case {

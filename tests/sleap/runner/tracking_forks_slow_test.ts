@@ -4,7 +4,7 @@ import { deepEqual, equal, fail, match, notEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import { GRANTS_VARIABLE, memoryRequestIn } from "../../../lib/sleap/runner/memory_request.ts";
-import { programArgs, TRACKING_PROGRAM } from "../../../lib/sleap/runner/python_entry.ts";
+import { programArgs } from "../../../lib/sleap/runner/python_entry.ts";
 import { TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import { lacks } from "../../requirements.ts";
@@ -16,6 +16,7 @@ import {
   pacedModel,
   pythonOutput,
 } from "../../system/harness/paced_sleap_nn.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
@@ -27,7 +28,6 @@ Deno.test("tracking forks", {
     const at = (name: string) => join(folder, name);
     const program = await installPacedSleapNn(folder, PYTHON);
     await pythonOutput(PYTHON, ANIMALS, "clips", folder, "1", "1000");
-    await Deno.writeTextFile(at(TRACKING_PROGRAM.name), TRACKING_PROGRAM.text);
     const model = await pacedModel(folder, 1e9);
     const options = ["predict", "--data_path", at("clip1.mp4"), "--model_paths", model];
     const dump = (name: string) => pythonOutput(PYTHON, ANIMALS, "dump", at(name));
@@ -45,10 +45,10 @@ Deno.test("tracking forks", {
       const child = new Deno.Command("/bin/sh", {
         args: [
           ...["-c", `${limit}; exec "$@" 2>&1`, "sh", join(program, "..", "python")],
-          ...programArgs(TRACKING_PROGRAM, folder),
+          ...programArgs("tracking_entry"),
           ...[...options, "--tracking", "-o", at("job/predictions.slp")],
         ],
-        env: { [GRANTS_VARIABLE]: folder },
+        env: { ...PYTHON_SOURCES, [GRANTS_VARIABLE]: folder },
         stdout: "piped",
       }).spawn();
       let text = "";

@@ -1,6 +1,6 @@
 """Runs exact_frames.py on videos with dropped frames, sound and damage, and prints JSON.
 
-Arguments: PROGRAMS FOLDER LINE... Each LINE is an input of `sleap-nn predict`, and its options.
+Arguments: FOLDER LINE... Each LINE is an input of `sleap-nn predict`, and its options.
 Each frame shows its own number.
 """
 
@@ -19,10 +19,13 @@ import av
 import numpy as np
 import sleap_io as sio
 from sleap_io.io.video_reading import MediaVideo
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, sys.argv[1])
-from exact_frames import LAST_FRAME, open_exactly, parse_frames, predict_exactly, value_of
+from sleap_rtc_worker.exact_frames import (
+    LAST_FRAME,
+    open_exactly,
+    parse_frames,
+    predict_exactly,
+    value_of,
+)
 
 LENGTH = 120
 B_FRAMES = {"g": "25", "bf": "2"}
@@ -116,11 +119,11 @@ def predict(line):
     return {"shown": shown, "notes": notes.getvalue()}
 
 
-os.chdir(sys.argv[2])
+os.chdir(sys.argv[1])
 for name, recipe in VIDEOS.items():
     write(name, *recipe)
 damage("plain.mp4", "bad_packet.mp4", 0)
 damage("plain.mp4", "bad_frame.mp4", 4)
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
-print(json.dumps({"misread": misread, "predictions": [predict(line) for line in sys.argv[3:]]}))
+print(json.dumps({"misread": misread, "predictions": [predict(line) for line in sys.argv[2:]]}))

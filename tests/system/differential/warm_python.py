@@ -43,7 +43,7 @@ PRELOADED = [
     "torch._dynamo",
     "unfinished",
 ]
-ORDERED_VIDEOS = Path(__file__).parents[3] / "lib/sleap/python/ordered_videos.py"
+ORDERED_VIDEOS = Path(__file__).parents[3] / "lib/sleap/python/sleap_rtc_worker/ordered_videos.py"
 CRASHING_RUN = re.compile(r"run_name=\W?crashed-")
 
 

@@ -3,11 +3,13 @@
 import { ok } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { configFor } from "./models.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import SOURCE from "./paced_sleap_nn.py" with { type: "text" };
 
 /** Runs Python to completion, and returns its stdout. */
 export async function pythonOutput(python: string, ...args: string[]): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(python, { args }).output();
+  const { success, stdout, stderr } = await new Deno.Command(python, { env: PYTHON_SOURCES, args })
+    .output();
   ok(success, new TextDecoder().decode(stderr));
   return new TextDecoder().decode(stdout);
 }

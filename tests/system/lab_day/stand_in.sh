@@ -134,8 +134,8 @@ run() {
 if [ "$1" = -c ]; then shift 2; fi
 extras=[]
 if [ "$#" -gt 4 ] && [ -z "$2" ]; then extras=$3 && shift 4; fi
-# These programs are files of the job.
-case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py) shift ;; esac
+# In earlier releases, these programs are files of the job.
+case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py | */measure_quality.py) shift ;; esac
 case "$1 $2" in
   "train "*) train "$@" ;;
   "predict "*) predict "$@" ;;
@@ -143,8 +143,8 @@ case "$1 $2" in
   '{"index"'*) shard "$@" ;;
   '{"count"'*) merge "$@" ;;
   *" sleap_nn.cli") echo listening && exec sleep 86400 ;;
-  *" torch") exit 0 ;;
-  */measure_quality.py\ *) after_prediction quality "$4" && exit ;;
+  *" torch" | */compile_package.py\ ) exit 0 ;;
+  '{"range"'*) after_prediction quality "$3" && exit ;;
   */predictions.slp\ *) export_csv "$1" && exit ;;
   */output\ ) after_prediction restoring "$1/predictions.slp" && exit ;;
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
@@ -154,5 +154,5 @@ note finished
 # The client runs the quality stage in another process. It succeeds if that is killed or stopped.
 trap 'kill $! 2>/dev/null; is_stopped && exit 0; trap - TERM; kill $$' INT TERM
 give_up_gpu && sleep 0.2
-"$0" ./measure_quality.py {} "$input" "$output" &
+"$0" '{"range":null}' "$input" "$output" &
 wait $! || echo "The quality was not measured"

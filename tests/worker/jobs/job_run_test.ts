@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { within } from "../../../lib/os/deadline.ts";
@@ -14,6 +15,7 @@ import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
 import { JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
+import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { HANG_MS } from "../../system/harness/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
@@ -29,6 +31,7 @@ function startRun(
   return new JobRun(job, spec, {
     labels,
     executables: { programs: { "sleap-nn": { path: trainer } }, self: selfCommand(), gpuUuids },
+    pythonPackage: new PythonPackage({ folder: job.path, log: SILENT_LOG }),
     clock: systemClock,
     handlers: {
       started: silent,

@@ -15,6 +15,7 @@ import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { RERUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
 import { WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
+import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
@@ -55,7 +56,7 @@ def cli():
         }, file)
 `;
 /** The first import of the quality stage ends it, since the stand-in writes no real predictions. */
-const PACKAGES = { "sleap_nn/cli.py": CLI, "numpy.py": "raise SystemExit" };
+const PACKAGES = { "sleap_nn/cli.py": CLI, "h5py.py": "", "numpy.py": "raise SystemExit" };
 const resultSchema = z.object({
   import: z.string(),
   is_fork: z.boolean(),
@@ -395,7 +396,15 @@ Deno.test("warm process: it ends when it is idle", {
     const problems: string[] = [];
     const warn = (problem: string) => void problems.push(problem);
     const log = { write: (_level: string, text: string) => warn(text) };
-    const options = { executables, jobs: folder, clock: systemClock, log, idleMs: 1 };
+    const pythonPackage = new PythonPackage({ folder, log });
+    const options = {
+      executables,
+      pythonPackage,
+      jobs: folder,
+      clock: systemClock,
+      log,
+      idleMs: 1,
+    };
     const slot = new WarmSlot(join(folder, "warm"), options);
     slot.claim(task(1), { id: "a job", hasSiblings: true });
     const stages = [{ title: "Nothing", command: pythonCommand(python, ["-c", "pass"]) }];

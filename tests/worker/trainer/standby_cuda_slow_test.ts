@@ -4,15 +4,18 @@
  */
 
 import { equal } from "node:assert/strict";
-import { TRACKING_PRELUDE } from "../../../lib/sleap/runner/python_entry.ts";
 import { PREDICTION_MODULES } from "../../../lib/sleap/runner/warm_command.ts";
-import FORK_SAFETY from "../../../lib/sleap/python/fork_safety.py" with { type: "text" };
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { stubLibrary } from "../gpu/stub_driver.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 
 /** The arguments are the modules to import. */
-const IMPORTS = `${TRACKING_PRELUDE}${FORK_SAFETY}
+const IMPORTS = `
+import contextlib, importlib, os, sys
+from sleap_rtc_worker.fork_safety import postpone_cuda
+from sleap_rtc_worker.tracking_forks import import_for_forks
+
 postpone_cuda()
 import torch
 
@@ -39,7 +42,7 @@ Deno.test("the imports before a fork leave CUDA uninitialized, although they see
     await stubLibrary(folder);
     const { stdout, stderr } = await new Deno.Command(Deno.env.get("SLEAP_PYTHON") ?? "", {
       args: ["-c", IMPORTS, ...PREDICTION_MODULES],
-      env: { LD_LIBRARY_PATH: folder, STUB_NVML_COUNT: "1" },
+      env: { ...PYTHON_SOURCES, LD_LIBRARY_PATH: folder, STUB_NVML_COUNT: "1" },
     }).output();
     const text = new TextDecoder();
     equal(text.decode(stdout), "True 1 []\n['count']\n", text.decode(stderr));

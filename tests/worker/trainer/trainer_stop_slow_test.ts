@@ -3,8 +3,9 @@
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { findExecutable } from "../../../lib/os/executable.ts";
-import { SLEAP_NN_ENTRY } from "../../../lib/sleap/runner/python_entry.ts";
+import { programArgs } from "../../../lib/sleap/runner/python_entry.ts";
 import { until, withFolder } from "../../support/condition.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { Trainer } from "./trainer_scene.ts";
 
 const PYTHON = await findExecutable("python3", (name) => Deno.env.get(name));
@@ -68,7 +69,8 @@ for (const [what, modules, command, heard] of runs) {
           await Deno.mkdir(join(packages, name, ".."), { recursive: true });
           await Deno.writeTextFile(join(packages, name), text);
         }
-        const set = { ENTRY: SLEAP_NN_ENTRY, PYTHONPATH: packages };
+        const [, entry = ""] = programArgs("sleap_nn_entry");
+        const set = { ...PYTHON_SOURCES, ENTRY: entry, PYTHONPATH: packages };
         const trainer = await Trainer.start(
           folder,
           `exec "${PYTHON}" -c "$ENTRY" ${command}`,

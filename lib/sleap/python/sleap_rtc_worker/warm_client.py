@@ -16,12 +16,11 @@ import signal
 import socket
 import sys
 
+from .gpu_unneeded import give_up_gpu
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    # At run time, that file's text precedes this one.
-    from gpu_unneeded import give_up_gpu  # noqa: TC004
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
@@ -165,6 +164,3 @@ def main(folder: str, output: str, extras: str, *args: str) -> None:
     if code == 0 and has_extras:
         run_extras(task, extras)
     exit_with(code)
-
-
-main(*sys.argv[1:])

@@ -2,19 +2,17 @@
 
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import open_exactly, parse_frames, predict_exactly, value_of  # noqa: TC004
-    from fork_safety import is_cuda_initialized, postpone_cuda  # noqa: TC004
-    from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from prediction_entry import main  # noqa: TC004
-    from prediction_spool import Spool  # noqa: TC004
-    from quick_exit import run_and_exit  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
-    from spool_writer import SpoolWriter  # noqa: TC004
-    from tracking_forks import import_for_forks, track_beside  # noqa: TC004
+from .exact_frames import open_exactly, parse_frames, predict_exactly, value_of
+from .fork_safety import is_cuda_initialized, postpone_cuda
+from .gpu_unneeded import give_up_gpu
+from .prediction_entry import run_prediction
+from .prediction_spool import Spool
+from .quick_exit import run_and_exit
+from .required_gpus import require_gpus
+from .spool_writer import SpoolWriter
+from .tracking_forks import import_for_forks, track_beside
 
 # These take a few seconds to track. Lower: short videos pay for two forks, and gain nothing.
 LONG_FRAMES_MIN = 1_000
@@ -69,6 +67,7 @@ def predict_and_track(args: Sequence[str]) -> None:
     predict_exactly(args)
 
 
-if sys.platform == "linux":
-    postpone_cuda()
-run_and_exit(lambda: main(predict_and_track))
+def main(*args: str) -> None:
+    if sys.platform == "linux":
+        postpone_cuda()
+    run_and_exit(lambda: run_prediction(predict_and_track, list(args)))

@@ -12,31 +12,29 @@ import json
 import os
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import h5py
 import numpy as np
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import (  # noqa: TC004
-        FRAME_NOTE,
-        ExactVideo,
-        open_exactly,
-        predict_exactly,
-        replace_reader,
-        run_sleap_nn,
-    )
-    from frame_scores import score_frames_at_once  # noqa: TC004
-    from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
-    from pose_tables import TABLES, append_tables, open_for_appending  # noqa: TC004
-    from prediction_spool import Spool  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
-    from shard_frames import create_without_frames, packed_blocks  # noqa: TC004
-    from spool_writer import SpoolWriter  # noqa: TC004
-    from tracker_input import record_tracker_input  # noqa: TC004
-    from tracking_forks import import_for_forks, track_beside  # noqa: TC004
+from .exact_frames import (
+    FRAME_NOTE,
+    ExactVideo,
+    open_exactly,
+    predict_exactly,
+    replace_reader,
+    run_sleap_nn,
+)
+from .frame_scores import score_frames_at_once
+from .gpu_unneeded import give_up_gpu
+from .memory_request import LABELS_COST, admit_stage
+from .pose_tables import TABLES, append_tables, open_for_appending
+from .prediction_spool import Spool
+from .required_gpus import require_gpus
+from .shard_frames import create_without_frames, packed_blocks
+from .spool_writer import SpoolWriter
+from .tracker_input import record_tracker_input
+from .tracking_forks import import_for_forks, track_beside
 
 # What is the same in all shards, apart from paths and times.
 DESCRIPTIONS = ("metadata", "videos_json", "provenance_json")
@@ -216,6 +214,3 @@ def main(text: str, video: str, output: str, parent: str, *options: str) -> None
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
     copy_warnings(folders, output, order["warnings"])
-
-
-main(*sys.argv[1:])

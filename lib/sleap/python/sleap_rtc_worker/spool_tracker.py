@@ -6,13 +6,11 @@ import os
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import open_exactly, replace_reader  # noqa: TC004
-    from pose_tables import TABLES, append_tables, create_tables, open_for_appending  # noqa: TC004
-    from prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames  # noqa: TC004
+from .exact_frames import open_exactly, replace_reader
+from .pose_tables import TABLES, append_tables, create_tables, open_for_appending
+from .prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames
 
 SPOOL_POLL_S = 0.02
 # With these, a later frame can change an earlier one. The trackers other than the classic one

@@ -1,7 +1,7 @@
 """Runs one process of a training on several GPUs, so that all of them can be stopped together.
 
 Lightning starts a process for each further GPU with `python -m` and the name in
-`__main__.__spec__`, so this file makes itself importable. The processes vote after each batch: one
+`__main__.__spec__`, so this module puts its name there. The processes vote after each batch: one
 that stopped alone would leave the others waiting for its gradients.
 """
 
@@ -10,16 +10,13 @@ import signal
 import sys
 import threading
 import time
-from importlib.machinery import ModuleSpec
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from frame_cache import cache_frames_by_default  # noqa: TC004
-    from live_progress import make_live  # noqa: TC004
-    from ordered_videos import save_videos_in_order  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
-    from resumable_fit import make_resumable  # noqa: TC004
+from .frame_cache import cache_frames_by_default
+from .live_progress import make_live
+from .ordered_videos import save_videos_in_order
+from .required_gpus import require_gpus
+from .resumable_fit import make_resumable
 
 
 def exit_with_parent(parent: int) -> None:
@@ -29,12 +26,14 @@ def exit_with_parent(parent: int) -> None:
     os._exit(1)
 
 
-if __name__ == "__main__":
+def main(*args: str) -> None:
     if os.environ.get("LOCAL_RANK", "0") != "0":
         threading.Thread(target=exit_with_parent, args=[os.getppid()], daemon=True).start()
-    __spec__ = ModuleSpec("sleap_rtc_rank", None)
-    folders = [os.path.dirname(__file__), os.environ.get("PYTHONPATH")]
+    sys.modules["__main__"].__spec__ = __spec__
+    folders = [os.path.dirname(os.path.dirname(__file__)), os.environ.get("PYTHONPATH")]
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, folders))
+    # `python -m` would otherwise import from the job's folder first.
+    os.environ["PYTHONSAFEPATH"] = "1"
     from lightning.pytorch import Callback, Trainer
 
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -57,4 +56,9 @@ if __name__ == "__main__":
     require_gpus()
     cache_frames_by_default()
     save_videos_in_order()
+    sys.argv = ["sleap-nn", *args]
     sys.exit(cli())
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -9,16 +9,13 @@ import gc
 import os
 import signal
 import sys
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from frame_cache import cache_frames_by_default  # noqa: TC004
-    from live_progress import make_live  # noqa: TC004
-    from ordered_videos import save_videos_in_order  # noqa: TC004
-    from quick_exit import run_and_exit  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
-    from resumable_fit import make_resumable  # noqa: TC004
+from .frame_cache import cache_frames_by_default
+from .live_progress import make_live
+from .ordered_videos import save_videos_in_order
+from .quick_exit import run_and_exit
+from .required_gpus import require_gpus
+from .resumable_fit import make_resumable
 
 
 def make_stoppable(request: str) -> None:
@@ -35,11 +32,11 @@ def make_stoppable(request: str) -> None:
     make_live(Trainer)
 
 
-def main() -> None:
+def train(args: list[str]) -> None:
     # The imports create a million lasting objects. Searching them for garbage takes seconds.
     gc.disable()
     request = os.environ.get("SLEAP_RTC_STOP_REQUEST")
-    if request and sys.argv[1:2] == ["train"]:
+    if request and args[:1] == ["train"]:
         make_stoppable(request)
     from sleap_nn.cli import cli
 
@@ -48,8 +45,9 @@ def main() -> None:
     save_videos_in_order()
     gc.freeze()
     gc.enable()
-    sys.argv[0] = "sleap-nn"
+    sys.argv = ["sleap-nn", *args]
     sys.exit(cli())
 
 
-run_and_exit(main)
+def main(*args: str) -> None:
+    run_and_exit(lambda: train(list(args)))

@@ -17,18 +17,16 @@ import shutil
 import sys
 import traceback
 from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, Any
+from functools import partial
+from typing import Any, NamedTuple
 
 import numpy as np
 import sleap_io as sio
 
-if TYPE_CHECKING:
-    # At run time, their text precedes this one: `exact_frames` and `nwb_names` only for mp4 and
-    # nwb, and `streamed_export` only for the other formats.
-    from exact_frames import open_exactly, replace_reader  # noqa: TC004
-    from memory_request import LABELS_COST, Size, admit_stage  # noqa: TC004
-    from nwb_names import fit_names_to_nwb  # noqa: TC004
-    from streamed_export import NotStreamable, StreamedPredictions  # noqa: TC004
+from .exact_frames import open_exactly, replace_reader
+from .memory_request import LABELS_COST, Size, admit_stage
+from .nwb_names import fit_names_to_nwb
+from .streamed_export import NotStreamable, StreamedPredictions
 
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
@@ -39,37 +37,44 @@ DELAYED_MAX = 16
 # For images and HDF5, which have no frame rate.
 DEFAULT_FPS = 30.0
 
-predictions, names, file_format, scratch, warnings, reading = sys.argv[1:]
-with open(names, encoding="utf-8") as file:
-    places = {os.path.normpath(here): there for here, there in json.load(file)}
+
+class Order(NamedTuple):
+    """The program's arguments. `places` has the pairs in NAMES."""
+
+    predictions: str
+    places: dict[str, str]
+    file_format: str
+    scratch: str
+    warnings: str
+    reading: str
 
 
-def owner_path(path: Any) -> Any:
+def owner_path(order: Order, path: Any) -> Any:
     if isinstance(path, list):
-        return [owner_path(each) for each in path]
+        return [owner_path(order, each) for each in path]
     if not isinstance(path, str) or path == "":
         return path
     folder, name = os.path.split(os.path.normpath(path))
-    whole = places.get(os.path.join(folder, name))
-    return whole or (places[folder] + "/" + name if folder in places else path)
+    whole = order.places.get(os.path.join(folder, name))
+    return whole or (order.places[folder] + "/" + name if folder in order.places else path)
 
 
-def name_as_owner(labels: Any) -> None:
+def name_as_owner(order: Order, labels: Any) -> None:
     for video in labels.videos:
         # It is still the same video. sleap-io would drop its length, which analysis files need.
         recorded = dict(video.backend_metadata)
         video.backend, video.open_backend = None, False
-        video.replace_filename(owner_path(video.filename), open=False)
+        video.replace_filename(owner_path(order, video.filename), open=False)
         video.backend_metadata = {**recorded, **video.backend_metadata}
-    labels.provenance = {key: owner_path(value) for key, value in labels.provenance.items()}
+    labels.provenance = {key: owner_path(order, value) for key, value in labels.provenance.items()}
 
 
 def first_file(video: Any) -> str:
     return str(video.filename[0] if isinstance(video.filename, list) else video.filename)
 
 
-def name_of(video: Any) -> str:
-    path: str = owner_path(first_file(video))
+def name_of(order: Order, video: Any) -> str:
+    path: str = owner_path(order, first_file(video))
     return path.replace("\\", "/").split("/")[-1]
 
 
@@ -78,9 +83,9 @@ def portable(name: str) -> str:
     return re.sub(r'[<>:"|?*\x00-\x1f]', "_", name)
 
 
-def warn(line: str) -> None:
+def warn(order: Order, line: str) -> None:
     print(line, file=sys.stderr)
-    with open(warnings, "a", encoding="utf-8") as file:
+    with open(order.warnings, "a", encoding="utf-8") as file:
         print(line, file=file)
 
 
@@ -101,7 +106,7 @@ def animals_in(frame: Any) -> list[Any]:
     ] + list(frame.unused_predictions)
 
 
-def recorded_times(video: Any, frames: list[int]) -> "dict[int, float | None]":
+def recorded_times(order: Order, video: Any, frames: list[int]) -> "dict[int, float | None]":
     """Returns the milliseconds that the video's file gives these frames, which start with 0."""
     backend = video.backend
     if hasattr(backend, "get_timestamp"):
@@ -113,7 +118,7 @@ def recorded_times(video: Any, frames: list[int]) -> "dict[int, float | None]":
         return {}
     last = range(max(0, frames[-1] - DELAYED_MAX), frames[-1] + 1)
     times: dict[int, float | None] = {}
-    if reading == "count" or backend.plugin != "opencv":
+    if order.reading == "count" or backend.plugin != "opencv":
         exact.limit(last.stop)
         times = {frame: exact.time_of(frame) for frame in sorted({*frames, *last})}
     else:
@@ -129,23 +134,23 @@ def recorded_times(video: Any, frames: list[int]) -> "dict[int, float | None]":
     return times
 
 
-def seeks_backwards(video: Any, frames: list[int]) -> bool:
+def seeks_backwards(order: Order, video: Any, frames: list[int]) -> bool:
     """Returns whether unordered times are those of a sound file, in which a seek has landed early."""
-    exact = open_exactly(video.filename) if reading == "seek" else None
+    exact = open_exactly(video.filename) if order.reading == "seek" else None
     if exact is None:
         return False
     exact.limit(frames[-1] + 1)
     return exact.has_times
 
 
-def frame_times(video: Any, frames: list[int]) -> "tuple[Any, str | None]":
+def frame_times(order: Order, video: Any, frames: list[int]) -> "tuple[Any, str | None]":
     """Returns seconds since the first frame, by frame number, and how they are inexact if they are."""
     frames = sorted({0, *frames})
     times = np.arange(frames[-1] + 1.0)
-    known = recorded_times(video, frames)
+    known = recorded_times(order, video, frames)
     recorded = np.array([known.get(frame) for frame in frames], dtype=float)
     is_ordered = (np.diff(recorded) >= 0).all() and (len(frames) == 1 or recorded[-1] > recorded[0])
-    if np.isfinite(recorded).all() and (is_ordered or seeks_backwards(video, frames)):
+    if np.isfinite(recorded).all() and (is_ordered or seeks_backwards(order, video, frames)):
         times[frames] = (recorded - recorded[0]) / 1000
         return times, None
     fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
@@ -154,7 +159,7 @@ def frame_times(video: Any, frames: list[int]) -> "tuple[Any, str | None]":
     return times / fps, "assume an even frame rate, because the frames' own times are not available"
 
 
-def export_nwb(labels: Any) -> "str | None":
+def export_nwb(order: Order, labels: Any) -> "str | None":
     """Returns why the file could not be written, if it could not."""
     for frame in labels.labeled_frames:
         frame.instances = animals_in(frame)
@@ -163,10 +168,10 @@ def export_nwb(labels: Any) -> "str | None":
         return "no animal was found"
     if any(len({id(x.track) for x in frame.instances}) < len(frame.instances) for frame in frames):
         return "several animals in one frame have no identities. Add --tracking"
-    return write(labels, "")
+    return write(order, labels, "")
 
 
-def save_nwb(labels: Any, path: str) -> None:
+def save_nwb(order: Order, labels: Any, path: str) -> None:
     from sleap_io.io import nwb_predictions
 
     renamed = fit_names_to_nwb(labels)
@@ -176,17 +181,20 @@ def save_nwb(labels: Any, path: str) -> None:
     facts: dict[int, dict[str, Any]] = {}
     inexact: dict[str, list[str]] = {}
     for video in labels.videos:
-        times, caveat = frame_times(video, [int(frame.frame_idx) for frame in labels.find(video)])
-        files = [owner_path(first_file(video))]
+        frames = [int(frame.frame_idx) for frame in labels.find(video)]
+        times, caveat = frame_times(order, video, frames)
+        files = [owner_path(order, first_file(video))]
         own = {"video_timestamps": times, "original_videos": files, "labeled_videos": files}
         if caveat is not None:
-            inexact.setdefault(caveat, []).append(name_of(video))
-            own["description"] = f"Estimated positions in {name_of(video)}. The times {caveat}."
+            inexact.setdefault(caveat, []).append(name_of(order, video))
+            own["description"] = (
+                f"Estimated positions in {name_of(order, video)}. The times {caveat}."
+            )
         facts[id(video)] = own
-    name_as_owner(labels)
+    name_as_owner(order, labels)
     # sleap-io tells videos apart by their file names, which those of a package share.
     for index, video in enumerate(labels.videos):
-        video.filename = f"{index}/{portable(name_of(video))}"
+        video.filename = f"{index}/{portable(name_of(order, video))}"
     plain_build = nwb_predictions.build_pose_estimation_container_for_track
     plain_series = nwb_predictions.PoseEstimationSeries
 
@@ -208,16 +216,16 @@ def save_nwb(labels: Any, path: str) -> None:
     )
     nwb_predictions.write_nwb(labels, path)
     if renamed:
-        warn(f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
+        warn(order, f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
     for caveat, videos in inexact.items():
-        warn(f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
+        warn(order, f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
 
 
-def save_mp4(labels: Any, path: str, video: Any) -> None:
+def save_mp4(order: Order, labels: Any, path: str, video: Any) -> None:
     from sleap_io.io.video_reading import MediaVideo
 
     frames = sorted({frame.frame_idx for frame in labels.find(video)})
-    exact = open_exactly(video.filename) if reading == "count" else None
+    exact = open_exactly(video.filename) if order.reading == "count" else None
     if exact is not None:
         exact.limit(frames[-1] + 1)
         replace_reader(exact, compares=False)
@@ -228,18 +236,18 @@ def save_mp4(labels: Any, path: str, video: Any) -> None:
     video.close()
 
 
-def write(labels: Any, part: str, **options: Any) -> "str | None":
+def write(order: Order, labels: Any, part: str, **options: Any) -> "str | None":
     """Returns why the file could not be written, if it could not."""
-    own_savers: dict[str, Any] = {"nwb": save_nwb, "mp4": save_mp4}
-    save = own_savers.get(file_format) or getattr(sio, SAVERS[file_format], None)
+    own_savers: dict[str, Any] = {"nwb": partial(save_nwb, order), "mp4": partial(save_mp4, order)}
+    save = own_savers.get(order.file_format) or getattr(sio, SAVERS[order.file_format], None)
     if save is None:
         return f"the worker's sleap-io {sio.__version__} cannot write this format"
-    return write_file(part, lambda path: save(labels, path, **options))
+    return write_file(order, part, lambda path: save(labels, path, **options))
 
 
-def write_file(part: str, save: Callable[[str], None]) -> "str | None":
-    path = predictions[: -len(".slp")] + part + ENDINGS[file_format]
-    unfinished = os.path.join(scratch, os.path.basename(path))
+def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | None":
+    path = order.predictions[: -len(".slp")] + part + ENDINGS[order.file_format]
+    unfinished = os.path.join(order.scratch, os.path.basename(path))
     try:
         save(unfinished)
         os.replace(unfinished, path)
@@ -249,53 +257,55 @@ def write_file(part: str, save: Callable[[str], None]) -> "str | None":
     return None
 
 
-def export(labels: Any) -> "Iterator[tuple[str, str | None]]":
+def export(order: Order, labels: Any) -> "Iterator[tuple[str, str | None]]":
     """Yields the name of each file's video, if there are several, and why the file is missing."""
-    if file_format == "nwb":
-        yield "", export_nwb(labels)
+    if order.file_format == "nwb":
+        yield "", export_nwb(order, labels)
         return
-    if file_format != "mp4":
-        name_as_owner(labels)
+    if order.file_format != "mp4":
+        name_as_owner(order, labels)
     shown = {id(frame.video) for frame in labels.labeled_frames}
     for index, video in enumerate(labels.videos or [None]):
         name = part = ""
         if len(labels.videos) > 1:
-            name = name_of(video)
+            name = name_of(order, video)
             part = f".{index:03}_{portable(os.path.splitext(name)[0])}"
         # sleap-io cannot write `h5` without frames. sleap-nn skips such a file too.
-        if id(video) in shown or (file_format == "csv" and len(labels.videos) == 1):
-            yield name, write(labels, part, video=video)
+        if id(video) in shown or (order.file_format == "csv" and len(labels.videos) == 1):
+            yield name, write(order, labels, part, video=video)
         else:
             yield name, "the predictions have no frames to export"
 
 
-def export_all() -> "Iterable[tuple[str, str | None]]":
-    if file_format in SAVERS:
+def export_all(order: Order) -> "Iterable[tuple[str, str | None]]":
+    if order.file_format in SAVERS:
         try:
-            streamed = StreamedPredictions(predictions)
+            streamed = StreamedPredictions(order.predictions)
         except NotStreamable as reason:
             print(f"Exporting with sleap-io {sio.__version__}, in memory, because {reason}")
         else:
-            admit_stage(predictions, Size())
+            admit_stage(order.predictions, Size())
             print("Exporting in blocks")
-            name_as_owner(streamed.labels)
-            save = streamed.save_csv if file_format == "csv" else streamed.save_analysis
-            return [("", write_file("", save))]
-    admit_stage(predictions, LABELS_COST)
+            name_as_owner(order, streamed.labels)
+            save = streamed.save_csv if order.file_format == "csv" else streamed.save_analysis
+            return [("", write_file(order, "", save))]
+    admit_stage(order.predictions, LABELS_COST)
     # Only with open videos does sleap-io find the frames of one video out of a package.
-    return export(sio.load_slp(predictions))
+    return export(order, sio.load_slp(order.predictions))
 
 
-def main() -> None:
+def main(
+    predictions: str, names: str, file_format: str, scratch: str, warnings: str, reading: str
+) -> None:
+    with open(names, encoding="utf-8") as file:
+        places = {os.path.normpath(here): there for here, there in json.load(file)}
+    order = Order(predictions, places, file_format, scratch, warnings, reading)
     missing: dict[str, list[str]] = {}
     os.makedirs(scratch, exist_ok=True)
-    for name, reason in export_all():
+    for name, reason in export_all(order):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(scratch)
     for reason, videos in missing.items():
         subject = f" for {listed(videos)}" if any(videos) else ""
-        warn(f"No {file_format} file was written{subject}, because {reason.rstrip('.')}.")
-
-
-main()
+        warn(order, f"No {file_format} file was written{subject}, because {reason.rstrip('.')}.")

@@ -6,17 +6,14 @@ a plain list, which may be longer than a command line can be.
 
 import gc
 import importlib
-import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import predict_exactly, value_of, with_frames  # noqa: TC004
-    from frame_scores import collect_garbage_rarely, score_frames_at_once  # noqa: TC004
-    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
-    from tracker_input import record_tracker_input  # noqa: TC004
+from .exact_frames import predict_exactly, value_of, with_frames
+from .frame_scores import collect_garbage_rarely, score_frames_at_once
+from .memory_request import LABELS_COST, admit_stage
+from .quick_exit import run_and_exit
+from .required_gpus import require_gpus
+from .tracker_input import record_tracker_input
 
 
 def read_frames_file(path: str) -> list[int]:
@@ -35,8 +32,7 @@ def predict_here(args: list[str]) -> None:
     predict_exactly(args)
 
 
-def main(predict: Callable[[list[str]], object]) -> None:
-    args = sys.argv[1:]
+def run_prediction(predict: Callable[[list[str]], object], args: list[str]) -> None:
     # The imports create a million lasting objects. Searching them for garbage takes seconds.
     gc.disable()
     importlib.import_module("sleap_nn.cli")
@@ -49,3 +45,7 @@ def main(predict: Callable[[list[str]], object]) -> None:
     if frames.startswith("@"):
         args = with_frames(args, read_frames_file(frames[1:]))
     predict(args)
+
+
+def main(*args: str) -> None:
+    run_and_exit(lambda: run_prediction(predict_here, list(args)))

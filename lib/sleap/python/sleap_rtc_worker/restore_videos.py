@@ -2,13 +2,10 @@
 
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import sleap_io
 
-if TYPE_CHECKING:
-    # At run time, that file's text precedes this one.
-    from memory_request import LABELS_COST, admit_stage  # noqa: TC004
+from .memory_request import LABELS_COST, admit_stage
 
 
 def restore(path: Path, temporary: Path) -> None:
@@ -22,9 +19,9 @@ def restore(path: Path, temporary: Path) -> None:
     temporary.replace(path)
 
 
-def main(folder: Path) -> int:
+def main(folder: str) -> None:
     exit_code = 0
-    for path in sorted(folder.rglob("*.slp")):
+    for path in sorted(Path(folder).rglob("*.slp")):
         if not path.is_file() or path.name.endswith(".pkg.slp"):
             continue
         temporary = path.with_suffix(".restored.slp")
@@ -35,7 +32,4 @@ def main(folder: Path) -> int:
             print(f"Cannot restore the video paths in {path.name}: {error!r}", file=sys.stderr)
             temporary.unlink(missing_ok=True)
             exit_code = 1
-    return exit_code
-
-
-sys.exit(main(Path(sys.argv[1])))
+    sys.exit(exit_code)

@@ -26,18 +26,18 @@ import threading
 import types
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from fork_safety import is_cuda_initialized, postpone_cuda  # noqa: TC004
-    from quick_exit import run_and_exit  # noqa: TC004
+from .fork_safety import is_cuda_initialized, postpone_cuda
+from .quick_exit import run_and_exit
 
 # How often an idle server checks that its packages are still the installed ones.
 RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
 POLL_S = 0.01
 PR_SET_PDEATHSIG = 1
+# These are on the stack when a model is loaded, so the index in `preload` must have their files.
+PREDICTING_PROGRAMS = ("prediction_entry", "tracking_entry", "predict_shard")
 STREAMS = (1, 2)
 
 
@@ -69,6 +69,8 @@ def preload(modules: list[str]) -> dict[int, bytes]:
             with contextlib.suppress(ImportError):
                 importlib.import_module(module)
         parse_configs_once()
+    for program in PREDICTING_PROGRAMS:
+        importlib.import_module(f".{program}", __package__)
     # Lightning calls this when it loads a model. It searches all modules for each frame whose file
     # is not in the index, which would take a quarter of a short task.
     inspect.stack()
@@ -262,4 +264,5 @@ def run(request: Any, printed: dict[int, bytes]) -> None:
     run_and_exit(lambda: exec(program, vars(module)))  # noqa: S102 - the worker's own program
 
 
-run(*serve(sys.argv[1], sys.argv[2:]))
+def main(folder: str, *modules: str) -> None:
+    run(*serve(folder, list(modules)))

@@ -2,12 +2,10 @@
 
 import json
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from pose_tables import TABLES, create_tables  # noqa: TC004
-    from prediction_spool import SPOOLED_FRAMES, PackedFrame  # noqa: TC004
+from .pose_tables import TABLES, create_tables
+from .prediction_spool import SPOOLED_FRAMES, PackedFrame
 
 
 def create_without_frames(shards: list[dict[str, Any]], video: str, path: str) -> None:

@@ -7,21 +7,18 @@ check that the shards join.
 import hashlib
 import json
 import os
-import sys
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import (  # noqa: TC004
-        LAST_FRAME,
-        ExactVideo,
-        note_length,
-        open_exactly,
-        replace_reader,
-        run_sleap_nn,
-    )
-    from quick_exit import run_and_exit  # noqa: TC004
-    from required_gpus import require_gpus  # noqa: TC004
+from .exact_frames import (
+    LAST_FRAME,
+    ExactVideo,
+    note_length,
+    open_exactly,
+    replace_reader,
+    run_sleap_nn,
+)
+from .quick_exit import run_and_exit
+from .required_gpus import require_gpus
 
 
 def frame_range(order: dict[str, Any], claimed: int) -> tuple[int, int]:
@@ -66,7 +63,7 @@ def predict(video: ExactVideo, order: dict[str, Any], args: list[str]) -> dict[s
     return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes}
 
 
-def main(text: str, path: str, output: str, *options: str) -> None:
+def predict_shard(text: str, path: str, output: str, *options: str) -> None:
     order = json.loads(text)
     require_gpus()
     video = open_exactly(path)
@@ -77,4 +74,5 @@ def main(text: str, path: str, output: str, *options: str) -> None:
         json.dump(record, file)
 
 
-run_and_exit(lambda: main(*sys.argv[1:]))
+def main(*args: str) -> None:
+    run_and_exit(lambda: predict_shard(*args))

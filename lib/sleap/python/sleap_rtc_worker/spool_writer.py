@@ -3,22 +3,20 @@
 import pickle
 import sys
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import ExactVideo  # noqa: TC004
-    from memory_request import Size  # noqa: TC004
-    from prediction_spool import (  # noqa: TC004
-        BEGIN,
-        END,
-        POSES,
-        REST,
-        SPOOLED_FRAMES,
-        PackedFrame,
-        Spool,
-        pack_frames,
-    )
+from .exact_frames import ExactVideo
+from .memory_request import Size
+from .prediction_spool import (
+    BEGIN,
+    END,
+    POSES,
+    REST,
+    SPOOLED_FRAMES,
+    PackedFrame,
+    Spool,
+    pack_frames,
+)
 
 
 def drop_decoders(labels: Any) -> Any:

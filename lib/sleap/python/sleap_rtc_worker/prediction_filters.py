@@ -8,6 +8,8 @@ import gc
 from collections.abc import Mapping
 from typing import Any
 
+from . import prediction_entry
+
 
 def without_overlaps(poses: list[Any], method: str, threshold: float) -> list[Any]:
     """A user's label displaces predictions with the score 1, as in `track`, but is never removed."""
@@ -55,3 +57,8 @@ def filter_before_tracking() -> None:
         return plain_retrack(labels, *args, **options)
 
     Predictor.retrack = staticmethod(retrack)
+
+
+def main(*args: str) -> None:
+    filter_before_tracking()
+    prediction_entry.main(*args)

@@ -12,19 +12,16 @@ Stretches are found by position among the predicted frames, which need not be co
 import json
 import os
 import struct
-import sys
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import h5py
 import numpy as np
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import LAST_FRAME, open_exactly  # noqa: TC004
-    from memory_request import QUALITY_COST, admit_stage  # noqa: TC004
-    from possible_swaps import find_possible_swaps  # noqa: TC004
-    from tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO  # noqa: TC004
+from .exact_frames import LAST_FRAME, open_exactly
+from .memory_request import QUALITY_COST, admit_stage
+from .possible_swaps import find_possible_swaps
+from .tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 
 BLOCK_ROWS = 20_000
 # The values of `instance_type`.
@@ -553,7 +550,7 @@ def video_ids(videos: list[Any], used: set[int]) -> list[int]:
     return [int(number) if number.isdigit() else at for at, number in enumerate(numbers)]
 
 
-def measure(text: str, source: str, predictions: str, names: str, output: str) -> None:
+def main(text: str, source: str, predictions: str, names: str, output: str) -> None:
     import sleap_io as sio
     from sleap_io.io.slp import read_videos
 
@@ -595,7 +592,3 @@ def measure(text: str, source: str, predictions: str, names: str, output: str) -
     with open(unfinished, "w", encoding="utf-8") as out:
         json.dump({"format": 1, "videos": records}, out, allow_nan=False)
     os.replace(unfinished, output)
-
-
-if __name__ == "__main__":
-    measure(*sys.argv[1:])

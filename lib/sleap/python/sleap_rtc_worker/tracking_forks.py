@@ -13,22 +13,19 @@ import signal
 import sys
 import tempfile
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    # At run time, the text of these files precedes this one.
-    from exact_frames import value_of  # noqa: TC004
-    from frame_scores import collect_garbage_rarely  # noqa: TC004
-    from gpu_unneeded import give_up_gpu  # noqa: TC004
-    from memory_request import LABELS_COST, reserve_memory, spare_predictions  # noqa: TC004
-    from prediction_spool import Spool  # noqa: TC004
-    from quick_exit import run_and_exit  # noqa: TC004
-    from spool_tracker import (  # noqa: TC004
-        can_track_in_blocks,
-        save_untracked,
-        track_in_blocks,
-        track_whole,
-    )
+from .exact_frames import value_of
+from .frame_scores import collect_garbage_rarely
+from .gpu_unneeded import give_up_gpu
+from .memory_request import LABELS_COST, reserve_memory, spare_predictions
+from .prediction_spool import Spool
+from .quick_exit import run_and_exit
+from .spool_tracker import (
+    can_track_in_blocks,
+    save_untracked,
+    track_in_blocks,
+    track_whole,
+)
 
 PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)

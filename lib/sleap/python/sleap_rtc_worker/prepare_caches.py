@@ -47,6 +47,3 @@ def main(folder: str, *modules: str) -> None:
     for module in [*missing, "matplotlib.font_manager"]:
         with contextlib.suppress(ModuleNotFoundError):
             importlib.import_module(module)
-
-
-main(*sys.argv[1:])

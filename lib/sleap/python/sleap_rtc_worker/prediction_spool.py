@@ -14,11 +14,9 @@ import os
 import pickle
 import struct
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
-if TYPE_CHECKING:
-    # At run time, that file's text precedes this one.
-    from memory_request import Size  # noqa: TC004
+from .memory_request import Size
 
 BEGIN, POSES, REST, END = range(4)
 # The kind, the length of the pickle that follows, and the counts of a `Size`.

@@ -1,0 +1,82 @@
+/** The files of the Python package `sleap_rtc_worker`, as text that every build of this program contains. */
+
+import INIT from "./sleap_rtc_worker/__init__.py" with { type: "text" };
+import COMPILE_PACKAGE from "./sleap_rtc_worker/compile_package.py" with { type: "text" };
+import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" with {
+  type: "text",
+};
+import EXACT_FRAMES from "./sleap_rtc_worker/exact_frames.py" with { type: "text" };
+import EXPORT_PREDICTIONS from "./sleap_rtc_worker/export_predictions.py" with { type: "text" };
+import FORK_SAFETY from "./sleap_rtc_worker/fork_safety.py" with { type: "text" };
+import FRAME_CACHE from "./sleap_rtc_worker/frame_cache.py" with { type: "text" };
+import FRAME_SCORES from "./sleap_rtc_worker/frame_scores.py" with { type: "text" };
+import GPU_UNNEEDED from "./sleap_rtc_worker/gpu_unneeded.py" with { type: "text" };
+import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "text" };
+import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type: "text" };
+import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
+import MERGE_SHARDS from "./sleap_rtc_worker/merge_shards.py" with { type: "text" };
+import NWB_NAMES from "./sleap_rtc_worker/nwb_names.py" with { type: "text" };
+import ORDERED_VIDEOS from "./sleap_rtc_worker/ordered_videos.py" with { type: "text" };
+import POSE_TABLES from "./sleap_rtc_worker/pose_tables.py" with { type: "text" };
+import POSSIBLE_SWAPS from "./sleap_rtc_worker/possible_swaps.py" with { type: "text" };
+import PREDICT_SHARD from "./sleap_rtc_worker/predict_shard.py" with { type: "text" };
+import PREDICTION_ENTRY from "./sleap_rtc_worker/prediction_entry.py" with { type: "text" };
+import PREDICTION_FILTERS from "./sleap_rtc_worker/prediction_filters.py" with { type: "text" };
+import PREDICTION_SPOOL from "./sleap_rtc_worker/prediction_spool.py" with { type: "text" };
+import PREPARE_CACHES from "./sleap_rtc_worker/prepare_caches.py" with { type: "text" };
+import QUICK_EXIT from "./sleap_rtc_worker/quick_exit.py" with { type: "text" };
+import REQUIRED_GPUS from "./sleap_rtc_worker/required_gpus.py" with { type: "text" };
+import RESTORE_VIDEOS from "./sleap_rtc_worker/restore_videos.py" with { type: "text" };
+import RESUMABLE_FIT from "./sleap_rtc_worker/resumable_fit.py" with { type: "text" };
+import SHARD_FRAMES from "./sleap_rtc_worker/shard_frames.py" with { type: "text" };
+import SLEAP_NN_ENTRY from "./sleap_rtc_worker/sleap_nn_entry.py" with { type: "text" };
+import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "text" };
+import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "text" };
+import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text" };
+import STREAMED_EXPORT from "./sleap_rtc_worker/streamed_export.py" with { type: "text" };
+import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
+import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
+import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
+import WARM_CLIENT from "./sleap_rtc_worker/warm_client.py" with { type: "text" };
+import WARM_SERVER from "./sleap_rtc_worker/warm_server.py" with { type: "text" };
+
+/** The source of each module, by its name. */
+export const WORKER_MODULES = {
+  __init__: INIT,
+  compile_package: COMPILE_PACKAGE,
+  convert_legacy_config: CONVERT_LEGACY_CONFIG,
+  exact_frames: EXACT_FRAMES,
+  export_predictions: EXPORT_PREDICTIONS,
+  fork_safety: FORK_SAFETY,
+  frame_cache: FRAME_CACHE,
+  frame_scores: FRAME_SCORES,
+  gpu_unneeded: GPU_UNNEEDED,
+  live_progress: LIVE_PROGRESS,
+  measure_quality: MEASURE_QUALITY,
+  memory_request: MEMORY_REQUEST,
+  merge_shards: MERGE_SHARDS,
+  nwb_names: NWB_NAMES,
+  ordered_videos: ORDERED_VIDEOS,
+  pose_tables: POSE_TABLES,
+  possible_swaps: POSSIBLE_SWAPS,
+  predict_shard: PREDICT_SHARD,
+  prediction_entry: PREDICTION_ENTRY,
+  prediction_filters: PREDICTION_FILTERS,
+  prediction_spool: PREDICTION_SPOOL,
+  prepare_caches: PREPARE_CACHES,
+  quick_exit: QUICK_EXIT,
+  required_gpus: REQUIRED_GPUS,
+  restore_videos: RESTORE_VIDEOS,
+  resumable_fit: RESUMABLE_FIT,
+  shard_frames: SHARD_FRAMES,
+  sleap_nn_entry: SLEAP_NN_ENTRY,
+  sleap_rtc_rank: SLEAP_RTC_RANK,
+  spool_tracker: SPOOL_TRACKER,
+  spool_writer: SPOOL_WRITER,
+  streamed_export: STREAMED_EXPORT,
+  tracker_input: TRACKER_INPUT,
+  tracking_entry: TRACKING_ENTRY,
+  tracking_forks: TRACKING_FORKS,
+  warm_client: WARM_CLIENT,
+  warm_server: WARM_SERVER,
+};

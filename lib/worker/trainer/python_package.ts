@@ -1,0 +1,135 @@
+/**
+ * Unpacks the Python package whose programs run jobs, and compiles it for each Python.
+ *
+ * 1. Each version has its own folder, named by a digest of its sources, so an upgrade changes no file
+ *    of a running job. A supervisor locks its run's version, and only an unlocked one is removed.
+ * 2. The files are compared with their sources before each run. A crash or a full disk can therefore
+ *    leave nothing that counts as complete, and no write has to be flushed.
+ * 3. Each file is replaced atomically, so several writers need no lock. The folder is never replaced,
+ *    because running sandboxes have mounted it.
+ */
+
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import type { Log } from "../../base/log.ts";
+import { MINUTE_MS } from "../../base/time.ts";
+import type { RunPlan } from "../../files/jobs/run_folder.ts";
+import { writeWholeSync } from "../../os/disk/whole_file.ts";
+import { namesIn, removeTree } from "../../os/folder_content.ts";
+import { tryLockFile } from "../../os/platform/file_lock.ts";
+import { WORKER_MODULES } from "../../sleap/python/worker_modules.ts";
+import { PACKAGE_NAME, PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
+import { pythonCommand } from "../../sleap/runner/runner_command.ts";
+import { runPlanOf } from "./job_process.ts";
+import { pythonFault } from "./python_fault.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+/** Timeout for compiling. Higher: a Python that hangs delays its first job for longer. */
+const COMPILE_MS = MINUTE_MS;
+const VERSION_LENGTH = 16;
+const VERSION_NAME = new RegExp(`^[0-9a-f]{${VERSION_LENGTH}}$`);
+
+export interface PythonPackageOptions {
+  /** The worker's folder. */
+  readonly folder: string;
+  readonly sandbox?: Pick<Sandbox, "bytecodeVariables"> | undefined;
+  readonly log: Log;
+}
+
+/** This release's package in one worker's folder. */
+export class PythonPackage {
+  readonly #options: PythonPackageOptions;
+  /** The folder of all versions. */
+  readonly #versions: string;
+  /** This version's entry in Python's import path. */
+  readonly #root: string;
+  readonly #compilations = new Map<string, Promise<void>>();
+
+  constructor(options: PythonPackageOptions) {
+    const digest = createHash("sha256").update(JSON.stringify(WORKER_MODULES)).digest("hex");
+    this.#options = options;
+    this.#versions = join(options.folder, "python-package");
+    this.#root = join(this.#versions, digest.slice(0, VERSION_LENGTH));
+  }
+
+  /**
+   * Gets the package ready, and returns a plan whose programs can import it.
+   *
+   * @param python Absent for a wrapper script or another runner, which do not use the package.
+   * @throws {Error} If the package cannot be written.
+   */
+  async addTo(plan: RunPlan, python: string | undefined): Promise<RunPlan> {
+    if (python === undefined) return plan;
+    this.unpack();
+    await this.#compile(python);
+    return {
+      ...plan,
+      environment: { ...plan.environment, [PACKAGE_VARIABLE]: this.#root },
+      locks: [...plan.locks ?? [], lockOf(this.#root)],
+    };
+  }
+
+  /**
+   * Writes the files that are missing or damaged.
+   *
+   * @throws {Error} If one cannot be written.
+   */
+  unpack(): void {
+    const folder = join(this.#root, PACKAGE_NAME);
+    Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    for (const [name, source] of Object.entries(WORKER_MODULES)) {
+      const path = join(folder, `${name}.py`);
+      if (hasText(path, source)) continue;
+      this.#compilations.clear();
+      writeWholeSync(path, source, { isFlushed: false });
+    }
+  }
+
+  /** Removes the other versions that no running job uses. */
+  async removeUnused(): Promise<void> {
+    for (const name of await namesIn(this.#versions)) {
+      const root = join(this.#versions, name);
+      if (root === this.#root || !VERSION_NAME.test(name)) continue;
+      const lock = await tryLockFile(lockOf(root));
+      if (lock === undefined) continue;
+      // No new run takes another version, and Windows cannot remove an open file.
+      lock[Symbol.dispose]();
+      await removeTree(lockOf(root));
+      await removeTree(root);
+    }
+  }
+
+  /** Runs outside the sandbox, in which the package is read-only. Jobs also work without bytecode. */
+  #compile(python: string): Promise<void> {
+    const { sandbox, log } = this.#options;
+    const variables = sandbox?.bytecodeVariables(python) ?? {};
+    const compile = async () => {
+      const script = join(this.#root, PACKAGE_NAME, "compile_package.py");
+      const plan = runPlanOf(pythonCommand(python, [script]), this.#root, 0);
+      const environment = { ...plan.environment, ...variables };
+      const fault = await pythonFault({ ...plan, environment }, COMPILE_MS).catch(errorMessage);
+      if (fault === undefined) return;
+      log.write("warning", `Cannot compile ${this.#root}, so jobs may start slower: ${fault}`);
+    };
+    const key = JSON.stringify([python, variables]);
+    const compilation = this.#compilations.get(key) ?? compile();
+    this.#compilations.set(key, compilation);
+    return compilation;
+  }
+}
+
+/** Beside the folder, so that a sandboxed job cannot take the lock. */
+function lockOf(root: string): string {
+  return `${root}.lock`;
+}
+
+function hasText(path: string, text: string): boolean {
+  try {
+    return Deno.readTextFileSync(path) === text;
+  } catch (error) {
+    const { NotFound, PermissionDenied } = Deno.errors;
+    if (error instanceof NotFound || error instanceof PermissionDenied) return false;
+    throw error;
+  }
+}
